@@ -12,7 +12,7 @@ import { unlimited } from '../checkers/core/checker.ts'
 import { type EventInput, HistoryBuilder } from '../checkers/core/history/history.ts'
 import { type Database, eventsOf, FOUR_CASES, runDatabase } from '../checkers/testing/databases.ts'
 import { rwRegister } from '../checkers/transactions/rw-register.ts'
-import { repeated, runApart, table, timed } from './measure.ts'
+import { repeated, runInChildProcess, table, timed } from './measure.ts'
 
 interface Row {
   readonly name: string
@@ -83,7 +83,7 @@ const preparePeer = async (
 
 const main = (most: number, peer: string | undefined): void => {
   const apart = (row: Row, path?: string): Measured =>
-    runApart(import.meta.filename, 'measure', JSON.stringify({ row, path }))
+    runInChildProcess(import.meta.filename, 'measure', JSON.stringify({ row, path }))
   const lines = rows
     .filter(({ database }) => database.transactions <= most)
     .map((row) => {

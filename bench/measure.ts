@@ -25,7 +25,7 @@ export const repeated = (rounds: number, work: () => unknown): readonly number[]
   Array.from({ length: rounds }, () => timed(work)[0])
 
 /** Runs a benchmark file in a new process, so that peak memory reflects one measurement. Returns the JSON that it prints. */
-export const runApart = <T>(file: string, ...args: readonly string[]): T =>
+export const runInChildProcess = <T>(file: string, ...args: readonly string[]): T =>
   JSON.parse(
     execFileSync(process.execPath, [...process.execArgv, file, ...args], { encoding: 'utf8' }),
   ) as T

@@ -18,7 +18,7 @@ import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
 import listAppend from '../checkers/transactions/list-append.ts'
 import rwRegister from '../checkers/transactions/rw-register.ts'
 import { readHistory } from '../results/formats/read.ts'
-import { repeated, runApart, table, timed, writeLines } from './measure.ts'
+import { repeated, runInChildProcess, table, timed, writeLines } from './measure.ts'
 import { type Database, type Model, run } from './transaction-histories.ts'
 
 /** Histories of at least this length are checked three times. Shorter ones get ten rounds to warm up the JIT, as Elle's JVM was. */
@@ -138,7 +138,7 @@ const rowOf = (
 const measuredApart = (row: Row, folder: string): Measured => {
   const path = join(folder, 'history.jsonl')
   if (row.file === true) write(row, path)
-  return runApart(import.meta.filename, 'measure', JSON.stringify({ row, path }))
+  return runInChildProcess(import.meta.filename, 'measure', JSON.stringify({ row, path }))
 }
 
 const measure = (row: Row, path: string): Measured => {

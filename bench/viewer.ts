@@ -10,7 +10,7 @@ import { type History, HistoryBuilder } from '../checkers/core/history/history.t
 import { htmlReport } from '../results/report/html.ts'
 import type { VerdictRecord } from '../results/run.ts'
 import { type Random, registers, type Service, simulate } from './histories.ts'
-import { median, runApart, startCpuClock, table } from './measure.ts'
+import { median, runInChildProcess, startCpuClock, table } from './measure.ts'
 
 const kinds = ['registers', 'transactions'] as const
 type Kind = (typeof kinds)[number]
@@ -29,7 +29,7 @@ const main = async (): Promise<void> => {
   try {
     for (const kind of kinds) {
       const path = join(folder, `${kind}.html`)
-      const made = runApart<Measures>(import.meta.filename, kind, String(operations), path)
+      const made = runInChildProcess<Measures>(import.meta.filename, kind, String(operations), path)
       const opened: Measures[] = []
       for (let round = 0; round < ROUNDS; round++) opened.push(await open(browser, path))
       const seen = Object.keys(opened[0]!).map((name) => median(opened.map((one) => one[name]!)))

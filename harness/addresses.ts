@@ -6,22 +6,22 @@ export interface Range {
 }
 
 /** @returns undefined if the text is not a range */
-export const rangeOf = (cidr: string): Range | undefined => {
+export const parseCidr = (cidr: string): Range | undefined => {
   const [address = '', length = '32'] = cidr.split('/')
-  const value = numberOf(address)
+  const value = parseIpv4(address)
   if (value === undefined || !/^\d+$/.test(length) || Number(length) > 32) return undefined
   const size = 2 ** (32 - Number(length))
   const first = value - (value % size)
   return { first, last: first + size - 1 }
 }
 
-export const numberOf = (address: string): number | undefined => {
+export const parseIpv4 = (address: string): number | undefined => {
   const bytes = address.split('.').map(Number)
   if (bytes.length !== 4 || bytes.some((byte) => !(byte >= 0 && byte <= 255))) return undefined
   return bytes.reduce((sum, byte) => sum * 256 + byte, 0)
 }
 
-export const addressOf = (value: number): string =>
+export const formatIpv4 = (value: number): string =>
   [24, 16, 8, 0].map((bits) => Math.floor(value / 2 ** bits) % 256).join('.')
 
 export const overlap = (a: Range, b: Range): boolean => a.first <= b.last && b.first <= a.last

@@ -109,7 +109,7 @@ export const findPlugInFile = (kind: keyof Catalog, name: string): string | unde
  * Names of all plug-ins of one kind. Reads the files instead of importing them, because loading all drivers takes
  * half a second.
  */
-export const namesOf = (kind: keyof Catalog): readonly string[] =>
+export const listPlugInNames = (kind: keyof Catalog): readonly string[] =>
   ownFilesOf(kind).flatMap(({ name, path }) =>
     /^export (default\b|\{[^}]*\bas default\b)/m.test(readFileSync(path, 'utf8')) ? [name] : [],
   )
@@ -158,7 +158,11 @@ const scan = (folder: string): readonly { readonly name: string; readonly path: 
 }
 
 /** Finds a plug-in by name. @throws UsageError with a suggestion */
-export const find = <T>(kind: string, plugins: ReadonlyMap<string, T>, name: string): T => {
+export const requirePlugIn = <T>(
+  kind: string,
+  plugins: ReadonlyMap<string, T>,
+  name: string,
+): T => {
   const plugin = plugins.get(name)
   if (plugin !== undefined) return plugin
   throw new UsageError(

@@ -12,7 +12,7 @@ import {
   VALID,
 } from '../results/outcome.ts'
 import { classifyError } from './classify-error.ts'
-import { colours } from './cli/colours.ts'
+import { chooseForceColor } from './cli/colours.ts'
 import { COMPLETE } from './cli/command.ts'
 import { commandsFor } from './cli/commands.ts'
 import { parsePlainArguments } from './cli/plain-arguments.ts'
@@ -41,7 +41,7 @@ const carryOut = async (
   argv: readonly string[],
   interrupts: Interrupts,
 ): Promise<readonly Conclusion[]> => {
-  const force = colours(argv, process.env)
+  const force = chooseForceColor(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
   addSecretVariables(process.env)
   for (const word of argv) addPasswordsIn(word)

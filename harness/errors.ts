@@ -121,7 +121,7 @@ export const codedMessageOf = (error: unknown): string => {
 }
 
 /** Runs `work` and returns its error message, if any. */
-export const failuresOf = (work: () => void): readonly string[] => {
+export const catchMessages = (work: () => void): readonly string[] => {
   try {
     work()
     return []

@@ -27,14 +27,14 @@ export const cleanBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9
 const MAX_DEPTH = 200
 
 /** Applies `change` to every string in plain data, keys included. Unchanged parts are not copied. */
-export const mapTexts = <T>(data: T, change: (text: string) => string, depth = 0): T => {
+export const mapStrings = <T>(data: T, change: (text: string) => string, depth = 0): T => {
   if (typeof data === 'string') return change(data) as T
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data
   if (Array.isArray(data)) {
-    const items = data.map((item) => mapTexts(item, change, depth + 1))
+    const items = data.map((item) => mapStrings(item, change, depth + 1))
     return items.every((item, at) => Object.is(item, data[at])) ? data : (items as T)
   }
   const before = Object.entries(data)
-  const after = mapTexts(before, change, depth)
+  const after = mapStrings(before, change, depth)
   return after === before ? data : (Object.fromEntries(after) as T)
 }

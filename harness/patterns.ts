@@ -1,6 +1,6 @@
 /** Compiles regular expressions from plans without backtracking. On V8's default engine, `(.+)+x` takes exponential time. */
 import { setFlagsFromString } from 'node:v8'
-import { failuresOf } from './errors.ts'
+import { catchMessages } from './errors.ts'
 
 /** The flag that selects V8's linear-time engine. */
 const LINEAR = 'l'
@@ -17,7 +17,7 @@ export const compilePattern = (pattern: string): RegExp => {
 
 /** Why `compilePattern` refuses a pattern; undefined if it does not. */
 export const findPatternProblem = (pattern: string): string | undefined =>
-  failuresOf(() => new RegExp(pattern))[0] ??
-  failuresOf(() => compilePattern(pattern)).map(
+  catchMessages(() => new RegExp(pattern))[0] ??
+  catchMessages(() => compilePattern(pattern)).map(
     () => 'expected a regular expression without lookarounds, backreferences and counts above 16',
   )[0]

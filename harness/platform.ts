@@ -18,13 +18,13 @@ import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isWindows } from '../results/platform.ts'
-import { failuresOf } from './errors.ts'
+import { catchMessages } from './errors.ts'
 
 /** Whether a process can be paused, and can be asked to end by a signal. */
 export const hasSignals = !isWindows
 
 /** Why this host cannot run the deterministic machine; undefined if it can. */
-export const findMachineObstacle = (): string | undefined =>
+export const whyVmUnsupported = (): string | undefined =>
   process.platform === 'linux' && process.arch === 'x64'
     ? undefined
     : `needs Linux on x86-64, found ${process.platform} on ${process.arch}`
@@ -36,7 +36,7 @@ type Child = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>
 
 /** Signals a child and its descendants. Does nothing without `hasSignals`, or if they have ended. */
 export const signalTree = ({ pid }: Child, signal: NodeJS.Signals): void => {
-  if (hasSignals && pid !== undefined) failuresOf(() => process.kill(-pid, signal))
+  if (hasSignals && pid !== undefined) catchMessages(() => process.kill(-pid, signal))
 }
 
 /** Kills a child and its descendants. The child then emits `exit`. */
@@ -49,12 +49,12 @@ export const killTree = (child: Child): void => {
   // Use the full path, because Windows looks for a command in the working directory first.
   const taskkill = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32', 'taskkill.exe')
   execFile(taskkill, ['/pid', `${pid}`, '/t', '/f'], { windowsHide: true }, () => {
-    if (isRunning()) failuresOf(() => process.kill(pid, 'SIGKILL'))
+    if (isRunning()) catchMessages(() => process.kill(pid, 'SIGKILL'))
   })
 }
 
 /** Asks a child to exit: sends SIGTERM, or on Windows closes its standard input. */
-export const askToEnd = (child: ChildProcessWithoutNullStreams): void => {
+export const terminateGracefully = (child: ChildProcessWithoutNullStreams): void => {
   if (hasSignals) signalTree(child, 'SIGTERM')
   else child.stdin.end()
 }
@@ -163,7 +163,7 @@ const WINDOWS_ENDINGS = ['.exe', '.com', '.cmd', '.bat']
 export const isExecutable = (file: string): boolean =>
   isWindows
     ? WINDOWS_ENDINGS.some((ending) => file.toLowerCase().endsWith(ending))
-    : failuresOf(() => accessSync(file, constants.X_OK)).length === 0
+    : catchMessages(() => accessSync(file, constants.X_OK)).length === 0
 
 /** Resolves the path of a program. On Windows `./node` also means `./node.exe`. */
 export const findProgramFile = (path: string): string | undefined => {
@@ -177,7 +177,7 @@ export const findOnPath = (command: string): string | undefined => {
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
   if (!isWindows) return paths.some(isFile) ? command : undefined
   // `stat` fails for the aliases of apps from the Microsoft Store.
-  const exists = (file: string): boolean => failuresOf(() => accessSync(file)).length === 0
+  const exists = (file: string): boolean => catchMessages(() => accessSync(file)).length === 0
   return paths
     .flatMap((path) => ['', ...WINDOWS_ENDINGS].map((ending) => path + ending))
     .find((file) => isExecutable(file) && exists(file))

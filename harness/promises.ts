@@ -25,7 +25,7 @@ export const succeeds = (work: Promise<unknown>): Promise<boolean> =>
     () => false,
   )
 
-/** How often `keepBusy` polls the concurrency limit, ms. */
+/** How often `runConcurrently` polls the concurrency limit, ms. */
 const WIDTH_MS = 100
 
 /**
@@ -33,7 +33,7 @@ const WIDTH_MS = 100
  * @param startNext starts one task; returns undefined if there is none left
  * @throws the first error, after the running tasks have finished
  */
-export const keepBusy = async (
+export const runConcurrently = async (
   width: () => number,
   startNext: () => Promise<unknown> | undefined,
 ): Promise<void> => {

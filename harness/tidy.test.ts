@@ -8,7 +8,7 @@ import { builtinModules } from 'node:module'
 import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
 import { withSlashes } from '../results/platform.ts'
-import { findPlugInFile, namesOf } from './catalog.ts'
+import { findPlugInFile, listPlugInNames } from './catalog.ts'
 
 const root = join(withSlashes(import.meta.dirname), '..')
 const folders = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
@@ -258,7 +258,7 @@ describe('the folders inside checkers/', () => {
       .filter(({ text }) => /^\} satisfies CheckerPlugin/m.test(text))
       .map(({ path }) => basename(path.replace(/(\/index)?\.ts$/, '')))
     expect(names.filter((name) => findPlugInFile('checkers', name) === undefined)).toEqual([])
-    expect(names.toSorted()).toEqual([...new Set(namesOf('checkers'))].toSorted())
+    expect(names.toSorted()).toEqual([...new Set(listPlugInNames('checkers'))].toSorted())
   })
 })
 

@@ -9,7 +9,7 @@ import {
   damageFields,
   defineDamageFault,
   findFilesToDamage,
-  overwritePlaces,
+  overwriteRanges,
 } from './shared/damage.ts'
 
 export default defineDamageFault({
@@ -35,7 +35,7 @@ export default defineDamageFault({
       const was = found[place]!
       return was.length === 1 ? [{ path, at, was, content: Buffer.from([was[0]! ^ mask]) }] : []
     })
-    return overwritePlaces(cluster, node, changes)
+    return overwriteRanges(cluster, node, changes)
   },
 })
 

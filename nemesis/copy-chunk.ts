@@ -9,7 +9,7 @@ import {
   damageFields,
   defineDamageFault,
   findFilesToDamage,
-  overwritePlaces,
+  overwriteRanges,
 } from './shared/damage.ts'
 
 /** Attempts per requested copy. An attempt changes nothing if source and destination are already equal. */
@@ -60,5 +60,5 @@ const copyPiece = async (
     { path, at, bytes },
   ])) as [Buffer, Buffer]
   if (piece.length < bytes || was.length < bytes || piece.equals(was)) return []
-  return overwritePlaces(cluster, node, [{ path, at, was, content: piece }])
+  return overwriteRanges(cluster, node, [{ path, at, was, content: piece }])
 }

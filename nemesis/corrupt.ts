@@ -6,11 +6,11 @@ import { z } from 'zod'
 import { CLIENTS } from '../harness/index.ts'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
 import {
-  isLikely,
-  lostShare,
+  isPlausibleCount,
+  lossRate,
   measureRoundTrips,
-  percentOverWays,
-  TOLERATED_SHARE,
+  roundTripPercent,
+  TOLERATED_LOSS_RATE,
 } from './shared/round-trips.ts'
 
 export default defineLinkFault({
@@ -34,16 +34,16 @@ export default defineLinkFault({
     const damaged = trips.filter(
       ({ ways, replies }) => ways > 0 && (replies.length > 0 || percent === 100),
     )
-    const lost = damaged.reduce((sum, trip) => sum + Math.round(lostShare(trip) * trip.sent), 0)
+    const lost = damaged.reduce((sum, trip) => sum + Math.round(lossRate(trip) * trip.sent), 0)
     const others = trips.filter(({ ways, replies }) => ways === 0 && replies.length > 0)
-    const worst = Math.max(0, ...others.map(lostShare))
+    const worst = Math.max(0, ...others.map(lossRate))
     const isAsPlanned = damaged.every((trip) =>
-      isLikely(lostShare(trip) * trip.sent, trip.sent, percentOverWays(percent, trip.ways)),
+      isPlausibleCount(lossRate(trip) * trip.sent, trip.sent, roundTripPercent(percent, trip.ways)),
     )
     const hitsNode = shaped.some(({ to }) => to !== CLIENTS)
     return {
       held:
-        worst <= TOLERATED_SHARE &&
+        worst <= TOLERATED_LOSS_RATE &&
         isAsPlanned &&
         (shaped.length === 0 ? wrong === 0 : lost > 0 && (wrong > 0 || !hitsNode)),
       summary:

@@ -5,7 +5,7 @@
  * lost.
  */
 import { type ClusterWith, planTargets } from '../harness/index.ts'
-import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'
+import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, nodeNames, targetsOnly } from './shared/nodes.ts'
 
 /** Repair attempts. A repair fails if something restarts the node meanwhile, because the node keeps the broken file system busy. */
@@ -40,4 +40,4 @@ export default defineNodeFault({
 const findFailing = (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
-): Promise<readonly string[]> => findNodesByWrite(cluster, nodes, ['EIO', 'unmounted'])
+): Promise<readonly string[]> => findNodesByWriteOutcome(cluster, nodes, ['EIO', 'unmounted'])

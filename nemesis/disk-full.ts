@@ -3,7 +3,7 @@
  * reuse that space. Healing frees the disks and restarts any nodes that exited.
  */
 import { planTargets } from '../harness/index.ts'
-import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'
+import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
 
 export default defineNodeFault({
@@ -17,7 +17,7 @@ export default defineNodeFault({
     await cluster.disks.fill(targets)
   },
   async observe(cluster, { targets }) {
-    const { length } = await findNodesByWrite(cluster, targets, ['ENOSPC'])
+    const { length } = await findNodesByWriteOutcome(cluster, targets, ['ENOSPC'])
     return countEvidence(length, targets, 'disks have no space left')
   },
   async heal(cluster) {

@@ -4,7 +4,7 @@
  * it first, so no data is at risk.
  */
 import { planTargets } from '../harness/index.ts'
-import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'
+import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, targetsOnly } from './shared/nodes.ts'
 
 export default defineNodeFault({
@@ -20,7 +20,7 @@ export default defineNodeFault({
     await cluster.disks.stall(targets)
   },
   async observe(cluster, { targets }) {
-    const { length } = await findNodesByWrite(cluster, targets, ['waits'])
+    const { length } = await findNodesByWriteOutcome(cluster, targets, ['waits'])
     return countEvidence(length, targets, 'disks block a test write')
   },
   heal: async (cluster) => cluster.disks.release(),

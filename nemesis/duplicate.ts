@@ -1,7 +1,7 @@
 /** Delivers some packets twice, as can happen when a route changes. TCP drops the copies, but UDP requests arrive twice. */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
-import { compareRoundTrips, isLikely, type RoundTrip } from './shared/round-trips.ts'
+import { compareRoundTrips, isPlausibleCount, type RoundTrip } from './shared/round-trips.ts'
 
 export default defineLinkFault({
   kind: 'duplicate',
@@ -23,7 +23,7 @@ export default defineLinkFault({
         elsewhere === 0 &&
         (shaped.length === 0
           ? counts.length === 0
-          : twice > 0 && isLikely(copied, packets, percent)),
+          : twice > 0 && isPlausibleCount(copied, packets, percent)),
       summary:
         `the kernel copied ${copied} of ${packets} packets (planned: ${percent} %); ` +
         `${twice} answers came twice over ${shaped.length} links, ${elsewhere} over others`,

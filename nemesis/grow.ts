@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { defineFault } from '../harness/index.ts'
-import { keepsMajority, membershipRestored } from './shared/membership.ts'
+import { keepsMajority, membershipHealing } from './shared/membership.ts'
 
 type GrowPlan = { readonly count: number; readonly force?: true }
 
@@ -52,5 +52,5 @@ export default defineFault<
       details: { members, pending },
     }
   },
-  ...membershipRestored,
+  ...membershipHealing,
 })

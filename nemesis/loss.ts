@@ -5,7 +5,12 @@
  */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
-import { compareRoundTrips, isLikely, lostShare, TOLERATED_SHARE } from './shared/round-trips.ts'
+import {
+  compareRoundTrips,
+  isPlausibleCount,
+  lossRate,
+  TOLERATED_LOSS_RATE,
+} from './shared/round-trips.ts'
 
 export default defineLinkFault({
   kind: 'loss',
@@ -24,7 +29,7 @@ export default defineLinkFault({
   }),
   async check(cluster, { percent, burst = 1 }, shaped) {
     const { others } = await compareRoundTrips(cluster, shaped, { count: 100 })
-    const worst = Math.max(0, ...others.map(lostShare))
+    const worst = Math.max(0, ...others.map(lossRate))
     const counts = await cluster.traffic.counts('loss')
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const lost = counts.reduce((sum, count) => sum + count.touched, 0)
@@ -34,9 +39,10 @@ export default defineLinkFault({
     const isAsPlanned =
       packets > 0 &&
       (lost > 0 || planned < 5) &&
-      (isLikely(lost, packets, percent, burst) || Math.abs(lost - planned) <= unfinished)
+      (isPlausibleCount(lost, packets, percent, burst) || Math.abs(lost - planned) <= unfinished)
     return {
-      held: worst <= TOLERATED_SHARE && (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
+      held:
+        worst <= TOLERATED_LOSS_RATE && (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
       summary:
         `the kernel dropped ${lost} of ${packets} packets over ${shaped.length} links (planned: ${percent} %); ` +
         `${others.length} other connections lost at most ${(100 * worst).toFixed(1)} %`,

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { random, type Topology } from '../harness/index.ts'
-import partition, { grudgeOf, type PartitionPlan } from './partition.ts'
+import partition, { computeGrudge, type PartitionPlan } from './partition.ts'
 
 const topology = (size: number, hasPrimaries = true): Topology => ({
   members: Array.from({ length: size }, (_, place) => ({
@@ -15,7 +15,7 @@ const names = (size: number) => topology(size).members.map(({ name }) => name)
 
 describe('shapes', () => {
   test('isolating a node cuts its links in both directions, and no other links', () => {
-    expect(grudgeOf({ shape: 'isolate', targets: ['n1'] }, names(3))).toEqual({
+    expect(computeGrudge({ shape: 'isolate', targets: ['n1'] }, names(3))).toEqual({
       n1: ['n2', 'n3'],
       n2: ['n1'],
       n3: ['n1'],
@@ -24,13 +24,13 @@ describe('shapes', () => {
 
   test('cutting the link between a node and its own role isolates it, but not from itself', () => {
     const plan = { shape: 'link', from: 'n1', to: 'server' } as const
-    expect(grudgeOf(plan, names(3), topology(3).members)).toEqual(
-      grudgeOf({ shape: 'isolate', targets: ['n1'] }, names(3)),
+    expect(computeGrudge(plan, names(3), topology(3).members)).toEqual(
+      computeGrudge({ shape: 'isolate', targets: ['n1'] }, names(3)),
     )
   })
 
   test('apart also cuts the targets off from each other', () => {
-    expect(grudgeOf({ shape: 'apart', targets: ['n1', 'n2'] }, names(4))).toEqual({
+    expect(computeGrudge({ shape: 'apart', targets: ['n1', 'n2'] }, names(4))).toEqual({
       n1: ['n2', 'n3', 'n4'],
       n2: ['n1', 'n3', 'n4'],
       n3: ['n1', 'n2'],
@@ -39,11 +39,13 @@ describe('shapes', () => {
   })
 
   test('a deaf node can send but not receive', () => {
-    expect(grudgeOf({ shape: 'deaf', targets: ['n1'] }, names(3))).toEqual({ n1: ['n2', 'n3'] })
+    expect(computeGrudge({ shape: 'deaf', targets: ['n1'] }, names(3))).toEqual({
+      n1: ['n2', 'n3'],
+    })
   })
 
   test('a mute node can receive but not send', () => {
-    expect(grudgeOf({ shape: 'mute', targets: ['n1'] }, names(3))).toEqual({
+    expect(computeGrudge({ shape: 'mute', targets: ['n1'] }, names(3))).toEqual({
       n2: ['n1'],
       n3: ['n1'],
     })
@@ -51,11 +53,11 @@ describe('shapes', () => {
 
   test('a bridge separates two sides and leaves the middle node connected to both', () => {
     const plan: PartitionPlan = { shape: 'bridge', left: ['n1'], middle: 'n2', right: ['n3'] }
-    expect(grudgeOf(plan, names(3))).toEqual({ n1: ['n3'], n3: ['n1'] })
+    expect(computeGrudge(plan, names(3))).toEqual({ n1: ['n3'], n3: ['n1'] })
   })
 
   test('the clients shape cuts the targets off from clients only', () => {
-    expect(grudgeOf({ shape: 'clients', targets: ['n1'] }, names(3))).toEqual({
+    expect(computeGrudge({ shape: 'clients', targets: ['n1'] }, names(3))).toEqual({
       n1: ['clients'],
       clients: ['n1'],
     })
@@ -63,8 +65,8 @@ describe('shapes', () => {
 
   test('one link is cut in both directions, or in one', () => {
     const link = { shape: 'link', from: 'n1', to: 'n2' } as const
-    expect(grudgeOf(link, names(3))).toEqual({ n1: ['n2'], n2: ['n1'] })
-    expect(grudgeOf({ ...link, way: 'one' }, names(3))).toEqual({ n2: ['n1'] })
+    expect(computeGrudge(link, names(3))).toEqual({ n1: ['n2'], n2: ['n1'] })
+    expect(computeGrudge({ ...link, way: 'one' }, names(3))).toEqual({ n2: ['n1'] })
   })
 
   test('a plan that would cut no link is rejected', () => {
@@ -81,7 +83,7 @@ describe('shapes', () => {
 
   test('in a majorities ring, every node sees a different majority', () => {
     for (const size of [4, 5, 6, 7, 9]) {
-      const grudge = grudgeOf({ shape: 'majorities-ring', order: names(size) }, names(size))
+      const grudge = computeGrudge({ shape: 'majorities-ring', order: names(size) }, names(size))
       const seen = names(size).map((node) =>
         names(size).filter((other) => !grudge[node]!.includes(other)),
       )
@@ -118,7 +120,7 @@ describe('plans', () => {
           expect(partition.unknownNodes(plan, topology(size))).toEqual([])
           const resolved =
             'targets' in plan && plan.targets === 'primary' ? { ...plan, targets: ['n1'] } : plan
-          const cut = Object.values(grudgeOf(resolved, names(size))).flat().length
+          const cut = Object.values(computeGrudge(resolved, names(size))).flat().length
           expect(cut).toBeGreaterThan(0)
           expect(cut).toBeLessThanOrEqual(size * (size - 1))
         },

@@ -91,7 +91,7 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     const ends = listEnds(cluster)
     const all = ends.map(({ name }) => name)
     const resolved = await resolvePlan(cluster, plan)
-    const grudge = grudgeOf(resolved, all, ends)
+    const grudge = computeGrudge(resolved, all, ends)
     const hit = 'targets' in resolved ? namesIn(resolved) : Object.keys(grudge)
     const targets = all.filter((name) => hit.includes(name))
     if (resolved.shape !== 'isolate' || resolved.hold !== true) {
@@ -225,7 +225,7 @@ const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly
  * `{ n1: [n2, n3], n2: [n1], n3: [n1] }`. The plan's targets must already be resolved.
  * @param members used to expand role and service names in the plan
  */
-export const grudgeOf = (
+export const computeGrudge = (
   plan: PartitionPlan,
   all: readonly string[],
   members: readonly Member[] = [],

@@ -6,9 +6,9 @@ import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
 import {
   compareRoundTrips,
-  isLikely,
-  percentOverWays,
+  isPlausibleCount,
   type RoundTrip,
+  roundTripPercent,
 } from './shared/round-trips.ts'
 
 export default defineLinkFault({
@@ -38,12 +38,13 @@ export default defineLinkFault({
     const lateElsewhere = countLate(others.map(onlyOvertaken))
     const isAsPlanned = within.every((trip) => {
       const { length } = trip.replies
-      const expected = percentOverWays(percent, trip.ways)
+      const expected = roundTripPercent(percent, trip.ways)
       const late = countLate([trip])
       const latePercent = (100 * late) / length
       // A busy host adds delays of its own, so allow up to 10 percentage points more.
       return (
-        isLikely(late, length, expected) || (latePercent > expected && latePercent < expected + 10)
+        isPlausibleCount(late, length, expected) ||
+        (latePercent > expected && latePercent < expected + 10)
       )
     })
     return {

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { targets } from '../harness/index.ts'
-import { membershipRestored, planRemoval, removeMembers } from './shared/membership.ts'
+import { membershipHealing, planRemoval, removeMembers } from './shared/membership.ts'
 import { defineNodeFault } from './shared/nodes.ts'
 
 export default defineNodeFault({
@@ -51,5 +51,5 @@ export default defineNodeFault({
       summary: `${agree.length} of ${lists.length} nodes agree: ${changes.join(', ')}`,
     }
   },
-  ...membershipRestored,
+  ...membershipHealing,
 })

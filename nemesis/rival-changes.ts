@@ -8,7 +8,7 @@
 import { setMaxListeners } from 'node:events'
 import { z } from 'zod'
 import { type ClusterWith, defineFault, type Membership, unknownTargets } from '../harness/index.ts'
-import { membershipRestored } from './shared/membership.ts'
+import { membershipHealing } from './shared/membership.ts'
 
 const schema = z.strictObject({
   /** Every node of `via` is asked to remove `remove`. */
@@ -93,10 +93,10 @@ export default defineFault<
     for (let restore = 0; restore < RESTORES; restore++) {
       await cluster.membership.restore()
       await cluster.sleep(SETTLE_MS)
-      if ((await membershipRestored.healed(cluster)).held) return
+      if ((await membershipHealing.healed(cluster)).held) return
     }
   },
-  healed: membershipRestored.healed,
+  healed: membershipHealing.healed,
 })
 
 /** Asks `node` to remove the member `remove`, and retries until it accepts. */

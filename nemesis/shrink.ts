@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { maxTargetCount, targets } from '../harness/index.ts'
-import { membershipRestored, planRemoval, removeMembers } from './shared/membership.ts'
+import { membershipHealing, planRemoval, removeMembers } from './shared/membership.ts'
 import { defineNodeFault } from './shared/nodes.ts'
 
 export default defineNodeFault({
@@ -40,5 +40,5 @@ export default defineNodeFault({
       details: { members, pending },
     }
   },
-  ...membershipRestored,
+  ...membershipHealing,
 })

@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { findingPlan, foldersOf } from './finding.ts'
+import { findingPlan, listSubfolders } from './finding.ts'
 import { refuseDeepNesting } from './formats/rounded-numbers.ts'
 import { readRegular } from './regular-file.ts'
-import { attempt, StoreError, storeFolders } from './store.ts'
+import { StoreError, storeFolders, withFileError } from './store.ts'
 
 const count = z.int().nonnegative()
 
@@ -88,7 +88,7 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
   const path = join(folder, CAMPAIGN_FILE)
   if (!existsSync(path)) return undefined
   const result = campaignRecord.safeParse(
-    attempt(path, 'cannot be read', () =>
+    withFileError(path, 'cannot be read', () =>
       refuseDeepNesting(JSON.parse(readRegular(path).toString())),
     ),
   )
@@ -98,4 +98,4 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
 }
 
 export const listCampaignFolders = (store: string): readonly string[] =>
-  foldersOf(campaignsIn(store)).map((name) => join(campaignsIn(store), name))
+  listSubfolders(campaignsIn(store)).map((name) => join(campaignsIn(store), name))

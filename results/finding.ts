@@ -80,12 +80,12 @@ export const isSavedFinding = (folder: string): boolean =>
 
 /** The sorted folders of all findings under a root, each `<system>/<name>`. Empty if the root does not exist. */
 export const listFindings = (root: string): readonly string[] =>
-  foldersOf(root)
-    .flatMap((system) => foldersOf(join(root, system)).map((name) => join(root, system, name)))
+  listSubfolders(root)
+    .flatMap((system) => listSubfolders(join(root, system)).map((name) => join(root, system, name)))
     .filter((folder) => existsSync(join(folder, findingFiles.plan)))
 
 /** The sorted names of a folder's subfolders. Empty if the folder does not exist. */
-export const foldersOf = (folder: string): readonly string[] =>
+export const listSubfolders = (folder: string): readonly string[] =>
   existsSync(folder)
     ? readdirSync(folder, { withFileTypes: true })
         .filter((entry) => entry.isDirectory())

@@ -11,7 +11,7 @@ import { formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** The results of several runs against one version. */
-export const playedVersion = z.strictObject({
+export const versionResult = z.strictObject({
   runs: z.int().nonnegative(),
   violations: z.int().nonnegative().describe('runs that showed the anomaly'),
   foundS: z
@@ -21,7 +21,7 @@ export const playedVersion = z.strictObject({
   summary: z.string().exactOptional().describe('the anomaly in one sentence'),
   problem: z.string().exactOptional().describe('what kept a run from a verdict'),
 })
-export type PlayedVersion = z.infer<typeof playedVersion>
+export type VersionResult = z.infer<typeof versionResult>
 
 const options = z.record(z.string(), z.string())
 
@@ -55,8 +55,8 @@ export const knownBug = z.strictObject({
     .strictObject({
       /** The date of the recording. */
       on: z.string(),
-      affected: playedVersion,
-      control: playedVersion,
+      affected: versionResult,
+      control: versionResult,
     })
     .exactOptional(),
   schedule: schedule.exactOptional(),

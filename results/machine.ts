@@ -16,7 +16,7 @@ const disturbance = z.strictObject({
 export type Disturbance = z.infer<typeof disturbance>
 
 /** The longest delay that a seed draws for a link; µs. A replica then lags by more than a client's round trip. */
-export const MOST_DELAY_US = 20_000
+export const MAX_DELAY_US = 20_000
 
 export const machinePlan = z.strictObject({
   /**

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, readSync } from 'node:fs'
 import { openRegular } from './regular-file.ts'
 
 /** Returns the last `most` bytes as text, and the number of bytes before them. */
-export const readEnd = (
+export const readTail = (
   path: string,
   most: number,
 ): { readonly text: string; readonly unreadBytes: number } => {

@@ -11,9 +11,9 @@ import { type OptionDeclaration, type OptionValue, parseOption } from '../checke
 export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const
 export type ClusterName = (typeof clusterNames)[number]
 
-export const LARGEST_SEED = 2 ** 31 - 1
+export const MAX_SEED = 2 ** 31 - 1
 
-export const MOST_NODES = 5000
+export const MAX_NODES = 5000
 
 const clientPlacements = ['spread', 'pairs', 'together'] as const
 
@@ -94,7 +94,7 @@ export const runParameters = {
   nodes: {
     type: 'integer',
     min: 1,
-    max: MOST_NODES,
+    max: MAX_NODES,
     summary: 'number of nodes',
     usually: "the system's own",
   },
@@ -187,7 +187,7 @@ export const runParameters = {
   seed: {
     type: 'integer',
     min: 0,
-    max: LARGEST_SEED,
+    max: MAX_SEED,
     summary: 'seed of all random choices; with several runs, that of the first',
     usually: 'random',
   },

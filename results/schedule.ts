@@ -144,7 +144,7 @@ export const executedSchedule = z.object({
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
 
 /** A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted. */
-export const replayOf = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
+export const toReplaySchedule = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
   system,
   episodes: executed.flatMap((episode) => {
     if ('skipped' in episode || !episode.evidence.held) return []

@@ -84,7 +84,7 @@ export const runFolder = (store: string, id: string): string => {
 
 /** Makes the store if it is missing. @throws StoreError if runs cannot be written there */
 export const openStore = (store: string): void =>
-  attempt(store, 'cannot be used as a store', () => {
+  withFileError(store, 'cannot be used as a store', () => {
     mkdirSync(store, { recursive: true })
     accessSync(store, constants.W_OK)
   })
@@ -96,8 +96,8 @@ export const openStore = (store: string): void =>
 export const createRunFolder = (store: string, id: string): string => {
   const folder = runFolder(store, id)
   openStore(store)
-  attempt(folder, 'cannot be made', () => mkdirSync(folder))
-  attempt(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)))
+  withFileError(folder, 'cannot be made', () => mkdirSync(folder))
+  withFileError(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)))
   pointLatest(store, id)
   return folder
 }
@@ -105,7 +105,7 @@ export const createRunFolder = (store: string, id: string): string => {
 /** The runs of a store, newest first (ids begin with their time). Empty for a store that does not exist. */
 export const listRuns = (store: string): readonly StoredRun[] => {
   if (!existsSync(store)) return []
-  return attempt(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
+  return withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
     .filter((entry) => entry.isDirectory() && existsSync(join(store, entry.name, files.run)))
     .map((entry) => ({ id: entry.name, folder: resolve(store, entry.name) }))
     .sort((a, b) => (a.id < b.id ? 1 : -1))
@@ -127,10 +127,10 @@ export const writeVerdict = (folder: string, verdict: VerdictRecord): void =>
   writeJson(folder, files.verdict, verdict)
 
 /** Writes a file atomically. */
-export const writeWhole = (folder: string, name: string, text: string): void => {
+export const writeAtomically = (folder: string, name: string, text: string): void => {
   const path = join(folder, name)
   const aside = join(folder, `.${name}.${process.pid}.tmp`)
-  attempt(path, 'cannot be written', () => {
+  withFileError(path, 'cannot be written', () => {
     try {
       // An untrusted folder may have a symbolic link with this name, and writing would follow it.
       rmSync(aside, { force: true })
@@ -158,7 +158,7 @@ export class HistoryLog {
   /** @throws StoreError when the file exists or cannot be made */
   constructor(path: string) {
     this.#path = path
-    this.#file = attempt(path, 'cannot be made', () => openSync(path, 'ax'))
+    this.#file = withFileError(path, 'cannot be made', () => openSync(path, 'ax'))
   }
 
   append({ index, time, type, process, f, key, value = null, node, error }: HistoryEvent): void {
@@ -203,7 +203,7 @@ const NEWLINE = 10
 const FLUSH_CHARACTERS = 8 * 1024 * 1024
 
 const writeJson = (folder: string, name: string, value: unknown): void =>
-  writeWhole(folder, name, `${JSON.stringify(value, null, 2)}\n`)
+  writeAtomically(folder, name, `${JSON.stringify(value, null, 2)}\n`)
 
 /** Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end. */
 const takeBack = (file: number, length: number): void => {
@@ -231,7 +231,7 @@ export const pointLatest = (store: string, id: string): void => {
 }
 
 /** Runs a file operation. @throws StoreError that names the file, what failed and why */
-export const attempt = <T>(path: string, what: string, action: () => T): T => {
+export const withFileError = <T>(path: string, what: string, action: () => T): T => {
   try {
     return action()
   } catch (error) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
-import { pages, readPage, renewPage } from './docs.ts'
+import { generatePage, pages, readPage } from './docs.ts'
 
 test.each(pages)('docs/%s is up to date (update with npx tsx scripts/docs.ts)', async (name) => {
-  expect(await renewPage(name, await loadCatalog())).toBe(readPage(name))
+  expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
 })
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m

@@ -210,7 +210,7 @@ export const pages: readonly string[] = [...Object.keys(tables), ...Object.keys(
 export const readPage = (name: string): string => readFileSync(join(folder, name), 'utf8')
 
 /** Returns the up-to-date content of a page, without writing it. */
-export const renewPage = async (name: string, catalog: Catalog): Promise<string> => {
+export const generatePage = async (name: string, catalog: Catalog): Promise<string> => {
   const whole = wholePages[name]
   if (whole !== undefined) return whole(catalog)
   const generated = await tables[name]!(catalog)
@@ -222,5 +222,5 @@ export const renewPage = async (name: string, catalog: Catalog): Promise<string>
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const catalog = await loadCatalog()
-  for (const name of pages) writeFileSync(join(folder, name), await renewPage(name, catalog))
+  for (const name of pages) writeFileSync(join(folder, name), await generatePage(name, catalog))
 }

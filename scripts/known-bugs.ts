@@ -6,7 +6,7 @@ import {
   type KnownBug,
   readKnownBugs,
 } from '../results/known-bug.ts'
-import { line } from '../results/report/text.ts'
+import { printableLine } from '../results/report/text.ts'
 import type { Schedule } from '../results/schedule.ts'
 import { formatTable } from './markdown.ts'
 
@@ -38,7 +38,7 @@ const listSteps = ({ calls = [], episodes }: Schedule): readonly string[] => {
   const commands = calls.map(({ at, thread, value }) => {
     const { send, expect } = value as { readonly send: unknown; readonly expect?: unknown }
     const answer = expect === undefined ? '' : `   -> must answer ${format(expect)}`
-    return { at, text: `client ${thread}: ${line(format(send), LONGEST_LINE)}${answer}` }
+    return { at, text: `client ${thread}: ${printableLine(format(send), LONGEST_LINE)}${answer}` }
   })
   const faults = episodes.map(({ at = Number.MAX_VALUE, when, fault, plan }) => ({
     at,

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { htmlReport } from '../results/report/html.ts'
-import { launched } from '../results/report/testing/chromium.ts'
+import { launchChromium } from '../results/report/testing/chromium.ts'
 import { type Recorded, recordedRun } from '../results/report/testing/recorded-runs.ts'
 
 interface Picture {
@@ -62,7 +62,7 @@ const shoot = async (page: Page, { section }: Picture, path: string): Promise<vo
 }
 
 const scratch = await mkdtemp(join(tmpdir(), 'schism-screenshots-'))
-const browser = await launched()
+const browser = await launchChromium()
 try {
   await mkdir(folder, { recursive: true })
   for (const run of new Set(pictures.map((picture) => picture.run))) {

@@ -8,7 +8,7 @@ import { causalReverse } from '../checkers/transactions/causal-reverse.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
-import { checkProvoked } from './shared/transactions.ts'
+import { anomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
@@ -38,7 +38,7 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...checkProvoked(
+        ...anomalyCheckers(
           { name: 'causal-reverse', check: causalReverse, type: 'rw-register' },
           context,
         ),

@@ -9,7 +9,7 @@ import { dirtyReads } from '../checkers/transactions/dirty-read.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
-import { checkProvoked } from './shared/transactions.ts'
+import { anomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
@@ -40,7 +40,7 @@ export default defineWorkload({
           : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, fresh]
       }),
       checkers: {
-        ...checkProvoked({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),
+        ...anomalyCheckers({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),
         stats: stats({ needs: ['txn'] }),
       },
     }

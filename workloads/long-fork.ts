@@ -9,7 +9,7 @@ import { longFork } from '../checkers/transactions/long-fork.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
-import { checkProvoked } from './shared/transactions.ts'
+import { anomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'groups of keys written once: do all clients see the writes in the same order?',
@@ -39,7 +39,7 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...checkProvoked({ name: 'long-fork', check: longFork, type: 'rw-register' }, context),
+        ...anomalyCheckers({ name: 'long-fork', check: longFork, type: 'rw-register' }, context),
         stats: stats({ needs: ['txn'] }),
       },
     }

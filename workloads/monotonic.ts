@@ -9,7 +9,7 @@ import { monotonic } from '../checkers/transactions/monotonic/index.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
-import { checkProvoked } from './shared/transactions.ts'
+import { anomalyCheckers } from './shared/transactions.ts'
 
 type MonotonicCall = TransactionCall<
   | readonly [kind: 'append', key: number, element: number]
@@ -56,7 +56,7 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, appended]
       }),
       checkers: {
-        ...checkProvoked({ name: 'monotonic', check: monotonic, type: 'list-append' }, context),
+        ...anomalyCheckers({ name: 'monotonic', check: monotonic, type: 'list-append' }, context),
         stats: stats({ needs: ['txn'] }),
       },
     }

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
-import { playRun } from '../harness/testing/trials.ts'
+import { simulateRun } from '../harness/testing/trials.ts'
 import { errorsOf } from '../results/outcome.ts'
 
 const catalog = await loadCatalog()
@@ -25,7 +25,9 @@ test.each(extremes)(
   async ({ workload, name, value, system }) => {
     const options = { [name]: String(value) }
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
-    const { simulated, proofs } = await playRun(planRun({ ...request, cluster: 'sim' }, catalog))
+    const { simulated, proofs } = await simulateRun(
+      planRun({ ...request, cluster: 'sim' }, catalog),
+    )
     expect(errorsOf(simulated.verdict)).toEqual([])
     // With stale-ms=0, the workload demands more than the file system promises.
     if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])

@@ -9,7 +9,7 @@ import { writeSkew } from '../checkers/transactions/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
-import { checkProvoked } from './shared/transactions.ts'
+import { anomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'pairs of transactions that read what the other one writes: does write skew occur?',
@@ -28,7 +28,7 @@ export default defineWorkload({
       return [{ f: 'txn', value }, key + 1]
     }),
     checkers: {
-      ...checkProvoked({ name: 'write-skew', check: writeSkew, type: 'rw-register' }, context),
+      ...anomalyCheckers({ name: 'write-skew', check: writeSkew, type: 'rw-register' }, context),
       stats: stats({ needs: ['txn'] }),
     },
   }),

@@ -26,7 +26,7 @@ export const numberFor = <K>(numbers: Map<K, number>, key: K): number => {
  * The `find` of union-find, with path halving: returns the representative of a number's set.
  * @param parent the parent of each number; a root is its own parent
  */
-export const rootOf = (parent: { [at: number]: number }, number: number): number => {
+export const findRoot = (parent: { [at: number]: number }, number: number): number => {
   let at = number
   while (parent[at] !== at) {
     parent[at] = parent[parent[at]!]!

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
-import { lines, only } from '../testing/histories.ts'
+import { lines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { electionSafety } from './election-safety.ts'
 
@@ -93,11 +93,11 @@ test('on random histories it finds exactly the terms with two leaders', () => {
       const [anomaly] = found(electionSafety(history, unlimited))
       expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(split(history))
       if (anomaly === undefined) return
-      expect(split(only(history, anomaly.ops))).toHaveLength(1)
+      expect(split(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
       for (const op of anomaly.ops)
         expect(
           split(
-            only(
+            restrictToOperations(
               history,
               anomaly.ops.filter((o) => o !== op),
             ),

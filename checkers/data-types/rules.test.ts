@@ -8,8 +8,8 @@ import { type Checker, unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import directory from '../models/directory.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { only } from '../testing/histories.ts'
-import { runsOf } from '../testing/runs.ts'
+import { restrictToOperations } from '../testing/histories.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { deliveryWith } from './delivery.ts'
 import { fileContentsWith } from './file-contents.ts'
@@ -40,7 +40,7 @@ const judge = (check: Checker, history: History): string => {
   const verdict = check(history, unlimited)
   if (verdict.valid !== false) return String(verdict.valid)
   for (const { type, ops } of verdict.anomalies)
-    expect(typesOf(check(only(history, ops), unlimited))).toContain(type)
+    expect(typesOf(check(restrictToOperations(history, ops), unlimited))).toContain(type)
   return typesOf(verdict).join()
 }
 const inTurn = (check: Checker, ...ops: readonly Op[]): string =>
@@ -55,7 +55,7 @@ const subsets = <T>(items: readonly T[]): T[][] =>
   items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
 
 const outcome = fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'fail', 'info')
-const runs = { numRuns: runsOf(1500) }
+const runs = { numRuns: propertyRuns(1500) }
 
 describe('file-contents', () => {
   const relaxed = fileContentsWith({ appends: 'at-least-once', staleMs: 0 })

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
-import { idsGivenTwice } from '../testing/basics.ts'
-import { lines, only } from '../testing/histories.ts'
+import { duplicateIds } from '../testing/basics.ts'
+import { lines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { uniqueIds } from './unique-ids.ts'
 
@@ -68,14 +68,14 @@ test('on random histories the checker finds exactly the duplicate IDs, with mini
     fc.property(histories, (history) => {
       const verdict = uniqueIds(history, unlimited)
       const [anomaly] = verdict.valid === false ? verdict.anomalies : []
-      const expected = idsGivenTwice(history)
+      const expected = duplicateIds(history)
       expect((anomaly?.elements ?? []).toSorted()).toEqual(expected.toSorted())
       if (anomaly === undefined) return
-      expect(idsGivenTwice(only(history, anomaly.ops))).toHaveLength(1)
+      expect(duplicateIds(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
       for (const op of anomaly.ops)
         expect(
-          idsGivenTwice(
-            only(
+          duplicateIds(
+            restrictToOperations(
               history,
               anomaly.ops.filter((o) => o !== op),
             ),

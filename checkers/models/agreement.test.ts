@@ -6,22 +6,22 @@ import type { History } from '../core/history/history.ts'
 import { getObjectModel, type Model } from '../core/model.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import {
-  beginnings,
   bruteForce,
-  only,
   randomHistories,
-  readBy,
+  restrictToOperations,
   type Subject,
+  toModelOperation,
+  withInitialStates,
 } from '../testing/histories.ts'
-import { runsOf } from '../testing/runs.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { collectionSubjects } from '../testing/subjects-collections.ts'
 
 const seed = 20261121
-const numRuns = runsOf(2000)
+const numRuns = propertyRuns(2000)
 
 /** Generates random histories, each paired with the model that it was generated for. */
 const histories = <S>(subject: Subject<S>, most: number) =>
-  beginnings(subject).chain((begun) =>
+  withInitialStates(subject).chain((begun) =>
     randomHistories(begun, most).map((history) => ({ history, model: begun.model })),
   )
 
@@ -37,7 +37,7 @@ describe('the checker agrees with brute force on random histories of a', () => {
           expect(verdict.valid).toBe(linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForce(only(history, ops), model)).toBe(false)
+          expect(bruteForce(restrictToOperations(history, ops), model)).toBe(false)
         }),
         { numRuns, seed },
       )
@@ -51,7 +51,7 @@ const readings = (history: History, model: Model) =>
     index: invoke.index,
     key: invoke.key,
     end: outcome === 'info' ? Number.POSITIVE_INFINITY : completion!.index,
-    op: readBy(model, { invoke, completion, outcome }),
+    op: toModelOperation(model, { invoke, completion, outcome }),
   }))
 
 type Reading = ReturnType<typeof readings>[number]
@@ -77,7 +77,7 @@ describe('dropping operations along with everything that they explain preserves 
             for (const effect of all) if (mayExplain(model, cause, effect)) gone.add(effect)
           const rest = all.filter((one) => !gone.has(one)).map(({ index }) => index)
           if (gone.size > 0 && rest.length > 0) cut++
-          expect(bruteForce(only(history, rest), model)).toBe(true)
+          expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
         }),
         { numRuns, seed },
       )
@@ -95,16 +95,17 @@ describe('a proof becomes linearizable without any group, or any operation that 
           if (verdict.valid !== false) return
           proofs++
           const { ops } = verdict.anomalies[0]
-          const kept = readings(only(history, ops), model)
+          const kept = readings(restrictToOperations(history, ops), model)
           for (const cause of kept) {
             const idle = kept.every((one) => one === cause || !mayExplain(model, cause, one))
             const rest = ops.filter((op) => op !== cause.index)
-            if (idle) expect(bruteForce(only(history, rest), model)).toBe(true)
+            if (idle) expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
           }
           const groups = kept.map(({ op, key }) => getObjectModel(model, key).group?.(op))
           for (const group of groups) {
             const rest = ops.filter((_, at) => group === undefined || groups[at] !== group)
-            if (rest.length < ops.length) expect(bruteForce(only(history, rest), model)).toBe(true)
+            if (rest.length < ops.length)
+              expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
         { numRuns, seed },
@@ -124,7 +125,7 @@ describe('dropping whole groups preserves linearizability for a', () => {
             return group === undefined || ((pick >>> Number(group)) & 1) === 0
           })
           const indexes = rest.map(({ index }) => index)
-          expect(bruteForce(only(history, indexes), model)).toBe(true)
+          expect(bruteForce(restrictToOperations(history, indexes), model)).toBe(true)
         }),
         { numRuns, seed },
       )

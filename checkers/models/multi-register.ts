@@ -17,7 +17,7 @@ import {
   tag,
 } from '../core/model.ts'
 import { describeDeleteArgument } from '../core/results.ts'
-import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 
 export interface MultiRegisterOp {
   /** External reads: the values that the registers must hold before the transaction. */
@@ -46,7 +46,7 @@ export const configure = (settings: Settings = {}): Model<MultiRegisterState, Mu
     name: 'multi-register',
     summary: 'several registers that transactions read and write; each key is checked separately',
     get init(): MultiRegisterState {
-      return { maps: new CanonicalMaps(), values: empty }
+      return { maps: new CanonicalMaps(), values: EMPTY_MAP }
     },
     configure,
     operation: readOperation,

@@ -1,6 +1,6 @@
 /** A priority queue of numbers with `insert`, `extract-min` and `peek`. An extraction returns null if the queue is empty. */
 import { NotInModel } from '../core/model.ts'
-import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
 import type { CollectionOp } from './shared/collection-op.ts'
 
@@ -11,13 +11,13 @@ export interface PriorityQueueState {
 
 const step = (state: PriorityQueueState, op: CollectionOp): PriorityQueueState | undefined => {
   const { maps, counts } = state
-  if (op.f === 'empty') return counts === empty ? state : undefined
+  if (op.f === 'empty') return counts === EMPTY_MAP ? state : undefined
   if (op.f === 'insert') {
     const key = maps.number(op.value)
     return { maps, counts: maps.set(counts, key, (maps.get(counts, key) ?? 0) + 1) }
   }
   const { least } = counts
-  if (counts === empty || (op.f !== 'take' && op.value !== least)) return undefined
+  if (counts === EMPTY_MAP || (op.f !== 'take' && op.value !== least)) return undefined
   if (op.f === 'peek') return state
   const key = maps.number(least)
   const left = maps.get(counts, key)! - 1
@@ -35,7 +35,7 @@ export const configure = createCollectionModel<PriorityQueueState>({
     'a priority queue of numbers with insert, extract-min and peek; each key is checked separately',
   empty: () => {
     const maps: CanonicalMaps = new CanonicalMaps((key) => maps.name(key) as number)
-    return { maps, counts: empty }
+    return { maps, counts: EMPTY_MAP }
   },
   step,
   stateKey: ({ counts }) => counts.id,

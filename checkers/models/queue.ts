@@ -1,6 +1,6 @@
 /** A FIFO queue with `enqueue`, `dequeue` and `peek`. A dequeue returns null if the queue is empty. */
 import { primitive } from '../core/model.ts'
-import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
 import type { CollectionOp } from './shared/collection-op.ts'
 
@@ -30,7 +30,7 @@ export const configure = createCollectionModel<QueueState>({
   name: 'queue',
   summary:
     'a first-in-first-out queue with enqueue, dequeue and peek; each key is checked separately',
-  empty: () => ({ maps: new CanonicalMaps(), items: empty, head: 0, length: 0 }),
+  empty: () => ({ maps: new CanonicalMaps(), items: EMPTY_MAP, head: 0, length: 0 }),
   step,
   stateKey: ({ items, head }) => head * 2 ** 26 + items.id,
   insert: ['enqueue', 'enq'],

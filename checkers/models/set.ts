@@ -13,7 +13,7 @@ import {
   tag,
 } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
-import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { readInitialElements } from './shared/collection-model.ts'
 
 export type SetOp =
@@ -86,7 +86,7 @@ const getExpected = (
 ): CanonicalMap => {
   const known = expected.get(read)
   if (known !== undefined) return known
-  let map = empty
+  let map = EMPTY_MAP
   for (const element of read.elements) map = maps.set(map, maps.number(element), 1)
   expected.set(read, map)
   return map
@@ -138,7 +138,7 @@ export const configure = (settings: Settings = {}): Model<SetState, SetOp> => {
       const maps = new CanonicalMaps()
       const elements = initial.reduce<CanonicalMap>(
         (map, element) => maps.set(map, maps.number(element), 1),
-        empty,
+        EMPTY_MAP,
       )
       return { maps, elements, expected: new Map() }
     },

@@ -1,6 +1,6 @@
 /** A stack with `push`, `pop` and `peek`. A pop returns null if the stack is empty. */
 import { primitive } from '../core/model.ts'
-import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
 import type { CollectionOp } from './shared/collection-op.ts'
 
@@ -26,7 +26,7 @@ const step = (state: StackState, op: CollectionOp): StackState | undefined => {
 export const configure = createCollectionModel<StackState>({
   name: 'stack',
   summary: 'a stack with push, pop and peek; each key is checked separately',
-  empty: () => ({ maps: new CanonicalMaps(), items: empty, height: 0 }),
+  empty: () => ({ maps: new CanonicalMaps(), items: EMPTY_MAP, height: 0 }),
   step,
   stateKey: ({ items }) => items.id,
   insert: ['push'],

@@ -7,7 +7,7 @@ import type { History } from '../core/history/history.ts'
 import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
 import { formatTime } from '../shared/format.ts'
 import { findPhase } from './phases.ts'
-import { precedes } from './tolerance.ts'
+import { completedBefore } from './tolerance.ts'
 
 type Outage = ObservationOf<'outage'>
 
@@ -29,7 +29,9 @@ const rules = {
   /** Final reads wait a limited time for replicas to converge, and an outage uses up part of that time. */
   'final reads': (outage, anomaly, history) => {
     const finalAt = findPhase(history, 'final')
-    return finalAt !== undefined && outage.time > finalAt && !precedes(anomaly, finalAt, history)
+    return (
+      finalAt !== undefined && outage.time > finalAt && !completedBefore(anomaly, finalAt, history)
+    )
   },
 } satisfies Record<string, MayCause>
 

@@ -43,7 +43,7 @@ export const withinTolerance = (check: Checker): Checker =>
     const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && isForced(one))
     if (loss === undefined) return verdict
     const [first, ...rest] = verdict.anomalies.filter((one) =>
-      precedes(one, loss.requestedAt, history),
+      completedBefore(one, loss.requestedAt, history),
     )
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const { type, summary } = verdict.anomalies[0]
@@ -51,7 +51,11 @@ export const withinTolerance = (check: Checker): Checker =>
   }, check)
 
 /** Whether all operations of the proof had completed before a time (ns). O(events) */
-export const precedes = ({ ops, time }: Anomaly, limit: number, history: History): boolean => {
+export const completedBefore = (
+  { ops, time }: Anomaly,
+  limit: number,
+  history: History,
+): boolean => {
   if (ops.length === 0) return time !== undefined && time < limit
   const proof = new Set(ops)
   for (const { invoke, completion } of history.operations())

@@ -8,11 +8,11 @@ import { totalQueue } from '../data-types/total-queue/index.ts'
 import { uniqueIds } from '../data-types/unique-ids.ts'
 import { lines } from '../testing/histories.ts'
 import { type Interleaving, interleavings } from '../testing/interleavings.ts'
-import { runsOf } from '../testing/runs.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { strongEventual } from '../weak-consistency/strong-eventual/index.ts'
 import { splitByKey } from './split-by-key.ts'
 
-const numRuns = runsOf(1000)
+const numRuns = propertyRuns(1000)
 const keys: readonly Key[] = ['x', 'y', 7]
 const few = fc.constantFrom<unknown>(0, 1, { a: 1, b: [2] }, [1, 'a'])
 const some = (pick: number): unknown => [0, 1, { a: 1, b: [2] }, [1, 'a']][pick % 4]

@@ -14,7 +14,7 @@ export const findInitialValue = (
 }
 
 /** Option values for code that constructs a checker directly. Any of them may be omitted. */
-export type Chosen<O extends OptionDeclarations> = Partial<DeclaredValues<O>>
+export type PartialOptions<O extends OptionDeclarations> = Partial<DeclaredValues<O>>
 
 /** Declares options together with the function that makes a checker from their values. */
 export const defineOptions = <const O extends OptionDeclarations>(

@@ -15,7 +15,7 @@ const STARTS = 64
 export type Cycle = readonly number[]
 
 /** Returns one cycle from each of the first `most` cyclic components, and the total number of cyclic components. */
-export const cyclesOf = (
+export const findShortCycles = (
   graph: Digraph,
   most: number,
 ): { readonly cycles: readonly Cycle[]; readonly total: number } => {

@@ -29,10 +29,10 @@ export const defineChecker =
 type Check = (history: History, meter: Meter) => Verdict
 
 /** The reason for an unknown verdict. Reasons for which schism has advice also carry a code. */
-export type Doubt = string | { readonly code: UnknownCode; readonly reason: string }
+export type UnknownReason = string | { readonly code: UnknownCode; readonly reason: string }
 
 /** The reason for an unknown verdict if the named nodes or keys have no final read. */
-export const notReadInTheEnd = (names: readonly string[]): Doubt | undefined =>
+export const missingFinalReads = (names: readonly string[]): UnknownReason | undefined =>
   names.length === 0
     ? undefined
     : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
@@ -43,7 +43,7 @@ export const notReadInTheEnd = (names: readonly string[]): Doubt | undefined =>
  */
 export const makeVerdict = (
   anomalies: readonly (Anomaly | undefined)[],
-  reasons: readonly (Doubt | undefined)[],
+  reasons: readonly (UnknownReason | undefined)[],
   stats: Stats,
   vacuous: string | undefined,
 ): Verdict => {

@@ -1,5 +1,5 @@
 /** Directed graphs in typed arrays. `Edges` collects an edge list, and `digraph` converts it to compressed sparse rows. */
-import { doubled } from '../core/history/typed-arrays.ts'
+import { growArray } from '../core/history/typed-arrays.ts'
 
 /** An unordered edge list. Each relation is one bit, so a set of relations is a bit mask. */
 export class Edges {
@@ -21,9 +21,9 @@ export class Edges {
   add(from: number, to: number, relation: number): void {
     if (from === to) return
     if (this.length === this.from.length) {
-      this.from = doubled(this.from, Int32Array)
-      this.to = doubled(this.to, Int32Array)
-      this.relation = doubled(this.relation, Uint8Array)
+      this.from = growArray(this.from, Int32Array)
+      this.to = growArray(this.to, Int32Array)
+      this.relation = growArray(this.relation, Uint8Array)
     }
     this.from[this.length] = from
     this.to[this.length] = to

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
-  impossible,
+  classifyLevels,
   isolationLevels,
   levelNamed,
-  standing,
+  violatedLevels,
   weakerThan,
 } from './isolation-lattice.ts'
 
@@ -48,7 +48,7 @@ const weakest: readonly (readonly [types: readonly string[], not: readonly strin
 
 describe('the weakest levels that anomalies rule out', () => {
   test.each(weakest)('%s: %s', (types, not) => {
-    expect(standing(types, () => true).not).toEqual(not)
+    expect(classifyLevels(types, () => true).not).toEqual(not)
   })
 })
 
@@ -56,8 +56,8 @@ test('every level is satisfied or violated, and violating a level violates all s
   const types = [...new Set(weakest.flatMap(([some]) => some))]
   fc.assert(
     fc.property(fc.subarray(types), (some) => {
-      const { not, alsoNot, strongest } = standing(some, () => true)
-      const broken = impossible(some)
+      const { not, alsoNot, strongest } = classifyLevels(some, () => true)
+      const broken = violatedLevels(some)
       expect(new Set([...not, ...alsoNot])).toEqual(new Set(broken))
       for (const level of isolationLevels) {
         const weaker = [...weakerThan(level)]
@@ -75,7 +75,7 @@ test('the strongest level implies all others, and all imply the weakest', () => 
 
 test('a level that is neither proven nor violated is undecided', () => {
   const isProven = (level: string): boolean => weakerThan('causal').has(level)
-  expect(standing(['G2-item', 'G-single-item-realtime'], isProven)).toMatchObject({
+  expect(classifyLevels(['G2-item', 'G-single-item-realtime'], isProven)).toMatchObject({
     strongest: ['causal'],
     undecided: ['strong-session-snapshot-isolation', 'strong-read-committed'],
   })

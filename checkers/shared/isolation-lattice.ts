@@ -185,10 +185,10 @@ const weakerLevels = new Map(
 )
 
 /** Whether an anomaly of this type violates the level. */
-export const forbids = (level: string, type: string): boolean => impossible([type]).has(level)
+export const forbids = (level: string, type: string): boolean => violatedLevels([type]).has(level)
 
 /** The levels that anomalies of these types rule out. */
-export const impossible = (types: Iterable<string>): ReadonlySet<string> => {
+export const violatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
   const all = closure([...types], (one) => (Object.hasOwn(general, one) ? general[one]! : []))
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
   const broken = isolationLevels.filter(breaks)
@@ -221,11 +221,11 @@ export interface Standing {
  * @param types the anomalies that were found
  * @param isProven whether the search was complete for a level, so that it holds unless one of `types` violates it
  */
-export const standing = (
+export const classifyLevels = (
   types: Iterable<string>,
   isProven: (level: string) => boolean,
 ): Standing => {
-  const broken = impossible(types)
+  const broken = violatedLevels(types)
   const others = (level: string): string[] =>
     [...weakerThan(level)].filter((weaker) => weaker !== level)
   const isWeakest = (level: string): boolean => !others(level).some((one) => broken.has(one))

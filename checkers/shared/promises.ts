@@ -2,7 +2,7 @@
  * Everything that a system can promise, in one partial order: consistency models of single objects, isolation levels
  * of transactions (`isolation-lattice.ts`), and how often a message takes effect.
  */
-import { impossible, weakerThan } from './isolation-lattice.ts'
+import { violatedLevels, weakerThan } from './isolation-lattice.ts'
 
 /** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` knows finer ones. */
 const isolationLevels = [
@@ -106,7 +106,7 @@ export const findIsolationLevel = (promise: string): IsolationLevel | undefined 
 
 /** The promises that forbid a transactional anomaly, such as `G2-item`. */
 export const forbidding = (anomaly: string): readonly ConsistencyModel[] => {
-  const broken = impossible([anomaly])
+  const broken = violatedLevels([anomaly])
   const levels = isolationLevels.filter((level) => broken.has(level))
   return consistencyModels.filter((promise) => levels.some((level) => implies(promise, level)))
 }

@@ -24,7 +24,7 @@ export interface ReplicaReads {
 }
 
 /** The last position at which a fault was in place or an update pending; -1 if there is none. */
-export const findRest = (history: History): number => {
+export const findQuiescence = (history: History): number => {
   const { type, process, f, value } = history.columns
   const reads = history.fs.map((name) => name === 'read')
   for (let position = history.length - 1; position >= 0; position--) {
@@ -52,7 +52,7 @@ const disturbsRest = (value: unknown): boolean => {
 }
 
 /** The reason why the history never becomes quiescent, if a fault was not healed. */
-export const explainUnrest = (history: History): string | undefined => {
+export const explainUnhealedFault = (history: History): string | undefined => {
   const open = readEpisodes(history).find(({ healedAt }) => healedAt === undefined)
   return open === undefined ? undefined : `the fault ${nameEpisode(open)} was not healed`
 }
@@ -74,7 +74,7 @@ export const GROWING = {
 
 /** The reason why the last reads need not show the final state. */
 export const explainUnsettled = (history: History): string | undefined =>
-  explainUnrest(history) ??
+  explainUnhealedFault(history) ??
   (isCutOff(history) ? 'the run ended before replicas had time to converge' : undefined)
 
 /** The nodes that the history names, sorted. */

@@ -13,7 +13,7 @@ import { NotInModel } from '../core/model.ts'
 import { defineChecker, makeVerdict, unexpectedOperation } from './define-checker.ts'
 import { makeAnomaly } from './format.ts'
 import type { Meter } from './limits.ts'
-import { explainUnrest, findLastFault } from './quiescence.ts'
+import { explainUnhealedFault, findLastFault } from './quiescence.ts'
 
 export interface Step<Value = unknown> {
   readonly f: string
@@ -57,7 +57,7 @@ export const defineRules = <C extends Call>(
     const { time } = history.columns
     const precedes = (end: number, b: Step, byMs: number): boolean =>
       end < b.start && (byMs === 0 || (history.timed && time[b.start]! - time[end]! >= byMs * 1e6))
-    const healed = explainUnrest(history) === undefined ? findLastFault(history) : Infinity
+    const healed = explainUnhealedFault(history) === undefined ? findLastFault(history) : Infinity
     const found = new Map<string, Anomaly>()
     const stats = { keys: 0, reads: 0 }
     let undecided: string | undefined

@@ -1,7 +1,7 @@
 /** Generates histories of a correct bank for tests. `falsified` then corrupts one balance in one read. */
 import fc from 'fast-check'
 import type { EventInput } from '../core/history/history.ts'
-import { play } from './interleavings.ts'
+import { interleave } from './interleavings.ts'
 
 type Balances = Readonly<Record<string, number | null>>
 
@@ -46,7 +46,7 @@ export const banks: fc.Arbitrary<readonly EventInput[]> = fc
   )
   .map((steps) => {
     const states = { x: new Map<string, number>(), y: new Map<string, number>() }
-    return play(steps, {
+    return interleave(steps, {
       threads: 3,
       invoke: ({ call: drawn, key }) => ({ ...drawn, key }),
       perform: (drawn) => perform(states[drawn.key], drawn),

@@ -5,7 +5,7 @@ const operations = (history: History): readonly Operation[] => [...history.opera
 const isOk = ({ outcome }: Operation): boolean => outcome === 'ok'
 
 /** The IDs that were returned more than once. */
-export const idsGivenTwice = (history: History): readonly unknown[] => {
+export const duplicateIds = (history: History): readonly unknown[] => {
   const ids = operations(history)
     .filter(isOk)
     .map(({ completion }) => completion!.value)
@@ -158,7 +158,7 @@ export const heldByTwo = (history: History, leaseMs = Number.POSITIVE_INFINITY):
 }
 
 /** Whether fencing tokens went backwards in real time, or a token was reused by another process or after its release. */
-export const fencedInDisorder = (history: History): boolean => {
+export const hasFencingViolation = (history: History): boolean => {
   type Token = number | string | null
   const tokenOf = ({ completion }: Operation): bigint | null => {
     const value = completion!.value as Token | { readonly token: Token }

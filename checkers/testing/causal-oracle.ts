@@ -15,7 +15,7 @@
 import type { History } from '../core/history/history.ts'
 import { type Primitive, primitive } from '../core/model.ts'
 import casRegister from '../models/cas-register.ts'
-import { readBy } from './histories.ts'
+import { toModelOperation } from './histories.ts'
 
 export interface Op {
   readonly process: number
@@ -30,7 +30,7 @@ export const choices = (history: History): Op[][] => {
   let all: Op[][] = [[]]
   for (const operation of history.operations()) {
     const { invoke, outcome } = operation
-    const op = readBy(casRegister, operation)
+    const op = toModelOperation(casRegister, operation)
     if (op === undefined) continue
     const one: Op = {
       process: invoke.process as number,
@@ -166,7 +166,7 @@ export const pram = (history: History): boolean =>
 export const consistentPrefix = (history: History): boolean =>
   choices(history).some((ops) => {
     const writes = ops.flatMap(({ installed }, at) => (installed === undefined ? [] : [at]))
-    return orders(writes).some((order) => {
+    return permutations(writes).some((order) => {
       if (order.some((b, at) => order.slice(at).some((a) => before(ops, a, b)))) return false
       const value = (key: unknown, length: number): Primitive => {
         const last = order.slice(0, length).findLast((at) => ops[at]!.key === key)
@@ -185,9 +185,9 @@ export const consistentPrefix = (history: History): boolean =>
   })
 
 /** All permutations of a list. */
-export const orders = (all: readonly number[]): number[][] =>
+export const permutations = (all: readonly number[]): number[][] =>
   all.length === 0
     ? [[]]
     : all.flatMap((one) =>
-        orders(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
+        permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
       )

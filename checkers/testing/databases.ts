@@ -1,6 +1,6 @@
 /** Simulates a transactional register database for tests and benchmarks: histories of any length, with optional anomalies. */
 import type { EventInput } from '../core/history/history.ts'
-import { diceOf } from './stores.ts'
+import { seededRandom } from './stores.ts'
 
 export type Step = readonly [f: string, key: unknown, value: unknown]
 
@@ -97,7 +97,7 @@ class Run {
     private readonly emit: (event: EventInput) => void,
   ) {
     const { seed, keys, staleReads = 0, transactions } = database
-    this.dice = diceOf(seed)
+    this.dice = seededRandom(seed)
     this.versions = Array.from({ length: keys }, () => [{ value: null, commit: 0 }])
     this.staleAfter = Array.from({ length: staleReads }, () => this.dice(transactions * 0.7))
     this.staleAfter.sort((a, b) => b - a)

@@ -18,10 +18,10 @@ import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { listAppend } from '../transactions/list-append.ts'
 import { rwRegister } from '../transactions/rw-register.ts'
 import { transactionalHistories } from './isolation-histories.ts'
-import { runsOf } from './runs.ts'
+import { propertyRuns } from './runs.ts'
 import { uniqueHistories } from './unique.ts'
 
-const runs = { seed: 20261218, numRuns: runsOf(300) }
+const runs = { seed: 20261218, numRuns: propertyRuns(300) }
 
 /** Replaces each number with a map that identifies it. `turn` selects one of two key orders. */
 const shaped = (value: unknown, turn: number): unknown => {

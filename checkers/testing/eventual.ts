@@ -5,10 +5,13 @@
 import fc from 'fast-check'
 import { type EventInput, History, type Operation } from '../core/history/history.ts'
 import type { Order } from '../weak-consistency/eventual/cells.ts'
-import { play } from './interleavings.ts'
+import { interleave } from './interleavings.ts'
 
 /** Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable cases. */
-export const departures = (history: History, order: Order = 'realtime'): readonly string[] => {
+export const eventualAnomalies = (
+  history: History,
+  order: Order = 'realtime',
+): readonly string[] => {
   const operations = [...history.operations()]
   const isSet =
     operations.some(({ invoke: { f } }) => f === 'add' || f === 'remove') ||
@@ -168,7 +171,7 @@ export const replicaHistories = (kind: 'set' | 'register'): fc.Arbitrary<History
       const isSet = kind === 'set'
       let state: readonly number[] = []
       const answer = (): unknown => (isSet ? state : (state[0] ?? null))
-      const events = play(steps, {
+      const events = interleave(steps, {
         threads: 4,
         invoke: ({ thread, pick, value }) => {
           const f =

@@ -10,7 +10,7 @@ import {
 } from '../core/history/history.ts'
 import { configureModel, getObjectModel, type Model } from '../core/model.ts'
 import { restrictHistory } from '../shared/minimize.ts'
-import { type Drawn, play } from './interleavings.ts'
+import { type GeneratedCall, interleave } from './interleavings.ts'
 
 /** Parses lines of the form `PROCESS TYPE F[@KEY] [VALUE] [!ERROR]`, where VALUE is JSON: `0 invoke write@x 1`. */
 export const lines = (...text: readonly string[]): History =>
@@ -30,7 +30,7 @@ export const lines = (...text: readonly string[]): History =>
   )
 
 /** Restricts a history to the given operations, which are identified by their invocation indexes. */
-export const only = (history: History, ops: readonly number[]): History => {
+export const restrictToOperations = (history: History, ops: readonly number[]): History => {
   const positions = [...history.columns.index.keys()].filter(
     (at) => history.columns.type[at] === INVOKE && ops.includes(history.columns.index[at]!),
   )
@@ -38,7 +38,7 @@ export const only = (history: History, ops: readonly number[]): History => {
 }
 
 /** Converts an operation of a history into the model's representation. */
-export const readBy = <S, O>(
+export const toModelOperation = <S, O>(
   model: Model<S, O>,
   { invoke, completion, outcome }: Operation,
 ): O | undefined =>
@@ -64,7 +64,7 @@ export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean 
     byKey.set(operation.invoke.key, [...(byKey.get(operation.invoke.key) ?? []), operation])
   return [...byKey].every(([key, operations]) => {
     const todo = operations.flatMap(({ invoke, completion, outcome }) => {
-      const op = readBy(model, { invoke, completion, outcome })
+      const op = toModelOperation(model, { invoke, completion, outcome })
       const end = outcome === 'info' ? Number.POSITIVE_INFINITY : completion!.index
       return op === undefined ? [] : [{ op, start: invoke.index, end }]
     })
@@ -98,18 +98,18 @@ export interface Subject<S> {
   readonly initial: S
   /** An alternative initial state, and the same state in the form of `Settings.initial`. */
   readonly begun?: readonly [state: S, initial: unknown]
-  readonly call: fc.Arbitrary<Drawn>
+  readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the state after the call, and the call's completion. */
   readonly perform: (
     state: S,
-    call: Drawn,
+    call: GeneratedCall,
   ) => { readonly state: S; readonly type: 'ok' | 'fail'; readonly value: unknown }
   /** A wrong answer to the call. */
-  readonly wrong: (call: Drawn, pick: number, type: 'ok' | 'fail') => unknown
+  readonly wrong: (call: GeneratedCall, pick: number, type: 'ok' | 'fail') => unknown
 }
 
 /** Generates either the subject itself, or a variant in which key x starts in the alternative initial state. */
-export const beginnings = <S>(subject: Subject<S>): fc.Arbitrary<Subject<S>> => {
+export const withInitialStates = <S>(subject: Subject<S>): fc.Arbitrary<Subject<S>> => {
   const { model, begun } = subject
   if (begun === undefined) return fc.constant(subject)
   const initials = { x: begun[1] }
@@ -138,7 +138,7 @@ export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitr
       const { initial, begun, model, perform, wrong } = subject
       const states = new Map<string, S>()
       if (begun !== undefined && model.ofKey !== undefined) states.set('x', begun[0])
-      const events = play(steps, {
+      const events = interleave(steps, {
         threads: 3,
         most,
         invoke: ({ key, call }) => ({ ...call, key: key === 0 ? 'y' : 'x' }),

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { type EventInput, History, type Key, type OpType } from '../core/history/history.ts'
 
-export interface Drawn {
+export interface GeneratedCall {
   readonly f: string
   readonly key?: Key
   readonly value: unknown
@@ -17,7 +17,7 @@ interface Pending<C, E> {
   readonly effect: () => E
 }
 
-interface Clients<S, C extends Drawn, E> {
+interface Clients<S, C extends GeneratedCall, E> {
   readonly threads: number
   /** The maximum number of operations to invoke. */
   readonly most?: number
@@ -32,7 +32,7 @@ interface Clients<S, C extends Drawn, E> {
 }
 
 /** Turns steps into events. Each step completes the pending operation of its thread, or else invokes a new one. */
-export const play = <S extends { readonly thread: number }, C extends Drawn, E>(
+export const interleave = <S extends { readonly thread: number }, C extends GeneratedCall, E>(
   steps: readonly (S & { readonly early?: boolean })[],
   { threads, most = steps.length, completes, invoke, perform, complete }: Clients<S, C, E>,
 ): EventInput[] => {
@@ -67,9 +67,9 @@ export const play = <S extends { readonly thread: number }, C extends Drawn, E>(
 }
 
 export interface Interleaving {
-  readonly call: fc.Arbitrary<Drawn>
+  readonly call: fc.Arbitrary<GeneratedCall>
   /** The value of an ok completion. `pick` is a random integer from 0 to 99. */
-  readonly answer: (call: Drawn, pick: number) => unknown
+  readonly answer: (call: GeneratedCall, pick: number) => unknown
   /** The maximum number of events. */
   readonly most: number
   /** Default: 3. */
@@ -92,7 +92,7 @@ export const interleavings = ({
       maxLength: most,
     })
     .map((steps) => {
-      const events = play(steps, {
+      const events = interleave(steps, {
         threads,
         invoke: (step) => step.call,
         perform: () => undefined,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { History } from '../core/history/history.ts'
-import { type Given, type Kind, keeps, kinds } from './isolation-oracle.ts'
+import { type Kind, kinds, type RequiredOrder, satisfiesLevel } from './isolation-oracle.ts'
 import { by, fail, historiesOf, info } from './transactions.ts'
 
 const registers = historiesOf('rw-register').oneByOne
@@ -12,7 +12,7 @@ const init = 'wx1wy1'
  * Anomalies from the literature, each with the strongest level that allows it (Cerone et al. 2015, figure 3; Berenson et al.
  * 1995).
  */
-const known: readonly (readonly [name: string, History, Given, Kind | undefined])[] = [
+const known: readonly (readonly [name: string, History, RequiredOrder, Kind | undefined])[] = [
   ['nothing wrong', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
   ['write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
   [
@@ -60,15 +60,15 @@ const weaker = (kind: Kind): ReadonlySet<Kind> =>
   new Set([kind, ...(implied[kind] ?? []).flatMap((next) => [...weaker(next)])])
 
 test.each(known)('%s: exactly the expected levels hold', (_, one, given, strongest) => {
-  const kept = kinds.filter((kind) => keeps(one, { kind, given }))
+  const kept = kinds.filter((kind) => satisfiesLevel(one, { kind, given }))
   expect(new Set(kept)).toEqual(strongest === undefined ? new Set() : weaker(strongest))
 })
 
 test('an indeterminate write may or may not be read, but a failed write must not be', () => {
   const level = { kind: 'serializable', given: 'realtime' } as const
-  expect(keeps(registers(info('wx1'), 'rx1'), level)).toBe(true)
-  expect(keeps(registers(info('wx1'), 'rx'), level)).toBe(true)
-  expect(keeps(registers(fail('wx1'), 'rx'), level)).toBe(true)
+  expect(satisfiesLevel(registers(info('wx1'), 'rx1'), level)).toBe(true)
+  expect(satisfiesLevel(registers(info('wx1'), 'rx'), level)).toBe(true)
+  expect(satisfiesLevel(registers(fail('wx1'), 'rx'), level)).toBe(true)
   const aborted = registers(fail('wx1'), 'rx1')
-  expect(keeps(aborted, { kind: 'read-committed', given: 'nothing' })).toBe(false)
+  expect(satisfiesLevel(aborted, { kind: 'read-committed', given: 'nothing' })).toBe(false)
 })

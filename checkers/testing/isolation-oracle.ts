@@ -42,18 +42,18 @@ export const kinds = [
 export type Kind = (typeof kinds)[number]
 
 /** The order that transactions must respect in addition to their data dependencies: none, session order, or real time. */
-export type Given = 'nothing' | 'session' | 'realtime'
+export type RequiredOrder = 'nothing' | 'session' | 'realtime'
 
 export interface Level {
   readonly kind: Kind
-  readonly given: Given
+  readonly given: RequiredOrder
 }
 
 /** The state before the first transaction. A missing key starts as null. */
 export type Initial = Readonly<Record<Key, unknown>>
 
 /** Whether a history of lists or registers satisfies an isolation level. */
-export const keeps = (history: History, level: Level, initial: Initial = {}): boolean =>
+export const satisfiesLevel = (history: History, level: Level, initial: Initial = {}): boolean =>
   choices(history).some((txns) => new Orders(level, initial).some(txns, []))
 
 /** Lists the committed transactions, once for each subset of the indeterminate ones, whose reads are unknown and are dropped. */

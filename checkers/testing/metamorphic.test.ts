@@ -7,10 +7,10 @@ import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History, type HistoryEvent } from '../core/history/history.ts'
 import { levels } from '../weak-consistency/spectrum/levels.ts'
-import { runsOf } from './runs.ts'
+import { propertyRuns } from './runs.ts'
 import { uniqueHistories } from './unique.ts'
 
-const runs = { seed: 20261121, numRuns: runsOf(150) }
+const runs = { seed: 20261121, numRuns: propertyRuns(150) }
 const histories = uniqueHistories(9, { unknown: 20, wrong: 15, tells: true })
 const judge = (level: (typeof levels)[number], history: History): Verdict['valid'] =>
   level.plugin.check(history, unlimited).valid

@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { only } from './histories.ts'
+import { restrictToOperations } from './histories.ts'
 
 /** Asserts that each proof reproduces its anomaly on its own, and no longer does if any one operation is removed. */
 export const expectMinimalProofs = (history: History, check: Checker): void => {
@@ -11,7 +11,7 @@ export const expectMinimalProofs = (history: History, check: Checker): void => {
   }
   for (const { type, ops } of anomaliesOf(history)) {
     const departs = (some: readonly number[]): boolean =>
-      anomaliesOf(only(history, some)).some((one) => one.type === type)
+      anomaliesOf(restrictToOperations(history, some)).some((one) => one.type === type)
     expect(departs(ops)).toBe(true)
     for (const op of ops) expect(departs(ops.filter((other) => other !== op))).toBe(false)
   }

@@ -151,7 +151,7 @@ const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
     else if (kind > 2) {
       const right = of.show(mine.state as never)
       const state = fate < 4 ? of.wrong[fate % of.wrong.length] : right
-      if (same(state) !== same(right)) wrong.add(events.length)
+      if (canonicalState(state) !== canonicalState(right)) wrong.add(events.length)
       const updates = mine.known.map((one) => one.id).toReversed()
       events.push({ ...at, type: 'invoke', f: 'read', value: null })
       events.push({ ...at, type: 'ok', f: 'read', value: { updates, state } })
@@ -177,7 +177,7 @@ const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
 }
 
 /** A canonical string for comparing states. Lists are treated as sets. */
-export const same = (state: unknown): string => {
+export const canonicalState = (state: unknown): string => {
   if (Array.isArray(state)) return JSON.stringify([...new Set(state as number[])].toSorted())
   if (typeof state !== 'object' || state === null) return String(state)
   return JSON.stringify(Object.entries(state).toSorted())

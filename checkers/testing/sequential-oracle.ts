@@ -1,7 +1,7 @@
 /** A brute-force test oracle for sequential consistency (Lamport 1979). */
 import type { History, Key } from '../core/history/history.ts'
 import { getObjectModel, type Model } from '../core/model.ts'
-import { readBy } from './histories.ts'
+import { toModelOperation } from './histories.ts'
 
 interface Op<O> {
   readonly op: O
@@ -16,10 +16,10 @@ interface Op<O> {
  * Example: process 0 writes x and reads y, while process 1 writes y and reads x. Every interleaving starts with a write, so
  * the two reads cannot both return the initial value. The search is exponential, and is practical up to about 10 operations.
  */
-export const sequentialByForce = <S, O>(history: History, model: Model<S, O>): boolean => {
+export const bruteForceSequential = <S, O>(history: History, model: Model<S, O>): boolean => {
   const processes = new Map<unknown, Op<O>[]>()
   for (const operation of history.operations()) {
-    const op = readBy(model, operation)
+    const op = toModelOperation(model, operation)
     if (op === undefined) continue
     const { process, key } = operation.invoke
     const object = model.partition?.(op, key)

@@ -9,7 +9,7 @@
  */
 import type { History } from '../core/history/history.ts'
 import type { Primitive } from '../core/model.ts'
-import { choices, type Op, observes, orders } from './causal-oracle.ts'
+import { choices, type Op, observes, permutations } from './causal-oracle.ts'
 
 /** `source` holds the index of the write that each operation observed: -1 for the initial value, undefined for a plain write. */
 interface Explained {
@@ -84,7 +84,7 @@ const sources = (ops: readonly Op[]): (number | undefined)[][] =>
 const explains = (explained: Explained, session: number, guarantee: Guarantee): boolean => {
   const { ops } = explained
   const all = ops.flatMap((op, at) => (writes(op) ? [at] : []))
-  return orders(all).some((order) => {
+  return permutations(all).some((order) => {
     const pairs = all.flatMap((a) =>
       all.flatMap((b) => (guarantee.paired(explained, a, b, session) ? [[a, b] as const] : [])),
     )

@@ -12,7 +12,7 @@ interface Op {
  * 1, write 2, read 1 is 2-atomic but not 1-atomic.
  * @param early Δ in nanoseconds: each read is treated as invoked this much earlier. If absent, event indexes serve as times.
  */
-export const staleByForce = (history: History, k: number, early?: number): boolean => {
+export const bruteForceKAtomic = (history: History, k: number, early?: number): boolean => {
   const at = (event: { readonly index: number; readonly time: number }): number =>
     early === undefined ? event.index : event.time
   const ops = [...history.operations()].flatMap(({ invoke, completion, outcome }) => {

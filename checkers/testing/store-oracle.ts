@@ -40,7 +40,7 @@ const returns = (steps: readonly Step[], snapshot: State): boolean => {
   })
 }
 
-export const hasRun = (history: History, level: StoreLevel): boolean => {
+export const hasValidExecution = (history: History, level: StoreLevel): boolean => {
   const { hasSnapshots, order } = storeLevels[level]
   const all = [...history.operations()]
     .filter(({ outcome }) => outcome !== 'fail')

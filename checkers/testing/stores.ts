@@ -32,7 +32,7 @@ export interface Size {
 
 /** Generates a history of one store. The same seed gives the same history, and all written values are unique. */
 export const storeHistory = (kind: StoreKind, seed: number, size: Size): History => {
-  const dice = diceOf(seed)
+  const dice = seededRandom(seed)
   const store = storeOf(kind, size, dice)
   const events: EventInput[] = []
   const open = new Map<number, Open>()
@@ -156,7 +156,7 @@ const replicatedStore = (
 const newer = (a: Write, b: Write): boolean =>
   a.timestamp > b.timestamp || (a.timestamp === b.timestamp && a.process > b.process)
 
-export const diceOf = (seed: number): Dice => {
+export const seededRandom = (seed: number): Dice => {
   let state = (seed ^ 0x9e3779b9) >>> 0
   return (below) => {
     state = (state + 0x6d2b79f5) >>> 0

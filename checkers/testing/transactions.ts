@@ -24,14 +24,14 @@ export const microOperations = (type: DataType, text: string): readonly MicroOpe
   })
 
 /** The value of the invocation, in which the results of reads are still null. */
-export const asked = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
+export const invocationValue = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
   value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
 
 /** Returns history builders for one data type. */
 export const historiesOf = (type: DataType) => {
   const event = ({ text, process }: Txn, at: number, kind: EventInput['type']): EventInput => {
     const value = microOperations(type, text)
-    const told = kind === 'ok' ? value : asked(value)
+    const told = kind === 'ok' ? value : invocationValue(value)
     return { type: kind, process: process ?? at, f: 'txn', value: told }
   }
   const ending = (txn: Txn, at: number): EventInput[] =>

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
-import { play } from './interleavings.ts'
+import { interleave } from './interleavings.ts'
 import type { CollectionKind } from './subjects-collections.ts'
 
 /** The percentages of corrupted results and of indeterminate operations. */
@@ -38,7 +38,7 @@ export const uniqueHistories = (
     .map((steps) => {
       const items: number[] = []
       let inserted = 0
-      const events = play(steps, {
+      const events = interleave(steps, {
         threads: 4,
         most,
         completes: unknown === 0,

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
-import { play } from './interleavings.ts'
+import { interleave } from './interleavings.ts'
 import { casSubject } from './subjects.ts'
 
 /** `unknown` and `wrong` are the percentages of indeterminate operations and of wrong results. */
@@ -37,7 +37,7 @@ export const uniqueHistories = (
     .map((steps) => {
       const values = new Map<string, number | null>()
       let installed = 0
-      const events = play(steps, {
+      const events = interleave(steps, {
         threads: 4,
         most,
         invoke: ({ f, key: drawn, expects, pick }) => {

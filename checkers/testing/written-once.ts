@@ -1,7 +1,7 @@
 /** For tests: random transactions on three registers, each of which is written once at most. */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
-import { asked, microOperations } from './transactions.ts'
+import { invocationValue, microOperations } from './transactions.ts'
 
 /** Each read returns 1 or nil at random. Some transactions fail, and some overlap all later ones. */
 export const writtenOnceHistories: fc.Arbitrary<History> = fc
@@ -30,7 +30,7 @@ export const writtenOnceHistories: fc.Arbitrary<History> = fc
         ...fresh.map((key) => `w${key}1`),
       ]
       const value = microOperations('rw-register', text.join(' '))
-      all.push({ process, type: 'invoke', f: 'txn', value: asked(value) })
+      all.push({ process, type: 'invoke', f: 'txn', value: invocationValue(value) })
       const completion: EventInput = { process, type, f: 'txn', value }
       if (overlaps) open.add(process)
       if (overlaps) late.push(completion)

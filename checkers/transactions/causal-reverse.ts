@@ -10,11 +10,17 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { type History, OK } from '../core/history/history.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { Meter } from '../shared/limits.ts'
-import { type Accesses, accesses, unread, writtenOnce } from './isolation/accesses.ts'
+import { type Accesses, accesses, vacuousReason, writtenOnce } from './isolation/accesses.ts'
 import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
 import { formatKey, indexesOf, operation } from './isolation/describe.ts'
 import { precedes } from './isolation/orders.ts'
-import { asTransactions, isPlain, rowOf, rowsOf, strangeOperation } from './isolation/plain.ts'
+import {
+  asTransactions,
+  isPlain,
+  rowOf,
+  rowsOf,
+  unexpectedPlainOperation,
+} from './isolation/plain.ts'
 
 const most = 10
 
@@ -37,7 +43,7 @@ const withMissed = (history: History, meter: Meter): History => {
   return asTransactions(history, (operation) => {
     const { f, value } = operation.invoke
     if (f === 'write') return [['w', rowOf(value), true]]
-    if (f !== 'read') throw strangeOperation(operation, '"read" or "write"')
+    if (f !== 'read') throw unexpectedPlainOperation(operation, '"read" or "write"')
     const rows = rowsOf(operation)
     if (rows === undefined) return []
     const seen = new Set(rows.map(rowOf))
@@ -105,7 +111,7 @@ export const causalReverse = definePerKeyChecker('causal-reverse', (history, met
   const shown = found
     .slice(0, most)
     .map((reverse) => describeReverse(transactions, writer, reverse))
-  return makeVerdict(shown, [doubt], stats, unread(transactions))
+  return makeVerdict(shown, [doubt], stats, vacuousReason(transactions))
 })
 
 export default {

@@ -8,7 +8,7 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History } from '../core/history/history.ts'
 import { NONE } from '../core/history/typed-arrays.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
-import { type Accesses, accesses, unread } from './isolation/accesses.ts'
+import { type Accesses, accesses, vacuousReason } from './isolation/accesses.ts'
 import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
 import {
   describeDuplicateWrites,
@@ -17,7 +17,7 @@ import {
   indexesOf,
   operation,
 } from './isolation/describe.ts'
-import { asTransactions, isPlain, rowsOf, strangeOperation } from './isolation/plain.ts'
+import { asTransactions, isPlain, rowsOf, unexpectedPlainOperation } from './isolation/plain.ts'
 import { Writers } from './isolation/writers.ts'
 
 const most = 10
@@ -37,7 +37,7 @@ const withRows = (history: History): History => {
   return asTransactions(history, (operation) => {
     const { f, value } = operation.invoke
     if (f === 'write') return all.map((row) => ['w', row, value])
-    if (f !== 'read') throw strangeOperation(operation, '"read" or "write"')
+    if (f !== 'read') throw unexpectedPlainOperation(operation, '"read" or "write"')
     return (rowsOf(operation) ?? []).map((found, row) => ['r', row, found])
   })
 }
@@ -121,7 +121,7 @@ export const dirtyReads = definePerKeyChecker('dirty-read', (history, meter) => 
   }
   const shown = [...dirty.slice(0, most), ...mixed.slice(0, most)].map((one) => one())
   const doubt = describeDuplicateWrites(transactions, writers, 'write')
-  return makeVerdict(shown, [doubt], stats, unread(transactions))
+  return makeVerdict(shown, [doubt], stats, vacuousReason(transactions))
 })
 
 export default {

@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { by, fail, historiesOf, info } from '../testing/transactions.ts'
-import { judged } from '../testing/verdicts.ts'
+import { summarizeVerdict } from '../testing/verdicts.ts'
 import { listAppend } from './list-append.ts'
 
 const { concurrent, oneByOne } = historiesOf('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
-  judged(listAppend(level)(history, unlimited))
+  summarizeVerdict(listAppend(level)(history, unlimited))
 
 interface Case {
   readonly name: string

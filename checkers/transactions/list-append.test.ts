@@ -5,13 +5,13 @@ import { type EventInput, History } from '../core/history/history.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { transactionalHistories } from '../testing/isolation-histories.ts'
 import { fail, historiesOf, type Txn } from '../testing/transactions.ts'
-import { judged } from '../testing/verdicts.ts'
+import { summarizeVerdict } from '../testing/verdicts.ts'
 import { listAppend } from './list-append.ts'
 
 const { concurrent, oneByOne } = historiesOf('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
-  judged(listAppend(level)(history, unlimited))
+  summarizeVerdict(listAppend(level)(history, unlimited))
 
 describe('an anomaly report', () => {
   test('has a summary with a reason for each step, and edges between operations', () => {
@@ -191,8 +191,9 @@ test("a fractured read is found even if the list ends with the reader's own appe
 
 test('reads are checked against the initial elements of a list', () => {
   const at = (...txns: readonly string[]) =>
-    judged(listAppend('serializable', { initials: { x: [8, 9] } })(oneByOne(...txns), unlimited))
-      .types
+    summarizeVerdict(
+      listAppend('serializable', { initials: { x: [8, 9] } })(oneByOne(...txns), unlimited),
+    ).types
   expect(at('rx89ax1ry', 'rx891')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])
   expect(at('ax1ay1', 'rx89ry1')).toEqual(['G-single-item'])

@@ -4,14 +4,14 @@ import { History } from '../core/history/history.ts'
 import multiRegister from '../models/multi-register.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { by, fail, historiesOf } from '../testing/transactions.ts'
-import { judged } from '../testing/verdicts.ts'
+import { summarizeVerdict } from '../testing/verdicts.ts'
 import type { Source } from './isolation/register/order.ts'
 import { rwRegister } from './rw-register.ts'
 
 const { concurrent, oneByOne } = historiesOf('rw-register')
 
 const judge = (history: History, sources: readonly Source[] = []) =>
-  judged(rwRegister('strict-serializable', sources)(history, unlimited))
+  summarizeVerdict(rwRegister('strict-serializable', sources)(history, unlimited))
 
 interface Case {
   readonly name: string
@@ -162,7 +162,7 @@ const cases: readonly Case[] = [
 /** For each level: 'kept' if it holds, otherwise the anomaly types. */
 const levelsOf = (history: History, ...levels: readonly string[]) =>
   levels.map((level) => {
-    const { types } = judged(rwRegister(level)(history, unlimited))
+    const { types } = summarizeVerdict(rwRegister(level)(history, unlimited))
     return types.length === 0 ? 'kept' : types.join()
   })
 
@@ -212,7 +212,7 @@ describe('a stale read', () => {
 test('reads are checked against default and per-key initial values', () => {
   const initials = { initial: 0, initials: { y: 7 } }
   const at = (...txns: readonly string[]) =>
-    judged(rwRegister('serializable', [], initials)(oneByOne(...txns), unlimited)).types
+    summarizeVerdict(rwRegister('serializable', [], initials)(oneByOne(...txns), unlimited)).types
   expect(at('rx0ry7wx1', 'rx1')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])
   expect(at('wx1wy1', 'rx0ry1')).toEqual(['G-single-item'])

@@ -9,7 +9,7 @@
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import { type Accesses, accesses, unread, writtenOnce } from './isolation/accesses.ts'
+import { type Accesses, accesses, vacuousReason, writtenOnce } from './isolation/accesses.ts'
 import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
 import { formatKey, indexesOf, operation } from './isolation/describe.ts'
 
@@ -69,7 +69,7 @@ export const writeSkew = defineChecker('write-skew', (history, meter) => {
   const skews = doubt === undefined ? skewsIn(transactions, writer, all) : []
   const pairs = { transactions: transactions.size, 'write-skew': skews.length }
   const shown = skews.slice(0, most).map((skew) => describeSkew(transactions, skew))
-  return makeVerdict(shown, [doubt], pairs, unread(transactions))
+  return makeVerdict(shown, [doubt], pairs, vacuousReason(transactions))
 })
 
 export default {

@@ -3,14 +3,14 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
 import casRegister from '../models/cas-register.ts'
-import { bruteForce, only, randomHistories } from '../testing/histories.ts'
+import { bruteForce, randomHistories, restrictToOperations } from '../testing/histories.ts'
 import { type Level, type LevelName, levels } from '../testing/levels.ts'
-import { runsOf } from '../testing/runs.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { casSubject } from '../testing/subjects.ts'
 import { weakHistories } from '../testing/weak-histories.ts'
 
 const seed = 20261121
-const runs = runsOf(400)
+const runs = propertyRuns(400)
 const names = Object.keys(levels) as LevelName[]
 
 const shapes = {
@@ -50,7 +50,7 @@ const expectSmallest = (
   holds: (history: History) => boolean,
 ): void => {
   expect(summary).not.toContain('undefined')
-  const proof = only(history, ops)
+  const proof = restrictToOperations(history, ops)
   expect(holds(proof)).toBe(false)
   const judged = type === 'thin-air-read' ? proof : asWrites(proof)
   expect(holds(judged)).toBe(false)
@@ -63,7 +63,7 @@ const expectSmallest = (
     )
       continue
     const rest = ops.filter((other) => other !== index)
-    expect(holds(only(judged, rest))).toBe(true)
+    expect(holds(restrictToOperations(judged, rest))).toBe(true)
   }
 }
 

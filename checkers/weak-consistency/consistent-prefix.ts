@@ -13,7 +13,7 @@ import type { Model, RegisterSettings } from '../core/model.ts'
 import casRegister from '../models/cas-register.ts'
 import { type Registers, registers } from '../shared/registers/registers.ts'
 import { sequential } from '../strong-consistency/sequential/index.ts'
-import { act, actor } from './causality/describe-operation.ts'
+import { describeAction, describeProcess } from './causality/describe-operation.ts'
 import { sessionsOf, THIN_AIR, withWitnesses } from './causality/sessions.ts'
 
 /** Returns the checker for a register model, or the reason why another model is not supported. */
@@ -62,7 +62,9 @@ const describeAnomaly = (
   const all = registers(history, settings)
   const { rows, invented } = proofRows(all, new Set(anomaly.ops))
   const ops = rows.map((row) => history.columns.index[all.start[row]!]!)
-  const deeds = rows.map((row) => `${actor(all, row)} ${act(all, row)}`).join('; ')
+  const deeds = rows
+    .map((row) => `${describeProcess(all, row)} ${describeAction(all, row)}`)
+    .join('; ')
   if (invented || anomaly.type === 'thin-air-read') {
     const summary = `${deeds}: a value that nothing can have left there before`
     return { type: 'thin-air-read', summary, ops }

@@ -10,13 +10,13 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'
-import { both } from './causality/finding.ts'
+import { mergeFound } from './causality/finding.ts'
 import { findUnreadWrites } from './causality/own-reads.ts'
 import { findThinAir } from './causality/patterns.ts'
 
 export default {
   summary: 'a session sees its own writes',
   ...defineLevel((sessions, meter) =>
-    both(findThinAir(sessions), findUnreadWrites(sessions, meter)),
+    mergeFound(findThinAir(sessions), findUnreadWrites(sessions, meter)),
   ),
 } satisfies CheckerPlugin

@@ -6,7 +6,7 @@ import { defined } from '../../results/defined.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { isInside, relativePath } from '../../results/platform.ts'
 import type { RunSpec } from '../../results/run.ts'
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import { mapPaths } from '../../results/user-system.ts'
 import { compareVersions, findVersion, versionsOf } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
@@ -106,7 +106,7 @@ export const measureBuilds =
 
 const makeJob = async ({ version, image, commit }: Build, options: BuildOptions): Promise<Job> => {
   // Use a random seed: the finding's own seed is more likely to reproduce it, and would inflate the measured rate.
-  const spec = { ...options.spec, seed: randomInt(LARGEST_SEED) }
+  const spec = { ...options.spec, seed: randomInt(MAX_SEED) }
   const keep = 'unless-valid'
   if (commit !== undefined)
     return {

@@ -7,10 +7,10 @@ import { CAMPAIGN_FILE, type CampaignFinding, type CampaignRecord } from '../../
 import { defined } from '../../results/defined.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { writeWhole } from '../../results/store.ts'
+import { writeAtomically } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
-import { failuresOf, UsageError } from '../errors.ts'
+import { catchMessages, UsageError } from '../errors.ts'
 import { describeRun, type RunResult } from '../executor/executor.ts'
 import { reproduces } from '../executor/reproduction.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
@@ -249,7 +249,9 @@ export class Campaign {
     })
     addPoint(record)
     record.runsAnHour = measureRate(record, this.earlier.tookMs)
-    const [failure] = failuresOf(() => writeWhole(folder, CAMPAIGN_FILE, JSON.stringify(record)))
+    const [failure] = catchMessages(() =>
+      writeAtomically(folder, CAMPAIGN_FILE, JSON.stringify(record)),
+    )
     if (failure !== undefined && failure !== this.saveFailure) warn(failure)
     this.saveFailure = failure
   }

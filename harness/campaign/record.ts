@@ -1,7 +1,7 @@
 /** Starts, continues and describes the record of a campaign. */
 import { type CampaignRecord, readCampaign } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import { optionName, parameterNames } from '../../results/run-parameters.ts'
 import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
@@ -137,8 +137,8 @@ export const describeProgress = (
   }
   const open = findings.filter(({ state }) => state === 'open').length
   return (
-    `${counted(countRuns(record) - countRuns(before), 'new run')} (${runsAnHour} an hour): ${describeOutcomes(counts)}; ` +
-    `${counted(repeats - before.repeats, 'repetition')}; ${situations.length} situations; ` +
+    `${pluralize(countRuns(record) - countRuns(before), 'new run')} (${runsAnHour} an hour): ${describeOutcomes(counts)}; ` +
+    `${pluralize(repeats - before.repeats, 'repetition')}; ${situations.length} situations; ` +
     `findings: ${open} open, ${findings.length - open} closed`
   )
 }

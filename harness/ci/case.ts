@@ -53,7 +53,7 @@ export const chooseCaseCluster = (
 }
 
 /** Runs `work` and prefixes its UsageErrors with the place. */
-export const withPlace = async <T>(place: string, work: () => T | Promise<T>): Promise<T> => {
+export const withErrorPrefix = async <T>(place: string, work: () => T | Promise<T>): Promise<T> => {
   try {
     return await work()
   } catch (error) {

@@ -15,9 +15,9 @@ import { isSeeded } from '../minimize/finding.ts'
 import { mapFiles, specifyFiles } from '../run/own-files.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
-import { formatCode, isPartOf, listCode, listTextOptions, warnOfRights } from '../run/trust.ts'
+import { formatCode, isPartOf, listCode, listTextOptions, privilegeWarning } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
-import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
+import { type Case, type CaseContext, chooseCaseCluster, withErrorPrefix } from './case.ts'
 import type { Entry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
@@ -28,7 +28,7 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
   const cases: Case[] = []
   for (const [nth, entry] of config.runs.entries())
     for (const { given, promise } of entry.system)
-      await withPlace(`${source}: runs.${nth}`, async () => {
+      await withErrorPrefix(`${source}: runs.${nth}`, async () => {
         const moved = moveFiles(entry, context.resolvePath)
         const system = await resolveEntrySystem(given, listFiles(moved), context)
         own.push(system)
@@ -40,7 +40,7 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
       })
   const found: Case[] = []
   for (const folder of listFindingFolders(context))
-    await withPlace(`${source}: ${folder}`, async () => {
+    await withErrorPrefix(`${source}: ${folder}`, async () => {
       found.push(await makeFindingCase(folder, own, cases, context))
     })
   return withUniqueNames([...found, ...cases])
@@ -168,7 +168,7 @@ const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Ca
   const what = missing.some(({ statements }) => statements) ? 'its plan' : 'it'
   throw new UsageError(
     `this finding runs code that the configuration does not name (${missing.map(formatCode).join(' ')}): ` +
-      `if you trust it, add an entry of ${run.system} with ${what} to "runs"${warnOfRights(missing)}`,
+      `if you trust it, add an entry of ${run.system} with ${what} to "runs"${privilegeWarning(missing)}`,
   )
 }
 

@@ -9,7 +9,7 @@ import { parseOption } from '../../checkers/core/options.ts'
 import {
   type EntryName,
   entryName,
-  LARGEST_SEED,
+  MAX_SEED,
   type ParameterName,
   parameterNames,
   parseParameter,
@@ -72,7 +72,7 @@ export const ciSettings = {
 const whole = ({ min, max }: { readonly min: number; readonly max: number }) =>
   z.number().int().min(min).max(max)
 
-const seed = whole({ min: 0, max: LARGEST_SEED })
+const seed = whole({ min: 0, max: MAX_SEED })
 
 const promise = { promise: z.string().exactOptional() }
 const systemKinds = [

@@ -1,10 +1,10 @@
 /** Reports the events of a CI run while it runs: as JSON lines for programs, and as text for users. */
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { lineOf } from '../../results/ci/console.ts'
+import { formatCaseLine } from '../../results/ci/console.ts'
 import { type CaseRecord, type CiRecord, ciFiles } from '../../results/ci/record.ts'
 import type { Outcome, Reason } from '../../results/outcome.ts'
-import { attempt, writeWhole } from '../../results/store.ts'
+import { withFileError, writeAtomically } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Progress } from '../run/progress.ts'
 
@@ -57,7 +57,7 @@ export class Events {
     private readonly print: (line: string) => void,
   ) {
     this.path = join(folder, ciFiles.events)
-    writeWhole(folder, ciFiles.events, '')
+    writeAtomically(folder, ciFiles.events, '')
   }
 
   readonly emit = (event: CiEvent): void => {
@@ -71,7 +71,7 @@ export class Events {
   private write(line: string): void {
     if (this.failure !== undefined) return
     try {
-      attempt(this.path, 'cannot be written', () => appendFileSync(this.path, line))
+      withFileError(this.path, 'cannot be written', () => appendFileSync(this.path, line))
     } catch (error) {
       this.failure = classifyError(error)
     }
@@ -93,7 +93,7 @@ const describeEvent = (event: CiEvent): string | undefined => {
       return `repeated   ${event.name}: ${event.outcome}`
     case 'case-end':
       // There may be thousands, so the final report summarizes them.
-      return event.case.result === 'not-run' ? undefined : lineOf(event.case)
+      return event.case.result === 'not-run' ? undefined : formatCaseLine(event.case)
     case 'end':
       return undefined
   }

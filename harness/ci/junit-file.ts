@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { type CaseRecord, listConclusions } from '../../results/ci/record.ts'
 import { exitCodeOf } from '../../results/outcome.ts'
-import { attempt } from '../../results/store.ts'
+import { withFileError } from '../../results/store.ts'
 import { wallTime } from '../clock.ts'
 import { version } from '../version.ts'
 
@@ -14,7 +14,7 @@ export class JUnitFile {
 
   /** @throws StoreError if the file cannot be created */
   constructor(private readonly path: string) {
-    attempt(path, 'cannot be written', () => mkdirSync(dirname(path), { recursive: true }))
+    withFileError(path, 'cannot be written', () => mkdirSync(dirname(path), { recursive: true }))
     this.fill('')
   }
 
@@ -37,6 +37,6 @@ export class JUnitFile {
   }
 
   private fill(text: string): void {
-    attempt(this.path, 'cannot be written', () => writeFileSync(this.path, text))
+    withFileError(this.path, 'cannot be written', () => writeFileSync(this.path, text))
   }
 }

@@ -1,6 +1,6 @@
 /** Runs a matrix of cases and creates its record. */
 import { hostname } from 'node:os'
-import { type CiRecord, countsOf, listConclusions } from '../../results/ci/record.ts'
+import { type CiRecord, countByResult, listConclusions } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
 import { exitCodeOf, INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { wallTime } from '../clock.ts'
@@ -68,7 +68,7 @@ export const runMatrix = async (options: Matrix): Promise<CiRecord> => {
   ]
   const results = { matrix: all.length, unfinished, problems, cases: records }
   const code = exitCodeOf(listConclusions(results))
-  emit({ event: 'end', code, counts: countsOf(records) })
+  emit({ event: 'end', code, counts: countByResult(records) })
   return {
     version: 1,
     schism: version,

@@ -11,7 +11,7 @@ import {
   listConclusions,
   readCiRecord,
 } from '../../results/ci/record.ts'
-import { foldersOf } from '../../results/finding.ts'
+import { listSubfolders } from '../../results/finding.ts'
 import { exitCodeOf, type Reason } from '../../results/outcome.ts'
 import { relativePath } from '../../results/platform.ts'
 import { UsageError } from '../errors.ts'
@@ -26,7 +26,7 @@ export interface StoredCi {
 /** Reads the records in these folders or in their subfolders. @throws UsageError, StoreError */
 export const readRecords = (folders: readonly string[]): readonly StoredCi[] =>
   folders.flatMap((folder) => {
-    const found = ['', ...foldersOf(folder)]
+    const found = ['', ...listSubfolders(folder)]
       .map((name) => join(folder, name))
       .filter((one) => existsSync(join(one, ciFiles.record)))
     if (found.length === 0)

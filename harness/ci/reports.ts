@@ -10,7 +10,7 @@ import { type CiRecord, ciFiles, listConclusions } from '../../results/ci/record
 import { SUMMARY_BYTES, summary } from '../../results/ci/summary.ts'
 import { tap } from '../../results/ci/tap.ts'
 import { type Conclusion, conclude, type Reason } from '../../results/outcome.ts'
-import { attempt, writeWhole } from '../../results/store.ts'
+import { withFileError, writeAtomically } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
 
 /** Format of the final output: text, the JSON record, or TAP. With `events`, everything was printed before. */
@@ -18,7 +18,7 @@ export type OutputFormat = 'text' | 'json' | 'tap' | 'events'
 
 /** @throws StoreError if the folder cannot be created */
 export const makeFolder = (folder: string): void => {
-  attempt(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+  withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
 }
 
 /**
@@ -31,7 +31,8 @@ export const publishReports = (
   how: OutputFormat,
   env: Readonly<Record<string, string | undefined>>,
 ): readonly Conclusion[] => {
-  const write = (name: string, textOf: () => string) => () => writeWhole(folder, name, textOf())
+  const write = (name: string, textOf: () => string) => () =>
+    writeAtomically(folder, name, textOf())
   const failures = [
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
     write(ciFiles.junit, () => junit(record)),
@@ -59,7 +60,7 @@ export const publishReports = (
 const stepSummary = (record: CiRecord, page: string | undefined): void => {
   if (page === undefined || page === '') return
   const written = existsSync(page) ? statSync(page).size : 0
-  attempt(page, 'cannot be written', () =>
+  withFileError(page, 'cannot be written', () =>
     appendFileSync(page, summary(record, Math.max(0, SUMMARY_BYTES - written))),
   )
 }

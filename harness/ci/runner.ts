@@ -8,7 +8,7 @@ import { hasReason, INTERRUPTION, isInfrastructure } from '../../results/outcome
 import { withInterval } from '../../results/violation-share.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { measureReproduction, repetitionsOf } from '../executor/reproduction.ts'
-import { keepBusy } from '../promises.ts'
+import { runConcurrently } from '../promises.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
@@ -45,7 +45,7 @@ const inBatches = async (
 ): Promise<void> => {
   for (const batch of groupByCluster(all)) {
     let next = 0
-    await keepBusy(
+    await runConcurrently(
       () => executor.backlog(batch[0]!.one.run.cluster),
       () => (next < batch.length ? step(batch[next++]!) : undefined),
     )

@@ -5,8 +5,8 @@ import chalk from 'chalk'
 import { type CampaignRecord, campaignsIn } from '../../results/campaign.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
-import { counted } from '../../results/report/text.ts'
-import { attempt, files } from '../../results/store.ts'
+import { pluralize } from '../../results/report/text.ts'
+import { files, withFileError } from '../../results/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { countRuns, describeConfiguration, openRecord } from '../campaign/record.ts'
 import { classifyError } from '../classify-error.ts'
@@ -51,7 +51,7 @@ export const campaignCommand = defineCommand({
       const folder = join(campaignsIn(store), name)
       const configuration = describeConfiguration(hunt, readInputs(listUserFiles(hunt)))
       const record = openRecord(folder, name, configuration, warn)
-      attempt(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+      withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
       record.nextSeed = args.parameters.seed ?? record.nextSeed
       if (queue) record.queue = queue.shownAddress
       const listWorkers = queue && (() => queue.listWorkers())
@@ -69,7 +69,7 @@ export const campaignCommand = defineCommand({
       else {
         printFindings(record, store)
         console.log(campaign.describeSession())
-        console.log(`campaign ${name} has ${counted(countRuns(record), 'run')} in all`)
+        console.log(`campaign ${name} has ${pluralize(countRuns(record), 'run')} in all`)
         if (expected !== undefined) console.log(expected)
       }
       for (const { code, message } of reasons)
@@ -83,7 +83,7 @@ const printFindings = ({ findings }: CampaignRecord, store: string): void => {
   for (const { id, state, anomalies, faults, count, says, plan, run } of findings) {
     const mark = state === 'open' ? chalk.red('OPEN ') : chalk.green(state.toUpperCase().padEnd(5))
     const cause = `${anomalies.join(', ')} with ${faults.join(', ') || 'no fault'}`
-    console.log(`${mark}  ${id}  ${cause}, found by ${counted(count, 'run')}: ${says}`)
+    console.log(`${mark}  ${id}  ${cause}, found by ${pluralize(count, 'run')}: ${says}`)
     if (state !== 'open') continue
     const folder = join(store, run)
     console.log(`  ${plan.violates.summary}\n  report: ${join(folder, files.report)}`)

@@ -1,6 +1,6 @@
 /** `schism clean`: removes what killed runs left behind. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { requireEngine } from '../cluster/docker/require-engine.ts'
 import { cleanMachineCache } from '../vm/cache.ts'
@@ -28,11 +28,11 @@ async function clean(args: Arguments<typeof options>): Promise<readonly Conclusi
   if (args.json) printJson(removed)
   else {
     const counts = [
-      counted(removed.containers.length, 'container'),
-      counted(removed.networks.length, 'network'),
-      counted(removed.volumes.length, 'volume'),
-      counted(removed.images.length, 'image'),
-      counted(removed.snapshots.length, 'snapshot or disk', 'snapshots and disks'),
+      pluralize(removed.containers.length, 'container'),
+      pluralize(removed.networks.length, 'network'),
+      pluralize(removed.volumes.length, 'volume'),
+      pluralize(removed.images.length, 'image'),
+      pluralize(removed.snapshots.length, 'snapshot or disk', 'snapshots and disks'),
     ]
     console.log(`removed ${counts.join(', ')}`)
   }

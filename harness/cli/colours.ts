@@ -5,7 +5,7 @@
  */
 
 /** The new value of FORCE_COLOR; undefined leaves the decision to the terminal. */
-export const colours = (
+export const chooseForceColor = (
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): string | undefined => {

@@ -12,7 +12,7 @@ import { documents } from '../../results/archive/documents.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import { commandIn } from '../testing/command.ts'
-import { colours } from './colours.ts'
+import { chooseForceColor } from './colours.ts'
 import { commands, commandsFor } from './commands.ts'
 import { createParser } from './parser.ts'
 
@@ -218,7 +218,7 @@ describe('output besides results', () => {
     [['--no-color', '--color'], { NO_COLOR: '1' }, '1'],
     [['--', '--color'], {}, undefined],
   ])('%j with env %j sets FORCE_COLOR to %j', (args, env, force) => {
-    expect(colours(args, env)).toBe(force)
+    expect(chooseForceColor(args, env)).toBe(force)
   })
 
   test('--quiet still prints results', async () => {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { loadCatalog, namesOf } from '../catalog.ts'
+import { listPlugInNames, loadCatalog } from '../catalog.ts'
 import { completeWords } from './complete.ts'
 import { scriptFor } from './completion.ts'
 
@@ -47,7 +47,7 @@ describe('completion of the last word', () => {
 test('names match the catalog, although no plug-in is loaded', async () => {
   const catalog = await loadCatalog()
   for (const kind of ['systems', 'workloads', 'faults', 'templates', 'checkers', 'models'] as const)
-    expect(namesOf(kind).toSorted(), kind).toEqual([...catalog[kind].keys()].toSorted())
+    expect(listPlugInNames(kind).toSorted(), kind).toEqual([...catalog[kind].keys()].toSorted())
 })
 
 test('the bash script works', async () => {

@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, listRuns, StoreError } from '../../results/store.ts'
-import { namesOf } from '../catalog.ts'
+import { listPlugInNames } from '../catalog.ts'
 import { COMPLETE, type Command, listOptions } from './command.ts'
 import { commandsFor } from './commands.ts'
 import { createParser } from './parser.ts'
@@ -35,7 +35,7 @@ export const completeWords = async ([, ...words]: readonly string[]): Promise<
 /** Number of runs to offer, newest first. */
 const RUNS = 100
 
-type Kind = Parameters<typeof namesOf>[0] | 'runs'
+type Kind = Parameters<typeof listPlugInNames>[0] | 'runs'
 
 /** Kinds of names by option or argument. */
 const kinds: Readonly<Record<string, readonly Kind[]>> = {
@@ -60,7 +60,7 @@ const namesFor = (
   const name = option ?? positionalOf(words, command)
   const takes = kinds[name ?? '']
   if (takes === undefined) return undefined
-  const all = takes.flatMap((kind) => (kind === 'runs' ? runs(words) : namesOf(kind)))
+  const all = takes.flatMap((kind) => (kind === 'runs' ? runs(words) : listPlugInNames(kind)))
   // In a list with commas, completes the last element.
   const begun = option === undefined ? '' : current.slice(0, current.lastIndexOf(',') + 1)
   return all.map((one) => begun + one).filter((one) => one.startsWith(current))

@@ -1,7 +1,7 @@
 /** `schism diff`: compares the plans, verdicts and measurements of two runs. */
 
 import { difference } from '../../results/archive/difference.ts'
-import { sideOf } from '../../results/archive/stored-history.ts'
+import { loadComparisonSide } from '../../results/archive/stored-history.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { differenceText } from '../../results/report/difference-text.ts'
 import { findRunFolder } from '../replay/find-run.ts'
@@ -24,7 +24,9 @@ async function diff(
   args: Arguments<typeof positional & typeof storeOption>,
 ): Promise<readonly Conclusion[]> {
   const store = storeOf(args)
-  const [one, other] = [args.run, args.other].map((text) => sideOf(findRunFolder(store, text)))
+  const [one, other] = [args.run, args.other].map((text) =>
+    loadComparisonSide(findRunFolder(store, text)),
+  )
   const found = difference(one!, other!)
   if (args.json) printJson(found)
   else console.log(differenceText(found, Math.max(100, process.stdout.columns ?? 160)))

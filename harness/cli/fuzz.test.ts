@@ -9,7 +9,7 @@ import fc from 'fast-check'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { readHistoryFrom } from '../../results/formats/read.ts'
 import { writers } from '../../results/formats/write.ts'
 import { readRun } from '../../results/read-run.ts'
@@ -60,9 +60,9 @@ const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) 
     }
     expect(process.cpuUsage(before).user / 1000).toBeLessThan(MAX_MS)
   })
-  await fc.assert(property, { numRuns: runsOf(count), endOnFailure: true })
+  await fc.assert(property, { numRuns: propertyRuns(count), endOnFailure: true })
   // Otherwise the mutations would be too weak or too coarse to find anything.
-  expect(Math.min(accepted, refused)).toBeGreaterThan(runsOf(count) / 100)
+  expect(Math.min(accepted, refused)).toBeGreaterThan(propertyRuns(count) / 100)
 }
 
 const commandLines = [

@@ -12,7 +12,7 @@ import { conclusionFields, recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'
 import { coverageDocument, describeCounts } from '../hunt/coverage.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { describeHunted, executeHunt, type Hunted } from '../library/commands/hunt.ts'
+import { describeHunted, executeHunt, type HuntReport } from '../library/commands/hunt.ts'
 import { minimizedDocument } from '../library/commands/minimized.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
@@ -52,7 +52,7 @@ export const huntCommand = defineCommand({
   },
 })
 
-const printDocument = ({ coverage, summary, minimized }: Hunted): void =>
+const printDocument = ({ coverage, summary, minimized }: HuntReport): void =>
   printJson({
     outcome: summary.outcome,
     reasons: summary.reasons,
@@ -80,7 +80,10 @@ const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string 
 }
 
 /** Describes a hunt as one test case: its minimized run, or the totals of all runs. */
-const recordHunt = ({ hunt, coverage, summary, minimized }: Hunted, place: string): CaseRecord => {
+const recordHunt = (
+  { hunt, coverage, summary, minimized }: HuntReport,
+  place: string,
+): CaseRecord => {
   const name = `hunt ${hunt.system}`
   const { tookMs, runs } = coverage
   if (minimized !== undefined) {

@@ -1,15 +1,15 @@
 /** `schism init`: writes a working example for testing your own system. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../errors.ts'
-import { languages, type Start, starts, writeStart } from '../user-systems/starts.ts'
+import { languages, type TemplateName, templates, writeTemplate } from '../user-systems/starts.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
-const kinds = Object.entries(starts).map(([name, { summary }]) => `${name}: ${summary}`)
+const kinds = Object.entries(templates).map(([name, { summary }]) => `${name}: ${summary}`)
 
 const positional = {
   start: {
     type: 'choice',
-    choices: Object.keys(starts),
+    choices: Object.keys(templates),
     default: 'compose',
     summary: kinds.join('; '),
   },
@@ -40,13 +40,13 @@ export const initCommand = defineCommand({
 async function init(
   args: Arguments<typeof positional & typeof options>,
 ): Promise<readonly Conclusion[]> {
-  const start = args.start as Start
+  const start = args.start as TemplateName
   const asked = args.language as keyof typeof languages | undefined
   if (asked !== undefined && start !== 'program')
     throw new UsageError('--language: only works with "init program"')
   const language = start === 'program' ? languages[asked ?? 'javascript'] : undefined
-  const names = writeStart(start, process.cwd(), language?.file)
-  const { next } = language ?? starts[start]
+  const names = writeTemplate(start, process.cwd(), language?.file)
+  const { next } = language ?? templates[start]
   if (args.json) {
     printJson({ start, files: names, next })
     return [VALID]

@@ -13,7 +13,7 @@ import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import { openEngine } from '../cluster/docker/engine.ts'
-import { findProcessor, listMissingVersions } from '../cluster/docker/processor.ts'
+import { findArchitecture, listMissingVersions } from '../cluster/docker/processor.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import { versionsOf } from '../cluster/versions.ts'
 import type { System } from '../plugin/system.ts'
@@ -41,7 +41,7 @@ interface Entry {
 async function list(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
   const reason = await missing()
-  const processor = reason === undefined ? await findProcessor(openEngine()) : undefined
+  const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
   const contents = describeCatalog(catalog, reason, processor)
   if (args.json) printJson(contents)
   else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)

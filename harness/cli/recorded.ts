@@ -2,9 +2,14 @@
 
 import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
-import { findMachineObstacle } from '../platform.ts'
+import { whyVmUnsupported } from '../platform.ts'
 import { findRunArgument } from '../replay/find-run.ts'
-import { type Changes, loadRecorded, type NamedCode, type Recorded } from '../replay/recorded.ts'
+import {
+  loadRecorded,
+  type NamedCode,
+  type Recorded,
+  type ReplayOverrides,
+} from '../replay/recorded.ts'
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {
@@ -45,7 +50,7 @@ export const recordedOptions = {
 export const openRecorded = async (
   command: string,
   args: Arguments<typeof recordedArgument & typeof recordedOptions>,
-  changes: Changes = {},
+  changes: ReplayOverrides = {},
 ): Promise<Recorded> => {
   const found = findRunArgument(storeOf(args), args.run)
   const names = Object.keys(ownSystemOptions) as readonly (keyof typeof ownSystemOptions)[]
@@ -57,12 +62,12 @@ export const openRecorded = async (
     ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
     ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
   }
-  const load = (cluster: Changes['cluster']) =>
+  const load = (cluster: ReplayOverrides['cluster']) =>
     loadRecorded(found, { ...changes, cluster, options: plugInOptionsOf(args) }, named)
   let recorded = await load(changes.cluster)
   // A queue worker may be able to run the virtual machine even if this host cannot.
   const isChosen = changes.cluster !== undefined || args.queue !== undefined
-  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? findMachineObstacle() : undefined
+  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? whyVmUnsupported() : undefined
   if (obstacle !== undefined) {
     warn(
       `${args.run}: the deterministic machine ${obstacle}; using containers, which do not repeat a run exactly`,

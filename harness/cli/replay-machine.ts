@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BRANCHES, type BranchesRecord, describeBranches } from '../../results/machine.ts'
 import { type Conclusion, concludeWith, errorsOf, VALID } from '../../results/outcome.ts'
-import { files, writeWhole } from '../../results/store.ts'
+import { files, writeAtomically } from '../../results/store.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
@@ -63,7 +63,7 @@ const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {
 }
 
 /** Stops the run and opens a shell in the machine. Its runs are not kept. */
-export const lookInside = async (
+export const openVmShell = async (
   args: MachineArguments,
   replay: Replay,
   stop: StopAt,
@@ -169,7 +169,7 @@ export const branch = async (args: MachineArguments, replay: Replay): Promise<Co
       }),
   })
   const branches: BranchesRecord = { version: 1, anomaly, moments }
-  writeWhole(folder, BRANCHES, `${JSON.stringify(branches, null, 2)}\n`)
+  writeAtomically(folder, BRANCHES, `${JSON.stringify(branches, null, 2)}\n`)
   await judgeRun({ path: folder, verdict }, checkLimitsOf(args), 'report')
   if (args.json) printJson({ folder, results: [verdict], branches })
   else {

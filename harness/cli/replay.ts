@@ -8,7 +8,7 @@ import { planReplay } from '../library/commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
-import { branch, lookInside, machineOptions, parseStop } from './replay-machine.ts'
+import { branch, machineOptions, openVmShell, parseStop } from './replay-machine.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { seedsOption, storeOf } from './shared-options.ts'
 
@@ -75,7 +75,7 @@ export const replayCommand = defineCommand({
     const session = { title: `schism replay ${run.system}`, runs: [run] }
     return withExecution(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
-      return [await (stop === undefined ? branch(args, replay) : lookInside(args, replay, stop))]
+      return [await (stop === undefined ? branch(args, replay) : openVmShell(args, replay, stop))]
     })
   },
 })

@@ -8,8 +8,8 @@ import { type Selection, selectRuns } from '../../results/archive/select.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { runsText } from '../../results/report/runs-text.ts'
-import { counted } from '../../results/report/text.ts'
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { pluralize } from '../../results/report/text.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { suggestion } from '../suggestion.ts'
@@ -23,7 +23,7 @@ const options = {
   workload: { ...list, summary: 'only these workloads', alias: 'w' },
   faults: { ...list, summary: 'only runs with all of these faults', alias: 'f' },
   outcome: { ...list, summary: `only this outcome: ${rowOutcomes.join(', ')}` },
-  seed: { type: 'integer', min: 0, max: LARGEST_SEED, summary: 'only this seed' },
+  seed: { type: 'integer', min: 0, max: MAX_SEED, summary: 'only this seed' },
   since: {
     type: 'text',
     summary: 'only runs since then: 2h, 7d, or a date such as 2026-11-21 or 2026-11-21T16:00',
@@ -68,7 +68,7 @@ async function runs(args: Arguments<typeof options>): Promise<readonly Conclusio
   const place = relative(process.cwd(), store) || '.'
   const left = matched.length - shown.length
   const more = left === 0 ? '' : `, ${left} more with --limit ${matched.length}`
-  console.log(`${counted(matched.length, 'run')} of ${all.length} in ${place}${more}`)
+  console.log(`${pluralize(matched.length, 'run')} of ${all.length} in ${place}${more}`)
   return [VALID]
 }
 

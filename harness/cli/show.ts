@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { outcomeOf } from '../../results/archive/row.ts'
-import { readStored, toldVerdict } from '../../results/archive/stored.ts'
-import { storedHistory } from '../../results/archive/stored-history.ts'
+import { readStored, verdictForReport } from '../../results/archive/stored.ts'
+import { readStoredHistory } from '../../results/archive/stored-history.ts'
 import { describeControl, type KnownBug } from '../../results/known-bug.ts'
 import { type Conclusion, VIOLATION } from '../../results/outcome.ts'
 import { consoleReport } from '../../results/report/console.ts'
@@ -39,7 +39,7 @@ async function show(
   const { folder } = found
   const stored = readStored(folder)
   const { run, verdict } = stored
-  const { history, numbers, missing } = storedHistory(stored)
+  const { history, numbers, missing } = readStoredHistory(stored)
   const reportPath = join(folder, files.report)
   const report = existsSync(reportPath) ? reportPath : undefined
   if (args.json) {
@@ -54,12 +54,12 @@ async function show(
       report,
     })
   } else {
-    const told = toldVerdict(stored, missing)
+    const told = verdictForReport(stored, missing)
     const logs = run === undefined ? [] : await readLogs(folder, run, told, history)
     const text = consoleReport({ run, verdict: told, history, folder, reportPath: report, logs })
     console.log(args.quiet ? text.split('\n\n')[0] : text)
   }
-  return [toldVerdict(stored, missing)]
+  return [verdictForReport(stored, missing)]
 }
 
 const describeKnownBug = (name: string, bug: KnownBug): string => {

@@ -1,7 +1,7 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
 import { defined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
-import { namesOf } from '../catalog.ts'
+import { listPlugInNames } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { SystemRequest } from '../library/commands/system.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
@@ -161,7 +161,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     return value
   }
   if (way === 'program') {
-    const known = namesOf('programWorkloads').join(', ')
+    const known = listPlugInNames('programWorkloads').join(', ')
     const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
     return { program: args.program!, workload, ...defined({ name, nodeNames: args['node-names'] }) }
   }

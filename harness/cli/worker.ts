@@ -1,7 +1,7 @@
 /** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
 
 import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { removeLeftovers } from '../executor/local.ts'
@@ -102,7 +102,7 @@ async function work(
   )
   await worker.work().finally(() => redis.disconnect())
   if (args.json) printJson({ name: worker.name, runs: worker.runs })
-  else console.log(`worker ${worker.name} executed ${counted(worker.runs, 'run')}`)
+  else console.log(`worker ${worker.name} executed ${pluralize(worker.runs, 'run')}`)
   return [VALID]
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findTakenAddresses, readHostAddresses } from './host-addresses.ts'
+import { findSubnetConflict, readHostAddresses } from './host-addresses.ts'
 
 const zeros = '0'.repeat(32)
 const files: Readonly<Record<string, string>> = {
@@ -31,12 +31,12 @@ test.each([
   ['10.9.0.0/24', 'route to 10.9.0.1'],
   ['fd01::/80', 'route to fd01:'],
 ])('%s would shadow addresses of the host', (subnet, reason) => {
-  expect(findTakenAddresses(subnet, host)).toContain(reason)
+  expect(findSubnetConflict(subnet, host)).toContain(reason)
 })
 
 test.each(['10.7.0.0/16', '172.28.0.0/16', '192.168.5.0/24', '198.19.0.0/24', 'fd02::/64'])(
   '%s is safe to use on the host',
   (subnet) => {
-    expect(findTakenAddresses(subnet, host)).toBeUndefined()
+    expect(findSubnetConflict(subnet, host)).toBeUndefined()
   },
 )

@@ -6,7 +6,7 @@ import { getServers } from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { addressOf } from '../addresses.ts'
+import { formatIpv4 } from '../addresses.ts'
 
 export interface HostAddresses {
   readonly nameServers: readonly string[]
@@ -18,7 +18,7 @@ export interface HostAddresses {
 const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '198.18.0.0/15', 'fc00::/7']
 
 /** @returns why the subnet is unsafe to use, or undefined if it is safe */
-export const findTakenAddresses = (subnet: string, host: HostAddresses): string | undefined => {
+export const findSubnetConflict = (subnet: string, host: HostAddresses): string | undefined => {
   if (!PRIVATE.some((range) => contains(range, subnet))) return 'is not a private range'
   const server = host.nameServers.find((address) => contains(subnet, address))
   if (server !== undefined) return `contains the host's name server ${server}`
@@ -83,7 +83,7 @@ const parseIpv4Route = ([device = '', target, gateway, , , , , mask]: readonly s
   if (mask === undefined) return []
   const toNumber = (hex = '') => Buffer.from(hex, 'hex').readUInt32LE()
   const length = toNumber(mask).toString(2).replaceAll('0', '').length
-  const ranges = [`${addressOf(toNumber(target))}/${length}`, addressOf(toNumber(gateway))]
+  const ranges = [`${formatIpv4(toNumber(target))}/${length}`, formatIpv4(toNumber(gateway))]
   return ranges.map((range) => ({ device, range }))
 }
 

@@ -4,7 +4,7 @@ import { realClock } from '../clock.ts'
 import type { MemberList } from '../plugin/capabilities/membership.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { MembershipProtocol } from '../plugin/system.ts'
-import { clusterMembership, insideOnly } from './membership.ts'
+import { clusterMembership, restrictToMembers } from './membership.ts'
 
 const node = (name: string): ClusterNode => ({
   name,
@@ -28,7 +28,7 @@ class Toy {
   /** A node that reports the stale `list` until the given time. */
   lagging: { readonly node: string; readonly until: number; readonly list: MemberList } | undefined
 
-  readonly processes = insideOnly(
+  readonly processes = restrictToMembers(
     {
       kill: async (names: readonly string[]) => {
         for (const name of names) this.down.add(name)

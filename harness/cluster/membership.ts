@@ -39,7 +39,7 @@ const PAUSE_MS = 100
  * Prevents faults from starting nodes that are not members. If the system supports membership changes, a wiped node also
  * stops counting as a member: it might vote twice if it restarted empty under its old name.
  */
-export const insideOnly = <P extends Pick<Processes, 'start' | 'wipe'>>(
+export const restrictToMembers = <P extends Pick<Processes, 'start' | 'wipe'>>(
   processes: P,
   outside: Set<string>,
   { membership }: Pick<System, 'membership'>,

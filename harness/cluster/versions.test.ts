@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { UsageError } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
-import { formatVersions, imageFor, readByNode, readVersions, versionsOf } from './versions.ts'
+import { formatVersions, imageFor, parsePerNode, readVersions, versionsOf } from './versions.ts'
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 const system = {
@@ -53,7 +53,7 @@ test('each version has its own image, which the user can override', () => {
 })
 
 test('images may be given by node', () => {
-  const imageOf = readByNode('n3=own/kv:1', members)
+  const imageOf = parsePerNode('n3=own/kv:1', members)
   expect(members.map(({ name }) => imageOf(name))).toEqual([undefined, undefined, 'own/kv:1'])
-  expect(() => readByNode('n4=own/kv:1', members)).toThrow('no node is called n4')
+  expect(() => parsePerNode('n4=own/kv:1', members)).toThrow('no node is called n4')
 })

@@ -7,7 +7,7 @@ import type { System } from '../plugin/system.ts'
 import { suggestion } from '../suggestion.ts'
 
 /** Parses `VALUE`, `NODE=VALUE`, or a comma-separated mix of both. @throws UsageError for an unknown node */
-export const readByNode = (
+export const parsePerNode = (
   text: string,
   members: readonly Member[],
 ): ((name: string) => string | undefined) => {
@@ -52,7 +52,7 @@ export const readVersions = (
   asked: string | undefined,
 ): ((name: string) => string) => {
   if (asked === undefined || asked === system.version) return () => system.version
-  const read = readByNode(asked, members)
+  const read = parsePerNode(asked, members)
   const versions = new Map(
     members.map(({ name }) => {
       const text = read(name)

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { ComposeFile } from './read.ts'
+import { ComposeProject } from './read.ts'
 import { membersOf, selectServices } from './select.ts'
 import { healthOf, imageOf, portsOf, specOf } from './spec.ts'
 import { remarkVolumes } from './volumes.ts'
@@ -12,14 +12,17 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-compose-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 let files = 0
-const compose = (text: string, environment: Readonly<Record<string, string>> = {}): ComposeFile => {
+const compose = (
+  text: string,
+  environment: Readonly<Record<string, string>> = {},
+): ComposeProject => {
   const path = join(folder, `compose-${++files}.yml`)
   writeFileSync(path, text)
-  return new ComposeFile([path], { shell: environment })
+  return new ComposeProject([path], { shell: environment })
 }
 
 /** The container spec of a service when all services take part in the test. */
-const start = (file: ComposeFile, service: string) =>
+const start = (file: ComposeProject, service: string) =>
   specOf(file, { service, node: service, participants: file.names }, (name) => [name])
 
 const refusal = (read: () => unknown): string => {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
-import { ComposeFile } from './read.ts'
+import { ComposeProject } from './read.ts'
 import { imageOf, portsOf } from './spec.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-merge-'))
@@ -27,8 +27,8 @@ const read = (
   paths: readonly string[],
   shell: Readonly<Record<string, string>> = {},
   envFiles: readonly string[] = [],
-): ComposeFile =>
-  new ComposeFile(
+): ComposeProject =>
+  new ComposeProject(
     paths.map((path) => join(folder, path)),
     { shell, envFiles: envFiles.map((path) => join(folder, path)) },
   )

@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { describePlanned } from '../cluster/docker/planned-subnet.ts'
 import { networkOf, remarkNetworks } from './networks.ts'
-import { ComposeFile } from './read.ts'
+import { ComposeProject } from './read.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-networks-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const compose = (text: string): ComposeFile => {
+const compose = (text: string): ComposeProject => {
   const path = join(folder, 'compose.yml')
   writeFileSync(path, text)
-  return new ComposeFile([path], { shell: {} })
+  return new ComposeProject([path], { shell: {} })
 }
 const members = ['a', 'b-1', 'b-2'].map((name) => ({ name, service: name[0]! }))
 const planOf = (text: string) => networkOf(compose(text), members)

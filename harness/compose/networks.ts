@@ -3,9 +3,9 @@
  * only one network, so if there are several, schism takes the network in which the most services have a fixed address.
  */
 import { defined } from '../../results/defined.ts'
-import { overlap, rangeOf } from '../addresses.ts'
+import { overlap, parseCidr } from '../addresses.ts'
 import type { FixedAddresses, NetworkPlan } from '../plugin/container.ts'
-import type { ComposeFile } from './read.ts'
+import type { ComposeProject } from './read.ts'
 
 interface Participant {
   readonly service: string
@@ -14,7 +14,7 @@ interface Participant {
 
 /** @param services determine the network; must be the same services whose subnets (`listSubnets`) were checked */
 export const networkOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   participants: readonly Participant[],
   services: readonly string[] = [...new Set(participants.map(({ service }) => service))],
 ): NetworkPlan => {
@@ -36,7 +36,7 @@ export const networkOf = (
 
 /** The subnets of the file that the host will route to the containers. */
 export const listSubnets = (
-  file: ComposeFile,
+  file: ComposeProject,
   services: readonly string[],
 ): readonly { readonly network: string; readonly subnet: string }[] => {
   const { ipv4Subnet, ipv6Subnet, ipv6 } = networkOf(file, [], services)
@@ -47,7 +47,7 @@ export const listSubnets = (
 }
 
 /** Tells the user how the run's network differs from the file. @throws UsageError for an invalid subnet or address */
-export const remarkNetworks = (file: ComposeFile, services: readonly string[]): void => {
+export const remarkNetworks = (file: ComposeProject, services: readonly string[]): void => {
   const { main, all } = networksOf(file, services)
   const { ipv4 } = subnetsOf(file, services, main)
   if (services.some((service) => addressesIn(file, service, main).ipv4 !== undefined))
@@ -74,7 +74,7 @@ interface Subnet {
 
 /** A network's subnets. If the file has no IPv4 subnet (an external network, say), uses the first fixed address's /24. */
 const subnetsOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   services: readonly string[],
   network: string,
 ): { readonly ipv4: Subnet | undefined; readonly ipv6: Subnet | undefined } => {
@@ -89,14 +89,14 @@ const subnetsOf = (
   const ipv4 =
     named.find(({ subnet }) => !subnet.includes(':')) ??
     (first === undefined ? undefined : { subnet: first.ipv4.replace(/\d+$/, '0/24') })
-  const range = ipv4 === undefined ? undefined : rangeOf(ipv4.subnet)
+  const range = ipv4 === undefined ? undefined : parseCidr(ipv4.subnet)
   if (ipv4 !== undefined && range === undefined)
     throw file.wrong(
       ['networks', network, 'ipam', 'config'],
       `subnet ${ipv4.subnet}: expected one such as 172.28.0.0/16`,
     )
   for (const { service, ipv4: address } of given)
-    if (!overlap(range!, rangeOf(address)!))
+    if (!overlap(range!, parseCidr(address)!))
       throw file.wrong(
         ['services', service, 'networks', network, 'ipv4_address'],
         `${address} is not in ${ipv4!.subnet}`,
@@ -106,7 +106,7 @@ const subnetsOf = (
 
 /** Returns all networks of these services, and the main network, whose addresses the run uses. */
 const networksOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   services: readonly string[],
 ): { readonly main: string; readonly all: readonly string[] } => {
   const all = [...new Set(services.flatMap((service) => namesOf(file, service)))]
@@ -116,12 +116,12 @@ const networksOf = (
   return { main, all }
 }
 
-const namesOf = (file: ComposeFile, service: string): readonly string[] => {
+const namesOf = (file: ComposeProject, service: string): readonly string[] => {
   const names = Object.keys(file.service(service).networks ?? {})
   return names.length === 0 ? ['default'] : names
 }
 
-const addressesIn = (file: ComposeFile, service: string, network: string): FixedAddresses => {
+const addressesIn = (file: ComposeProject, service: string, network: string): FixedAddresses => {
   const { ipv4_address: ipv4, ipv6_address: ipv6 } = file.service(service).networks?.[network] ?? {}
   return defined({ ipv4, ipv6 })
 }

@@ -29,7 +29,7 @@ export interface ComposeOptions {
   readonly envFiles?: readonly string[]
 }
 
-export class ComposeFile {
+export class ComposeProject {
   /** The first file, as the user gave it. */
   readonly file: string
   /** The project's name: `COMPOSE_PROJECT_NAME`, else `name` in the files, else the folder's name. */

@@ -5,11 +5,11 @@
 import { realpathSync, statSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
 import { quote } from '../../results/command-line.ts'
-import { findTakenAddresses, readOwnAddresses } from '../cluster/host-addresses.ts'
+import { findSubnetConflict, readOwnAddresses } from '../cluster/host-addresses.ts'
 import type { NodeSpec } from '../plugin/container.ts'
 import type { Path } from './document.ts'
 import { listSubnets } from './networks.ts'
-import type { ComposeFile } from './read.ts'
+import type { ComposeProject } from './read.ts'
 
 /** Comes from the command line or the configuration, never from the compose file. */
 export interface Consent {
@@ -34,7 +34,7 @@ const DEFAULT_CAPABILITIES =
  * @throws UsageError that names the first privilege without consent, and lists the options that grant all of them
  */
 export const requireConsent = (
-  file: ComposeFile,
+  file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
   consent: Consent,
 ): void => {
@@ -90,7 +90,7 @@ const listPriorities = (
 
 /** Consent must name the subnet. NET_ADMIN does not imply it, because NET_ADMIN affects only the container's own network. */
 export const listUnconfirmedSubnets = (
-  file: ComposeFile,
+  file: ComposeProject,
   services: readonly string[],
   { allowCapabilities = [] }: Consent,
 ) =>
@@ -98,12 +98,12 @@ export const listUnconfirmedSubnets = (
 
 /** Checks this machine's addresses even if Docker is remote, because the tunnel captures schism's connections to the subnet. */
 const listRoutes = (
-  file: ComposeFile,
+  file: ComposeProject,
   services: readonly string[],
   consent: Consent,
 ): readonly Right[] =>
   listUnconfirmedSubnets(file, services, consent).flatMap(({ network, subnet }) => {
-    const reason = findTakenAddresses(subnet, readOwnAddresses())
+    const reason = findSubnetConflict(subnet, readOwnAddresses())
     if (reason === undefined) return []
     const danger = `subnet ${subnet} ${reason}, so the containers would get what the host sends to these addresses`
     return [
@@ -117,7 +117,7 @@ const listRoutes = (
 
 /** A folder outside the project may be the user's home. Mounting it would expose its files to Docker and the containers. */
 const listMounts = (
-  file: ComposeFile,
+  file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
   { allowMounts = [] }: Consent,
 ): readonly Right[] => {

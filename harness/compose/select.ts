@@ -6,7 +6,7 @@ import picomatch from 'picomatch'
 import { UsageError } from '../errors.ts'
 import type { Dependency, Member } from '../plugin/members.ts'
 import { suggestion } from '../suggestion.ts'
-import type { ComposeFile } from './read.ts'
+import type { ComposeProject } from './read.ts'
 
 export interface Selection {
   readonly tested: readonly string[]
@@ -26,7 +26,7 @@ interface WantedServices {
 
 /** @throws UsageError for a glob that matches nothing */
 export const selectServices = (
-  file: ComposeFile,
+  file: ComposeProject,
   { services, clientServices = [], helpers = [] }: WantedServices,
 ): Selection => {
   const tested = matchServices(file, services)
@@ -49,7 +49,7 @@ export const selectServices = (
  * service has its own role.
  */
 export const membersOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   service: string,
   { tested, serving }: Selection,
   size = replicasOf(file, service),
@@ -64,7 +64,7 @@ export const membersOf = (
 
 /** The `depends_on` and `links` edges that involve a tested service, except those of one-shot services. */
 export const listDependencies = (
-  file: ComposeFile,
+  file: ComposeProject,
   { tested, helpers }: Selection,
 ): readonly Dependency[] => {
   const started = [...tested, ...helpers]
@@ -76,7 +76,7 @@ export const listDependencies = (
     .filter(({ from, to }) => !isOneShot(from) && !isOneShot(to))
 }
 
-export const replicasOf = (file: ComposeFile, service: string): number => {
+export const replicasOf = (file: ComposeProject, service: string): number => {
   const { scale, deploy } = file.service(service)
   const replicas = scale ?? deploy?.replicas ?? 1
   if (replicas === 0)
@@ -86,7 +86,7 @@ export const replicasOf = (file: ComposeFile, service: string): number => {
 
 /** The entries of `links`: `SERVICE` or `SERVICE:ALIAS`. */
 export const linksOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   name: string,
 ): readonly { readonly service: string; readonly alias: string | undefined }[] =>
   (file.service(name).links ?? []).map((link) => {
@@ -95,7 +95,7 @@ export const linksOf = (
   })
 
 /** A service's direct dependencies, from `depends_on` and `links`. */
-const neededBy = (file: ComposeFile, name: string): readonly string[] => {
+const neededBy = (file: ComposeProject, name: string): readonly string[] => {
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { required }]) => ({ service, required, key: 'depends_on' }),
   )
@@ -119,7 +119,7 @@ const neededBy = (file: ComposeFile, name: string): readonly string[] => {
  * @param visited services already searched; without it, the search could follow exponentially many paths
  * @throws UsageError if there is such a cycle
  */
-const refuseCycle = (file: ComposeFile, way: readonly string[], visited: Set<string>): void => {
+const refuseCycle = (file: ComposeProject, way: readonly string[], visited: Set<string>): void => {
   const last = way.at(-1)!
   visited.add(last)
   for (const other of neededBy(file, last)) {
@@ -132,7 +132,7 @@ const refuseCycle = (file: ComposeFile, way: readonly string[], visited: Set<str
   }
 }
 
-const matchServices = (file: ComposeFile, globs: readonly string[]): readonly string[] => {
+const matchServices = (file: ComposeProject, globs: readonly string[]): readonly string[] => {
   const found = globs.map((glob) => {
     const matches = picomatch(glob)
     const matched = file.names.filter((name) => matches(name))

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { defined } from '../../results/defined.ts'
-import { failuresOf } from '../errors.ts'
+import { catchMessages } from '../errors.ts'
 import type {
   BindMount,
   ContainerSettings,
@@ -17,15 +17,19 @@ import { addSecret } from '../secrets.ts'
 import { suggestion } from '../suggestion.ts'
 import { readText } from './environment.ts'
 import { isRemote } from './paths.ts'
-import type { ComposeFile } from './read.ts'
+import type { ComposeProject } from './read.ts'
 import type { Service } from './schema.ts'
 import { linksOf } from './select.ts'
-import { type Place, storageOf } from './volumes.ts'
+import { type ServiceContainer, storageOf } from './volumes.ts'
 
 /** Returns the names of a service's containers. */
 type ContainersOf = (service: string) => readonly string[]
 
-export const specOf = (file: ComposeFile, place: Place, containersOf: ContainersOf): NodeSpec => {
+export const specOf = (
+  file: ComposeProject,
+  place: ServiceContainer,
+  containersOf: ContainersOf,
+): NodeSpec => {
   const service = file.service(place.service)
   const { entrypoint, command } = service
   const { dataFolder, ...storage } = storageOf(file, place)
@@ -46,7 +50,7 @@ export const specOf = (file: ComposeFile, place: Place, containersOf: Containers
   }
 }
 
-export const imageOf = (file: ComposeFile, name: string): Image => {
+export const imageOf = (file: ComposeProject, name: string): Image => {
   const { image, build } = file.service(name)
   if (build === undefined) {
     if (image !== undefined) return { reference: image }
@@ -83,7 +87,7 @@ export const healthOf = ({ healthcheck }: Service): readonly string[] | undefine
 const MAX_PORT = 65_535
 
 /** The container's TCP ports, from `ports` and `expose`. */
-export const portsOf = (file: ComposeFile, name: string): readonly number[] => {
+export const portsOf = (file: ComposeProject, name: string): readonly number[] => {
   const { ports = [], expose = [] } = file.service(name)
   const found = [
     ...ports.map((port, at) => ({ port, at, key: 'ports' })),
@@ -135,8 +139,8 @@ const settingsOf = (service: Service): ContainerSettings => {
 
 /** A container's network aliases, including the name that docker compose would give it. */
 const aliasesOf = (
-  file: ComposeFile,
-  { service, node, participants }: Place,
+  file: ComposeProject,
+  { service, node, participants }: ServiceContainer,
 ): readonly string[] => {
   const { container_name, hostname, networks = {} } = file.service(service)
   const number = /^-(\d+)$/.exec(node.slice(service.length))?.[1] ?? '1'
@@ -152,7 +156,7 @@ const aliasesOf = (
 }
 
 const afterOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   name: string,
   containersOf: ContainersOf,
 ): readonly StartsAfter[] => {
@@ -167,7 +171,7 @@ const afterOf = (
 
 /** The files that configs and secrets put into a container. */
 const grantsOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   name: string,
 ): {
   readonly texts: readonly OwnedText[]
@@ -196,7 +200,7 @@ const LARGEST_SECRET = 2 ** 14
 const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {
   if ('text' in source) addSecret(source.text)
   // An unreadable file is reported when it is copied.
-  else failuresOf(() => addSecretFile(source.path))
+  else catchMessages(() => addSecretFile(source.path))
 }
 
 const addSecretFile = (path: string): void => {
@@ -211,7 +215,7 @@ interface Wanted {
 
 /** The content of a config or a secret: a local file, or text. */
 const sourceOf = (
-  file: ComposeFile,
+  file: ComposeProject,
   service: string,
   { kind, source }: Wanted,
 ): { readonly path: string } | { readonly text: string } => {
@@ -237,7 +241,7 @@ const sourceOf = (
 }
 
 /** The secrets that a build may see, by their ids. */
-const buildSecretsOf = (file: ComposeFile, name: string): Readonly<Record<string, string>> =>
+const buildSecretsOf = (file: ComposeProject, name: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     (file.service(name).build?.secrets ?? []).map(({ source, target = source }) => {
       const found = sourceOf(file, name, { kind: 'secrets', source })

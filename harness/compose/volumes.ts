@@ -9,7 +9,7 @@ import { isAbsolute } from 'node:path'
 import { splitAtColons } from '../../results/platform.ts'
 import { messageOf } from '../errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../plugin/container.ts'
-import type { ComposeFile } from './read.ts'
+import type { ComposeProject } from './read.ts'
 import { replicasOf } from './select.ts'
 
 interface Mount {
@@ -23,13 +23,13 @@ interface Mount {
 }
 
 /** A container of a service, and all services that take part in the test. */
-export interface Place {
+export interface ServiceContainer {
   readonly service: string
   readonly node: string
   readonly participants: readonly string[]
 }
 
-export const storageOf = (file: ComposeFile, place: Place) => {
+export const storageOf = (file: ComposeProject, place: ServiceContainer) => {
   const kept = mountsOf(file, place.service).map((mount) => provide(file, mount, place))
   const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
   const [dataFolder, ...further] = own
@@ -75,7 +75,7 @@ const OF_THE_HOST = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.soc
 /** Containers get this machine's time zone, if it has these files. */
 const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
 
-const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
+const provide = (file: ComposeProject, mount: Mount, place: ServiceContainer): Provided => {
   const { kind, from, to, readOnly, options = '' } = mount
   if (kind === 'tmpfs') return { memory: { to, options } }
   if (kind === 'volume')
@@ -97,7 +97,11 @@ const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
 }
 
 /** The local file or folder of a bind mount; undefined if it does not exist. */
-const findSource = (file: ComposeFile, path: string, { service }: Place): Stats | undefined => {
+const findSource = (
+  file: ComposeProject,
+  path: string,
+  { service }: ServiceContainer,
+): Stats | undefined => {
   try {
     return statSync(path, { throwIfNoEntry: false })
   } catch (error) {
@@ -109,7 +113,7 @@ const findSource = (file: ComposeFile, path: string, { service }: Place): Stats 
 }
 
 /** Tells the user how the run's volumes differ from the file. */
-export const remarkVolumes = (file: ComposeFile, place: Place): void => {
+export const remarkVolumes = (file: ComposeProject, place: ServiceContainer): void => {
   const { service } = place
   const { dataFolder, volumes, copies } = storageOf(file, place)
   for (const { from, to } of copies)
@@ -139,14 +143,18 @@ export const remarkVolumes = (file: ComposeFile, place: Place): void => {
   }
 }
 
-const isShared = (file: ComposeFile, volume: string, { service, participants }: Place): boolean =>
+const isShared = (
+  file: ComposeProject,
+  volume: string,
+  { service, participants }: ServiceContainer,
+): boolean =>
   participants.some(
     (other) =>
       other !== service &&
       mountsOf(file, other).some(({ kind, from }) => kind === 'volume' && from === volume),
   )
 
-const mountsOf = (file: ComposeFile, service: string): readonly Mount[] =>
+const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {
     const refuse = (message: string): never => {
       throw file.wrong(['services', service, 'volumes', at], message)

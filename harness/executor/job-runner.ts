@@ -6,12 +6,12 @@ import { defined } from '../../results/defined.ts'
 import { errorsOf, INTERRUPTION } from '../../results/outcome.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, RunSpec } from '../../results/run.ts'
-import { files, runFolder, writeWhole } from '../../results/store.ts'
+import { files, runFolder, writeAtomically } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { ReusedClusters } from '../cluster/reuse.ts'
-import { failuresOf } from '../errors.ts'
+import { catchMessages } from '../errors.ts'
 import { measureActivity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
@@ -105,8 +105,8 @@ export class JobRunner {
     if (errorsOf(verdict).length > 0) await succeeds(this.close())
     if (keep === 'unless-valid') {
       // Errors are ignored: the verdict is already stored, and the next run will report a full disk.
-      failuresOf(() =>
-        writeWhole(folder, files.summary, `${stripVTControlCharacters(report.text)}\n`),
+      catchMessages(() =>
+        writeAtomically(folder, files.summary, `${stripVTControlCharacters(report.text)}\n`),
       )
       if (verdict.outcome === 'valid') removeLargeFiles(folder)
     }

@@ -4,7 +4,7 @@ import { INTERRUPTION } from '../../results/outcome.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { classifyError } from '../classify-error.ts'
 import { succeeds } from '../promises.ts'
-import { backends, estimateMs, usualConcurrency } from '../run/backends.ts'
+import { backends, defaultConcurrency, estimateMs } from '../run/backends.ts'
 import { Checkout } from './checkout.ts'
 import {
   type Commit,
@@ -44,7 +44,7 @@ export class LocalExecutor implements Executor {
 
   concurrency(cluster: ClusterName): number {
     // Runs against the same hosts would disturb each other.
-    return cluster === 'hosts' ? 1 : (this.options.jobs ?? usualConcurrency(cluster))
+    return cluster === 'hosts' ? 1 : (this.options.jobs ?? defaultConcurrency(cluster))
   }
 
   backlog(cluster: ClusterName): number {

@@ -1,8 +1,8 @@
 /** Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use it. */
 import type { VerdictRecord } from '../../results/run.ts'
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { Share } from '../../results/sequential-test.ts'
-import { keepBusy } from '../promises.ts'
+import { runConcurrently } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
 
@@ -55,7 +55,7 @@ export const measureReproduction = async (options: ReproductionOptions): Promise
     if (isShown) soFar.violations++
     onResult?.(result, job)
   }
-  await keepBusy(
+  await runConcurrently(
     () => (last === undefined ? 1 : executor.backlog(last.spec.cluster)),
     () => {
       if (signal.aborted || isEnough?.(soFar)) return undefined
@@ -71,7 +71,7 @@ export const measureReproduction = async (options: ReproductionOptions): Promise
 /** The same job with consecutive seeds, from its own on, or from `offset` seeds later. */
 export const withSeeds = function* (job: Job, count: number, offset = 0): Generator<Job> {
   for (let nth = offset; nth < offset + count; nth++)
-    yield { ...job, spec: { ...job.spec, seed: (job.spec.seed + nth) % (LARGEST_SEED + 1) } }
+    yield { ...job, spec: { ...job.spec, seed: (job.spec.seed + nth) % (MAX_SEED + 1) } }
 }
 
 /** Repetitions of a job. On a deterministic backend they use other seeds, because the same seed gives the same run. */

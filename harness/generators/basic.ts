@@ -124,7 +124,7 @@ export const sequence = <C extends Call>(...generators: readonly Generator<C>[])
   if (rest.length === 0) return first // No wrapper, so infinite chains do not nest ever deeper.
   return {
     step: (context) =>
-      follow(
+      wrapStep(
         first.step(context),
         (next) => sequence(next, ...rest),
         () => sequence(...rest).step(context),
@@ -137,7 +137,7 @@ export const sequence = <C extends Call>(...generators: readonly Generator<C>[])
 }
 
 /** Turns a child generator's step into its parent's step, by wrapping the next generator with `around`. */
-export const follow = <C extends Call>(
+export const wrapStep = <C extends Call>(
   step: Step<C>,
   around: (next: Generator<C>) => Generator<C>,
   whenDone: () => Step<C> = () => finished,
@@ -145,11 +145,11 @@ export const follow = <C extends Call>(
   step.kind === 'done'
     ? whenDone()
     : step.kind === 'call'
-      ? called(step, step.at, around(step.next))
+      ? callStep(step, step.at, around(step.next))
       : { ...step, next: around(step.next) }
 
 /** Copies a call step with a new time and next generator. An object spread would dominate the cost of a step. */
-export const called = <C extends Call>(
+export const callStep = <C extends Call>(
   { call, thread }: Step<C> & { readonly kind: 'call' },
   at: number,
   next: Generator<C>,

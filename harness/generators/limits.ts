@@ -2,7 +2,7 @@
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
-import { called, done, follow } from './basic.ts'
+import { callStep, done, wrapStep } from './basic.ts'
 
 /**
  * Delays `generator` by `ns` nanoseconds, counted from the first step.
@@ -53,8 +53,8 @@ class Limit<C extends Call> implements Generator<C> {
 
   step(context: Context): Step<C> {
     const step = this.generator.step(context)
-    if (step.kind === 'call') return called(step, step.at, limit(this.count - 1, step.next))
-    return follow(step, (next) => limit(this.count, next))
+    if (step.kind === 'call') return callStep(step, step.at, limit(this.count - 1, step.next))
+    return wrapStep(step, (next) => limit(this.count, next))
   }
 
   update(context: Context, event: HistoryEvent<C>): Generator<C> {
@@ -92,7 +92,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
     if (step.kind === 'done') return step
     if (step.kind === 'call')
       return step.at < end
-        ? called(step, step.at, new TimeLimit(ns, step.next, end))
+        ? callStep(step, step.at, new TimeLimit(ns, step.next, end))
         : { kind: 'pending', until: end, next: new TimeLimit(ns, generator, end) }
     const next =
       step.next === generator && end === this.end ? this : new TimeLimit(ns, step.next, end)
@@ -130,11 +130,11 @@ export const stagger = <C extends Call>(
 ): Generator<C> => ({
   step(context): Step<C> {
     const step = generator.step(context)
-    if (step.kind !== 'call') return follow(step, (next) => stagger(ns, stream, next, nextAt))
+    if (step.kind !== 'call') return wrapStep(step, (next) => stagger(ns, stream, next, nextAt))
     const at = Math.max(step.at, nextAt ?? step.at)
     const [interval, rest] = stream.int(0, Math.round(2 * ns))
     const due = Math.max((nextAt ?? at) + interval, context.time - CATCH_UP * ns)
-    return called(step, at, stagger(ns, rest, step.next, due))
+    return callStep(step, at, stagger(ns, rest, step.next, due))
   },
   update(context, event) {
     const updated = generator.update(context, event)

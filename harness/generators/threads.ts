@@ -1,7 +1,7 @@
 /** Generators that coordinate threads: barriers, phases, reserved thread ranges and per-thread copies. */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
-import { done, follow, sooner } from './basic.ts'
+import { done, sooner, wrapStep } from './basic.ts'
 
 /** A barrier: starts `generator` once all threads are free, so that no earlier call is still in flight. */
 export const synchronize = <C extends Call>(generator: Generator<C>): Generator<C> => ({
@@ -33,7 +33,7 @@ export const phases = <C extends Call>(...generators: readonly Generator<C>[]): 
   const later = (): Generator<C> => (rest.length === 0 ? done : synchronize(phases(...rest)))
   return {
     step: (context) =>
-      follow(
+      wrapStep(
         first.step(context),
         (next) => phases(next, ...rest),
         () => later().step(context),
@@ -132,7 +132,7 @@ const stepShared = <C extends Call>(
   const ask = (place: number): boolean => {
     asked.add(place)
     const { threads, generator } = shares[place]!
-    const step = follow(generator.step(part(shares, owners, place, context)), (next) =>
+    const step = wrapStep(generator.step(part(shares, owners, place, context)), (next) =>
       share(shares.with(place, { threads, generator: next }), owners),
     )
     best = sooner(best, step)

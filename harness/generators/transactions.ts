@@ -19,7 +19,7 @@ export interface TransactionCall<O> extends Call {
   readonly value: readonly O[]
 }
 
-export interface TransactionHabits {
+export interface TransactionSettings {
   /** How many keys are in use at a time. */
   readonly keys: number
   /** How many writes a key receives before a fresh key replaces it. */
@@ -73,7 +73,7 @@ export const transactionOptions = {
 /** Converts the values of `transactionOptions` to the generator's settings. */
 export const transactionHabits = (
   options: OptionValues<typeof transactionOptions>,
-): TransactionHabits => ({
+): TransactionSettings => ({
   keys: options.keys,
   writesPerKey: options['writes-per-key'],
   length: [1, options['txn-length']],
@@ -86,7 +86,7 @@ const MOST_DRAWN = 30
 /** Generates transactions forever. Each operation is a read with probability 1/2. */
 export const transactions = <O>(
   chance: Stream,
-  habits: TransactionHabits,
+  habits: TransactionSettings,
   type: TransactionalType<O>,
 ): Generator<TransactionCall<O>> =>
   iterateRandomly(chance, start(habits.keys), (draws, state) => {
@@ -120,7 +120,7 @@ const start = (keys: number): State => {
 const drawOperation = <O>(
   draws: Draws,
   { live, fresh }: State,
-  { choice, writesPerKey }: TransactionHabits,
+  { choice, writesPerKey }: TransactionSettings,
   { read, write }: TransactionalType<O>,
 ): readonly [O, State] => {
   const isRead = draws.int(0, 1) === 0

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Catalog } from '../catalog.ts'
 import type { Support } from '../cluster/cluster.ts'
-import { describeLeftOut } from './abilities.ts'
+import { describeSkippedFaults } from './abilities.ts'
 
 const support: readonly Support[] = [
   { name: 'partition', state: 'ok', says: 'rules' },
@@ -15,14 +15,14 @@ const catalog = {
 } as unknown as Catalog
 
 test('a hunt names the faults that it leaves out', () => {
-  expect(describeLeftOut(support, catalog, undefined)).toEqual([
+  expect(describeSkippedFaults(support, catalog, undefined)).toEqual([
     'leaving out disk-full; not possible here',
   ])
 })
 
 test('a hunt refuses a named fault that the engine cannot inject', () => {
-  expect(describeLeftOut(support, catalog, ['partition'])).toEqual([])
-  expect(() => describeLeftOut(support, catalog, ['partition', 'disk-full'])).toThrow(
+  expect(describeSkippedFaults(support, catalog, ['partition'])).toEqual([])
+  expect(() => describeSkippedFaults(support, catalog, ['partition', 'disk-full'])).toThrow(
     'fault disk-full is not possible here',
   )
 })

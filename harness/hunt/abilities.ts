@@ -27,7 +27,7 @@ export const findAbilities = async (
 ): Promise<readonly string[]> => {
   if (own !== undefined) return faults !== undefined ? own.abilities : own.usualAbilities
   const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support(context)
-  for (const line of describeLeftOut(support, catalog, faults)) context.progress(line)
+  for (const line of describeSkippedFaults(support, catalog, faults)) context.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   if (!hasData(system)) lacking.push('files', 'volume', 'disk-rate')
   return (ofWorkers ?? Object.keys(abilities)).filter((ability) => !lacking.includes(ability))
@@ -37,7 +37,7 @@ export const findAbilities = async (
  * One line for each missing ability, with the faults that a hunt leaves out for it.
  * @throws EnvironmentError if the user has named one of those, or if no run can start
  */
-export const describeLeftOut = (
+export const describeSkippedFaults = (
   support: readonly Support[],
   { faults }: Pick<Catalog, 'faults'>,
   named: readonly string[] | undefined,

@@ -5,7 +5,7 @@ import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
-import { aimAt, minorityOf } from '../schedule/targets.ts'
+import { minorityOf, retarget } from '../schedule/targets.ts'
 import { round } from '../schedule/times.ts'
 
 export interface AimRequest {
@@ -100,7 +100,7 @@ class Aim {
     const nth = this.chance.int(0, 5)
     const drawn = plan(topology, this.chance.fork(`${fault}/${this.episodes.length}`), nth)
     // File damage is permanent: if it moved from node to node, it would reach a majority.
-    const aimed = needs.includes('files') ? drawn : aimAt(drawn, victims)
+    const aimed = needs.includes('files') ? drawn : retarget(drawn, victims)
     const isPossible = refuses?.(aimed, topology) === undefined
     this.addPlanned(fault, from, lengthS, isPossible ? aimed : drawn)
   }

@@ -1,5 +1,5 @@
 /** The ways in which a hunt chooses its runs. A campaign has its own, in `seed-chooser.ts`. */
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
 import { backends } from '../run/backends.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
@@ -9,7 +9,7 @@ import type { Chooser } from './search.ts'
 
 const countFrom = (first: number): (() => number) => {
   let next = first
-  return () => next++ % (LARGEST_SEED + 1)
+  return () => next++ % (MAX_SEED + 1)
 }
 
 /** Each run depends on its seed alone, so the same seeds give the same runs again. */

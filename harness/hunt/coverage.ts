@@ -1,6 +1,6 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
 import { type Outcome, outcomes } from '../../results/outcome.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import type { Activity } from '../judge/activity.ts'
@@ -61,7 +61,7 @@ export const describeCounts = ({ runs, tookMs }: Coverage): string => {
     simulatedS === 0
       ? ''
       : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
-  return `${counted(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`
+  return `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`
 }
 
 /** Describes the coverage of the runs. */

@@ -5,9 +5,9 @@
 import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../checkers/core/options.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
-import { LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
+import { MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { simAbilities } from '../cluster/sim/sim.ts'
 import { UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
@@ -118,7 +118,7 @@ const drawFaults = (
 ): Pick<RunSpec, 'schedule' | 'lenientFaults'> => {
   if (hunt.timeLimitS <= 0)
     throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
-  const system = find('system', catalog.systems, hunt.system)
+  const system = requirePlugIn('system', catalog.systems, hunt.system)
   const topology = topologyOf(system, nodes, hunt.systemVersion)
   const chance = random(seed).fork('hunt')
   // Do not rename the label: existing seeds would then give different runs.
@@ -126,7 +126,7 @@ const drawFaults = (
   // Overlapping schedules choose their own faults from all possible ones.
   const all = hunt.faults === undefined && typeof kind === 'string' && kind !== 'turns'
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
-    .map((name) => [name, find('fault', catalog.faults, name)] as const)
+    .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
   const isReal = hunt.cluster !== 'sim'
   const isProgram = hunt.cluster === 'programs'
@@ -156,9 +156,10 @@ const drawForProgram = (
   catalog: Catalog,
 ): Schedule | undefined => {
   const names =
-    hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
+    hunt.faults ??
+    possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)
   return drawProgramSchedule({
-    faults: new Map(names.map((name) => [name, find('fault', catalog.faults, name)])),
+    faults: new Map(names.map((name) => [name, requirePlugIn('fault', catalog.faults, name)])),
     topology,
     timeLimitS: hunt.timeLimitS,
     random: random(seed).fork('program'),
@@ -171,8 +172,9 @@ const RUNS_A_SNAPSHOT = 16
 /** The virtual machine prepares the cluster for all faults of the hunt, so that its runs can share a snapshot. */
 const listAllNeeds = (hunt: Hunt, catalog: Catalog): string[] =>
   (
-    hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
-  ).flatMap((name) => find('fault', catalog.faults, name).needs)
+    hunt.faults ??
+    possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)
+  ).flatMap((name) => requirePlugIn('fault', catalog.faults, name).needs)
 
 /**
  * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are dropped
@@ -206,7 +208,7 @@ export const drawSmallerRuns = function* (
   const { quietTimeS = 0 } = hunt
   const timeLimitS = quietTimeS + Math.max(1, (hunt.timeLimitS - quietTimeS) / SMALLER)
   const similar = [{ workload }, { workload, options: { ...options, ...hunt.options } }, {}]
-  for (let seed = from; ; seed = (seed + 1) % LARGEST_SEED) {
+  for (let seed = from; ; seed = (seed + 1) % MAX_SEED) {
     const run = drawRun({ ...hunt, ...similar[seed % 3], timeLimitS }, seed, catalog)
     yield { ...run, rate: LOW_RATE }
   }
@@ -222,7 +224,7 @@ interface Configuration {
 }
 
 const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configuration => {
-  const system = find('system', catalog.systems, hunt.system)
+  const system = requirePlugIn('system', catalog.systems, hunt.system)
   const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
   const workloads =
     supported.length > 0
@@ -259,8 +261,8 @@ const drawOptions = (
   catalog: Catalog,
 ): OptionTexts => {
   const known = {
-    ...find('workload', catalog.workloads, workload).options,
-    ...find('system', catalog.systems, system).options,
+    ...requirePlugIn('workload', catalog.workloads, workload).options,
+    ...requirePlugIn('system', catalog.systems, system).options,
   }
   const drawn = Object.entries(known).flatMap(([name, option]) => {
     if (option.drawn === undefined) return []
@@ -292,7 +294,7 @@ const drawScheduleKind = (
     kinds.flatMap(([name, count]) => Array(count).fill(name) as (typeof name)[]),
   )
   if (kind !== 'template') return kind
-  const system = find('system', catalog.systems, hunt.system)
+  const system = requirePlugIn('system', catalog.systems, hunt.system)
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
   const names = possibleTemplates(catalog.templates, faults, topology, chance.fork('usual'))
   return names.length === 0 ? 'turns' : { template: chance.pick(names) }
@@ -306,8 +308,8 @@ const quietTime = (
   catalog: Catalog,
 ): number => {
   if (cluster !== 'sim') return OPERATION_TIMEOUT_MS / 1000
-  const found = find('system', catalog.systems, system)
-  const { client } = find('workload', catalog.workloads, workload)
+  const found = requirePlugIn('system', catalog.systems, system)
+  const { client } = requirePlugIn('workload', catalog.workloads, workload)
   const claim = found.claims(readOwnOptions(found, options))[client]
   // A client whose last attempt failed waits for its timeout before it tries again.
   return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000

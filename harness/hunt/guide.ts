@@ -5,7 +5,7 @@
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Random } from '../plugin/random.ts'
 import { random } from '../random.ts'
@@ -41,7 +41,7 @@ export class Guide {
   private chooseWorkload(): Hunt {
     const { hunt, catalog } = this
     if (hunt.cluster !== 'vm' || hunt.workload !== undefined) return hunt
-    const system = find('system', catalog.systems, hunt.system)
+    const system = requirePlugIn('system', catalog.systems, hunt.system)
     const first = findDefaultWorkload(hunt.system, system, catalog, hunt)
     const turns = [...new Set([first, ...supportedWorkloads(system, catalog, hunt)])]
     return { ...hunt, workload: turns[this.drawn++ % turns.length]! }

@@ -5,7 +5,7 @@ import { simulationStrategy } from '../minimize/simulation-passes.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { System } from '../plugin/system.ts'
 import { minimizeWith } from '../testing/minimizer.ts'
-import { playRun } from '../testing/trials.ts'
+import { simulateRun } from '../testing/trials.ts'
 import { drawRun, type Hunt } from './draw.ts'
 
 const catalog = await loadCatalog()
@@ -21,7 +21,7 @@ const raft: Hunt = {
 const stale: Hunt = { ...raft, options: { bug: 'RA3' } }
 
 const textOf = async (target: Hunt, seed: number): Promise<string> => {
-  const { simulated, verdicts } = await playRun(drawRun(target, seed, catalog), catalog)
+  const { simulated, verdicts } = await simulateRun(drawRun(target, seed, catalog), catalog)
   return JSON.stringify([[...simulated.history], simulated.executed.executed, verdicts])
 }
 
@@ -31,7 +31,7 @@ const MOST_PLAYED = 400
 /** The first run with a violation. */
 const firstViolation = async (target: Hunt, most: number) => {
   for (let seed = 1; seed <= most; seed++) {
-    const trial = await playRun(drawRun(target, seed, catalog), catalog)
+    const trial = await simulateRun(drawRun(target, seed, catalog), catalog)
     if (trial.outcome === 'violation') return trial
   }
   throw new Error(`no violation in ${most} seeds`)
@@ -46,7 +46,7 @@ describe('a run of a hunt', () => {
 
   test('of the correct build is valid during faults', async () => {
     for (let seed = 1; seed <= 5; seed++) {
-      const trial = await playRun(drawRun(raft, seed, catalog), catalog)
+      const trial = await simulateRun(drawRun(raft, seed, catalog), catalog)
       expect(trial.verdict.reasons).toEqual([])
       expect(trial.outcome).toBe('valid')
       const { faults, operations } = trial.activity
@@ -62,7 +62,7 @@ describe('a run of a hunt', () => {
     const stuck = { ...catalog.systems.get('raft')!, ready }
     const systems = new Map([...catalog.systems, ['stuck', stuck]])
     const run = drawRun({ ...raft, system: 'stuck' }, 1, { ...catalog, systems })
-    const { outcome, proof } = await playRun(run, { ...catalog, systems })
+    const { outcome, proof } = await simulateRun(run, { ...catalog, systems })
     expect(outcome).toBe('violation')
     expect(proof).toMatchObject({ checker: 'progress', anomaly: { type: 'no-progress' } })
     expect(proof!.anomaly.summary).toContain('nobody leads')
@@ -84,7 +84,7 @@ describe('a run of a hunt', () => {
     }
     const systems = new Map([...catalog.systems, ['stormy', { ...correct, program }]])
     const run = drawRun({ ...raft, system: 'stormy' }, 1, { ...catalog, systems })
-    const { outcome, proof } = await playRun(run, { ...catalog, systems })
+    const { outcome, proof } = await simulateRun(run, { ...catalog, systems })
     expect(outcome).toBe('violation')
     expect(proof).toMatchObject({ checker: 'progress', anomaly: { type: 'message-storm' } })
   })
@@ -96,12 +96,12 @@ describe('shrinking', () => {
     const { smallest } = await minimizeWith(simulationStrategy, found, {
       catalog,
       mostRuns: MOST_PLAYED,
-      show: async (run) => (await playRun(run)).findViolation(found.anomaly.type),
+      show: async (run) => (await simulateRun(run)).findViolation(found.anomaly.type),
     })
     const { schedule } = smallest.run
     expect(schedule.episodes.length).toBeLessThanOrEqual(2)
     expect(schedule.calls!.length).toBeLessThanOrEqual(10)
-    const again = await playRun(smallest.run, catalog)
+    const again = await simulateRun(smallest.run, catalog)
     expect(again.verdict.anomalies).toContainEqual(smallest.anomaly)
   })
 })
@@ -117,7 +117,7 @@ test('a minimized run cannot make a correct lock look broken by acquiring it twi
   }
   const acquire = { f: 'acquire', key: 0, value: { ttlMs: 2000 } }
   const calls = [1, 1, 0].map((thread, nth) => ({ ...acquire, thread, at: nth / 10 }))
-  const { proof } = await playRun(withCalls(drawRun(target, 1, catalog), calls), catalog)
+  const { proof } = await simulateRun(withCalls(drawRun(target, 1, catalog), calls), catalog)
   expect(proof).toBeUndefined()
 })
 

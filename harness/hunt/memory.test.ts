@@ -3,7 +3,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
-import { playSeed, targetsOf } from '../testing/trials.ts'
+import { huntFactory, simulateSeed } from '../testing/trials.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -20,7 +20,7 @@ test('the heap does not grow with the number of runs', async () => {
   const heapAfter = async (from: number, to: number): Promise<number> => {
     for (let seed = from; seed <= to; seed++) {
       const system = systems[seed % systems.length]!
-      await playSeed(targetsOf(system, 1)({}), seed)
+      await simulateSeed(huntFactory(system, 1)({}), seed)
     }
     collect()
     // The compiler goes on optimizing for hundreds of runs, and its machine code holds no data of a run.

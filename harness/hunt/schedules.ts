@@ -18,7 +18,7 @@ import type { Option } from '../plugin/options.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Template, TemplateContext } from '../plugin/template.ts'
 import type { Topology } from '../plugin/topology.ts'
-import { generateSchedule, mayOverlap, withoutSurplus } from '../schedule/generate.ts'
+import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../schedule/generate.ts'
 import { earliestStarts, round } from '../schedule/times.ts'
 import {
   type AimRequest,
@@ -55,7 +55,7 @@ export const drawSchedule = (request: DrawRequest): Schedule => {
 const withoutRefused = (episodes: readonly PlannedEpisode[], request: DrawRequest): Schedule => {
   const isAllowed = ({ fault, plan }: PlannedEpisode): boolean =>
     request.faults.get(fault)!.refuses?.(plan, request.topology) === undefined
-  return withoutSurplus({ episodes: episodes.filter(isAllowed) }, request)
+  return limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request)
 }
 
 /** Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the others. */

@@ -3,7 +3,7 @@
  * are counted until the time or run budget is used up.
  */
 import { hasReason, INTERRUPTION, type Reason } from '../../results/outcome.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { monotonicMs } from '../clock.ts'
@@ -15,7 +15,7 @@ import {
   searchJob,
 } from '../executor/executor.ts'
 import { type Summary, Tally } from '../judge/conclusions.ts'
-import { keepBusy } from '../promises.ts'
+import { runConcurrently } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 
 /** Plans the runs of a search: `choosers.ts`, `seed-chooser.ts`. */
@@ -74,7 +74,7 @@ export class Search {
   /** @throws what the chooser and the other work throw */
   async run(chooser: Chooser, other?: OtherWork): Promise<void> {
     const { executor, cluster, maxRuns, signal } = this.options
-    await keepBusy(
+    await runConcurrently(
       () => executor.backlog(cluster) + (other?.countWaiting() ?? 0),
       () => {
         if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
@@ -120,7 +120,7 @@ export class Search {
     const idle = this.options.hunt?.faults?.filter((name) => !this.effectiveFaults.has(name)) ?? []
     if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
     if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []
-    const message = `${idle.join(', ')} took effect in none of ${counted(runs, 'run')}; try more runs, longer runs or more nodes`
+    const message = `${idle.join(', ')} took effect in none of ${pluralize(runs, 'run')}; try more runs, longer runs or more nodes`
     return [{ code: 'fault-without-effect', message }]
   }
 
@@ -140,4 +140,4 @@ const describeOutcome = (result: RunResult): string => {
 
 /** Such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
 export const describeOutcomes = (counts: Omit<Tally['counts'], 'interrupted'>): string =>
-  `${counts.valid} valid, ${counted(counts.violation, 'violation')}, ${counts.unknown} unknown, ${counted(counts.error, 'error')}`
+  `${counts.valid} valid, ${pluralize(counts.violation, 'violation')}, ${counts.unknown} unknown, ${pluralize(counts.error, 'error')}`

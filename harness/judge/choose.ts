@@ -47,11 +47,11 @@ export const chooseCheckers = async (
     }
   }
   const model = own ?? (await loadModel(name))
-  if (model === undefined) throw await noModel(name, modelOption(choice))
+  if (model === undefined) throw await notAModelError(name, modelOption(choice))
   const [option] = Object.keys(choice.options ?? {})
   if (option !== undefined)
     throw new OptionError(`--option ${option}: ${name} is a model, and only checkers have options`)
-  return levels(choice.consistency ?? [DEFAULT], chosenModel(model, choice))
+  return levels(choice.consistency ?? [DEFAULT], applyModelSettings(model, choice))
 }
 
 /** Applies the chosen options to a checker. */
@@ -127,7 +127,10 @@ const selectIsolationCheckers = async (
 }
 
 /** The error for a name that is not a model. */
-export const noModel = async (name: string, option: string | undefined): Promise<OptionError> => {
+export const notAModelError = async (
+  name: string,
+  option: string | undefined,
+): Promise<OptionError> => {
   const checkers = await loadAllCheckers()
   if (checkers.has(name)) return checkerWithoutOption(name, option)
   const known = [...Object.keys(builtInModels), ...checkers.keys()]
@@ -152,7 +155,7 @@ const modelOption = ({
 }
 
 /** Applies the chosen settings to a model. */
-export const chosenModel = (
+export const applyModelSettings = (
   model: Model,
   { failedCas, initial, initials }: CheckerChoice,
 ): Model => {

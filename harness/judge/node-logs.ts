@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import type { Limits } from '../../checkers/core/checker.ts'
 import { findLogPatterns, type LogLine } from '../../checkers/shared/log-patterns.ts'
-import { readEnd } from '../../results/read-end.ts'
+import { readTail } from '../../results/read-end.ts'
 import { listRegular } from '../../results/regular-file.ts'
 import { files } from '../../results/store.ts'
 import { findRun, type JudgeInput } from './input.ts'
@@ -30,7 +30,7 @@ function* linesIn(folder: string): Generator<LogLine> {
   for (const file of listRegular(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
-    for (const [at, line] of readEnd(join(folder, file), LOOKED_AT).text.split('\n').entries())
+    for (const [at, line] of readTail(join(folder, file), LOOKED_AT).text.split('\n').entries())
       if (line !== '') yield { node, file, number: at + 1, text: withoutTime(line) }
   }
 }

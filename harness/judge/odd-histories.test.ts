@@ -15,7 +15,7 @@ import {
   oddEdits,
   withEdits,
 } from '../../checkers/testing/odd-values.ts'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from '../../results/formats/read.ts'
 import { writers } from '../../results/formats/write.ts'
 import { UsageError } from '../errors.ts'
@@ -78,7 +78,7 @@ test('the checkers that can judge a history also give a verdict after odd edits'
           chosen.push(entry)
       if (judge(events, edits, chosen)) judged++
     }),
-    { numRuns: runsOf(100) },
+    { numRuns: propertyRuns(100) },
   )
   expect(judged).toBeGreaterThan(0)
 })
@@ -90,7 +90,7 @@ test('a history with malformed nemesis records still gets a verdict', () => {
   const chosen = [...own, ...Object.entries({ answers, processes, recovery })]
   fc.assert(
     fc.property(oddEdits(), (edits) => void judge(troubledRun, edits, chosen)),
-    { numRuns: runsOf(100) },
+    { numRuns: propertyRuns(100) },
   )
 })
 

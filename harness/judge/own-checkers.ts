@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Workload } from '../plugin/workload.ts'
 import { suggestion } from '../suggestion.ts'
@@ -42,11 +42,14 @@ export const chooseOwnCheckers = (
       throw new UsageError(
         `checker ${name}: unknown dataType ${JSON.stringify(dataType)}${suggestion(dataType, [...new Set(known)])}`,
       )
-  return listSuitable(workload, new Map(own))
+  return listApplicableCheckers(workload, new Map(own))
 }
 
 /** The names of the checkers that can judge a workload. */
-export const listSuitable = ({ client }: Workload, checkers: Catalog['checkers']): string[] =>
+export const listApplicableCheckers = (
+  { client }: Workload,
+  checkers: Catalog['checkers'],
+): string[] =>
   [...checkers].flatMap(([name, { dataType = client }]) => (dataType === client ? [name] : []))
 
 /** Wraps a workload so that its plans include the user-defined checkers that the run names. */
@@ -61,7 +64,10 @@ export const withOwnCheckers = (
     const own = names.map((name) => {
       // Avoid replacing a built-in checker. The names of run-wide checkers begin with `run-`.
       const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
-      return [isTaken ? `own-${name}` : name, find('checker', catalog.checkers, name).check]
+      return [
+        isTaken ? `own-${name}` : name,
+        requirePlugIn('checker', catalog.checkers, name).check,
+      ]
     })
     return { ...plan, checkers: { ...Object.fromEntries(own), ...plan.checkers } }
   },

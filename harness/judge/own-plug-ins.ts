@@ -8,12 +8,12 @@
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RunRecord } from '../../results/run.ts'
-import { type Catalog, namesOf, type Origin } from '../catalog.ts'
+import { type Catalog, listPlugInNames, type Origin } from '../catalog.ts'
 import { kindOfDefinition } from '../define.ts'
 import { UsageError } from '../errors.ts'
 import type { Workload } from '../plugin/workload.ts'
 import type { JudgeInput, OwnFiles } from './input.ts'
-import { listRunFiles, listSuitable, withOwnCheckers } from './own-checkers.ts'
+import { listApplicableCheckers, listRunFiles, withOwnCheckers } from './own-checkers.ts'
 import { checkDefinition, type Exports, importFile } from './user-file.ts'
 
 /** The member of the catalog for each kind of definition. A run has one system, so systems are not collected. */
@@ -79,7 +79,7 @@ const addPlugIn = <C extends Definitions>(
 ): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
-  const name = namesOf(places[kind]).includes(plain) ? `own-${plain}` : plain
+  const name = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
   const known: ReadonlyMap<string, { readonly origin?: Origin }> = catalog[places[kind]]
   const other = known.get(name)?.origin
   if (
@@ -152,5 +152,9 @@ export const findOwnWorkload = async (
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
   // Checkers that were added after the run apply too.
-  return withOwnCheckers(workload, { checkers: listSuitable(workload, own.checkers) }, own)
+  return withOwnCheckers(
+    workload,
+    { checkers: listApplicableCheckers(workload, own.checkers) },
+    own,
+  )
 }

@@ -5,7 +5,7 @@ import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
 import { conclude, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
-import { mapTexts } from '../foreign-text.ts'
+import { mapStrings } from '../foreign-text.ts'
 import { maskSecrets } from '../secrets.ts'
 import type { RunningLimits } from './limits.ts'
 
@@ -24,7 +24,7 @@ export const judgeHistory = (
   const verdicts: Record<string, Verdict> = {}
   for (const [name, check] of Object.entries(checkers)) {
     limits.takeExceeded()
-    const verdict = mapTexts(check(history, limits), maskSecrets)
+    const verdict = mapStrings(check(history, limits), maskSecrets)
     stoppedBy[name] = limits.takeExceeded()
     verdicts[name] = verdict
     if (verdict.valid === false)

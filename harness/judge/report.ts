@@ -7,9 +7,9 @@ import { formatReplayCommand } from '../../results/replay-command.ts'
 import { consoleReport } from '../../results/report/console.ts'
 import type { NodeLog } from '../../results/report/log-excerpt.ts'
 import { readMessagePieces } from '../../results/report/message-pieces.ts'
-import { type Briefly, briefly } from '../../results/report/proof-context.ts'
+import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
-import { files, StoreError, writeVerdict, writeWhole } from '../../results/store.ts'
+import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
 import { type Activity, measureActivity } from './activity.ts'
 import { findRun, type JudgeInput, type ReportMode } from './input.ts'
@@ -17,7 +17,7 @@ import { withReasons } from './record.ts'
 import { listSituations } from './situations.ts'
 
 /** The text report, and the verdict in one line. */
-export interface ReportText extends Briefly {
+export interface ReportText extends VerdictSummary {
   readonly text: string
 }
 
@@ -49,7 +49,7 @@ export const reportVerdict = async (
     try {
       writeVerdict(folder, verdict)
       if (needsPage) {
-        writeWhole(folder, files.report, await renderPage({ folder, run, verdict }, history))
+        writeAtomically(folder, files.report, await renderPage({ folder, run, verdict }, history))
         reportPath = join(folder, files.report)
       }
     } catch (error) {
@@ -58,7 +58,7 @@ export const reportVerdict = async (
     }
   const logs = needsPage || withActivity ? await readLogs(folder, run, verdict, history) : []
   const text = consoleReport({ run, verdict, history, folder, logs, reportPath })
-  const report = { text, ...briefly(run, verdict, history) }
+  const report = { text, ...summarizeVerdict(run, verdict, history) }
   if (!withActivity) return { verdict, report }
   const lines = logs.flatMap((log) => log.lines)
   const activity = measureActivity({ run, verdict }, history, listSituations(history, lines))
@@ -68,7 +68,7 @@ export const reportVerdict = async (
 /** Reports on a history that does not belong to a run. */
 export const reportForeignHistory = (verdict: VerdictRecord, history: History): ReportText => ({
   text: consoleReport({ run: undefined, verdict, history, folder: verdict.input }),
-  ...briefly(undefined, verdict, history),
+  ...summarizeVerdict(undefined, verdict, history),
 })
 
 /** A run with its verdict. `run` is undefined if its record is damaged. */

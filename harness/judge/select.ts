@@ -10,7 +10,7 @@ import { availability } from '../../checkers/run/availability.ts'
 import { stats } from '../../checkers/run/stats.ts'
 import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { ALL, chooseCheckers, chosenModel, noModel, OptionError } from './choose.ts'
+import { ALL, applyModelSettings, chooseCheckers, notAModelError, OptionError } from './choose.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 import { chooseWithoutRealTime } from './no-real-time.ts'
@@ -125,6 +125,6 @@ export const selectModel = async (input: JudgeInput, history: History): Promise<
   const model = isModelFile(name)
     ? (await loadModelFile(name)).model
     : await loadPlugIn('models', name)
-  if (model === undefined) throw await noModel(name, 'witness')
-  return chosenModel(model, choice)
+  if (model === undefined) throw await notAModelError(name, 'witness')
+  return applyModelSettings(model, choice)
 }

@@ -13,12 +13,12 @@
  * genetics", 1958).
  */
 import type { RunRecord } from '../../results/run.ts'
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { PlannedCall, PlannedEpisode } from '../../results/schedule.ts'
 import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
 import { random } from '../random.ts'
-import { aimAt } from '../schedule/targets.ts'
+import { retarget } from '../schedule/targets.ts'
 import {
   fewerNodes,
   findProofCalls,
@@ -84,7 +84,7 @@ export const drawNeighbours = function* (
   for (;;) {
     const changes = Array.from({ length: chance.int(1, 2) }, () => chance.pick(CHANGES))
     const apply = (run: RunRecord, change: Change) => change(run, { parent, system, chance })
-    yield { ...changes.reduce(apply, fixTimes(parent, chance)), seed: chance.int(0, LARGEST_SEED) }
+    yield { ...changes.reduce(apply, fixTimes(parent, chance)), seed: chance.int(0, MAX_SEED) }
   }
 }
 
@@ -104,7 +104,7 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
   const run = changes.reduce((changed, change) => change(changed, variation), same)
   // With the same seed, everything before the first change happens as before, including the lucky part. Only a new seed shows
   // whether a run needs less luck.
-  const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, LARGEST_SEED)
+  const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, MAX_SEED)
   return { ...withSetUp(run, options.setUp), seed }
 }
 
@@ -181,7 +181,7 @@ const CHANGES: readonly Change[] = [
   changeEpisode(({ at }, _, chance) => ({ at: shifted(at!, drawShift(chance)) })),
   changeEpisode((one, _, chance) => ({ for: rounded(one.for * 3 ** (2 * chance.float() - 1)) })),
   changeEpisode(({ plan }, { members }, chance) => ({
-    plan: aimAt(plan, chance.int(0, 1) === 0 ? 'primary' : [chance.pick(members).name]),
+    plan: retarget(plan, chance.int(0, 1) === 0 ? 'primary' : [chance.pick(members).name]),
   })),
   changeCall(({ at }, _, chance) => ({ at: shifted(at, drawShift(chance)) })),
   changeCall((_, { concurrency }, chance) => ({ thread: chance.int(0, concurrency - 1) })),

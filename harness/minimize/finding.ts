@@ -10,7 +10,13 @@ import {
 } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../results/run.ts'
-import { attempt, files, writeRun, writeVerdict, writeWhole } from '../../results/store.ts'
+import {
+  files,
+  withFileError,
+  writeAtomically,
+  writeRun,
+  writeVerdict,
+} from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { version } from '../version.ts'
@@ -66,8 +72,8 @@ export const storeFinding = async (
     before: measureRun(first),
     after: measureRun(smallest),
   }
-  writeWhole(folder, findingFiles.plan, formatPlan(plan))
-  writeWhole(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
+  writeAtomically(folder, findingFiles.plan, formatPlan(plan))
+  writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
   const finding = { run, verdict, folder, report, plan, record }
   if (findings === undefined) return finding
   const savedTo = join(findings, plan.system, nameFinding(plan))
@@ -124,7 +130,7 @@ export const copyFinding = (
   { folder, run, verdict }: Pick<Finding, 'folder' | 'run' | 'verdict'>,
   to: string,
 ): void => {
-  attempt(to, 'cannot be written', () => {
+  withFileError(to, 'cannot be written', () => {
     mkdirSync(to, { recursive: true })
     for (const name of [findingFiles.plan, findingFiles.hunt, files.history])
       cpSync(join(folder, name), join(to, name))

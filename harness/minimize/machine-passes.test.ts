@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MOST_DELAY_US } from '../../results/machine.ts'
+import { MAX_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { loadCatalog } from '../catalog.ts'
 import { planRun } from '../run/plan.ts'
@@ -87,7 +87,7 @@ test('makes a replica lag on purpose if a stale read came from a busy run', asyn
     const read = all.findIndex(
       ({ f, thread }, nth) => f === 'read' && thread % 3 === 2 && nth > write,
     )
-    const isStale = delayUs === MOST_DELAY_US && write !== -1 && read !== -1
+    const isStale = delayUs === MAX_DELAY_US && write !== -1 && read !== -1
     return isStale ? toViolation(run, [write, read]) : undefined
   }
   const found = toViolation({ ...withCalls(planned, calls), machine }, [40, 41])

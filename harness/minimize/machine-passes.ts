@@ -3,7 +3,7 @@
  * time. The smallest candidates come first, because they run fastest and gain the most.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { MOST_DELAY_US } from '../../results/machine.ts'
+import { MAX_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
@@ -20,7 +20,7 @@ import {
   withoutInitialDelay,
   withSetUp,
 } from './reductions.ts'
-import { measureRun, SMALL, weigh } from './size.ts'
+import { measureRun, SMALL, sizeScore } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const MOST_EPISODES = 2
@@ -65,7 +65,7 @@ const shorten: Pass = async (minimizer) => {
 export const machineStrategy: Strategy = {
   passes: [removeCallsAndFaults, shorten],
   isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
-  isSmaller: (found, best) => weigh(found) < weigh(best),
+  isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
 
 /** Whether a run has the same faults as another run and a subset of its calls. If that run was valid, this one is skipped. */
@@ -188,7 +188,7 @@ const chaseWrite: Step = (found) => {
     ])
     const nodes = disturbance.nodes.map((node) => ({
       ...node,
-      delayUs: node.name === lagging ? MOST_DELAY_US : 0,
+      delayUs: node.name === lagging ? MAX_DELAY_US : 0,
     }))
     return {
       ...chased,

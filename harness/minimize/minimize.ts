@@ -5,7 +5,7 @@ import { errorsOf, hasReason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { pointLatest } from '../../results/store.ts'
 import { type ViolationShare, withInterval } from '../../results/violation-share.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import {
@@ -69,7 +69,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
   const slowStrategy = isDeterministic ? machineStrategy : realTimeStrategy
   const strategy = isInMemory ? simulationStrategy : slowStrategy
-  const system = find('system', catalog.systems, found.run.system)
+  const system = requirePlugIn('system', catalog.systems, found.run.system)
   const start = (violation: Violation, until: number) =>
     new Minimizer(withScheduleOnly(violation), strategy, { system, candidates, now, until })
   const announce = (violation: Violation): void =>
@@ -192,7 +192,7 @@ export class ExecutedCandidates implements Candidates {
 /** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
 export const isPossible = (run: RunRecord, { systems, faults }: Catalog): boolean => {
   const { system, schedule, nodes, timeLimitS } = run
-  const topology = topologyOf(find('system', systems, system), nodes)
+  const topology = topologyOf(requirePlugIn('system', systems, system), nodes)
   try {
     checkSchedule('', schedule, { faults, topology, timeLimitS })
     return true

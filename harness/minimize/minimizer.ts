@@ -6,7 +6,7 @@
  * and `real-time-passes.ts`.
  */
 import type { RunRecord } from '../../results/run.ts'
-import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { System } from '../plugin/system.ts'
 import type { Violation } from './violation.ts'
 
@@ -207,6 +207,5 @@ export class Minimizer {
 
 /** A run with its own seed and the following ones. */
 export const withNextSeeds = function* (run: RunRecord, seeds: number): Generator<RunRecord> {
-  for (let nth = 0; nth < seeds; nth++)
-    yield { ...run, seed: (run.seed + nth) % (LARGEST_SEED + 1) }
+  for (let nth = 0; nth < seeds; nth++) yield { ...run, seed: (run.seed + nth) % (MAX_SEED + 1) }
 }

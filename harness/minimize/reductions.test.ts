@@ -4,7 +4,7 @@ import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../result
 import { loadCatalog } from '../catalog.ts'
 import { planRun } from '../run/plan.ts'
 import {
-  certainFaults,
+  faultsOnAllPackets,
   fewerClients,
   fewerNodes,
   replaceTriggers,
@@ -79,9 +79,9 @@ test('simpler targets have fewer names, or a keyword that selects fewer nodes', 
 
 test('a fault that hits some packets is changed to hit all packets', () => {
   const loss = { at: 1, for: 1, fault: 'loss', plan: { links: { of: 'primary' }, percent: 40 } }
-  const [sure] = certainFaults(withEpisodes(run, [kill, loss]))
+  const [sure] = faultsOnAllPackets(withEpisodes(run, [kill, loss]))
   expect(sure!.schedule.episodes[1]!.plan).toEqual({ links: { of: 'primary' }, percent: 100 })
-  expect(certainFaults(sure!)).toEqual([])
+  expect(faultsOnAllPackets(sure!)).toEqual([])
 })
 
 test('an option that hunts vary is tried with smaller values, the smallest first', () => {

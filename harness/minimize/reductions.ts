@@ -107,7 +107,7 @@ export const gatherAtFaults = (
 }
 
 /** The same run with each fault a little earlier or later, and shorter or longer. */
-export const shakeFaults = (run: RunRecord, chance: Random): RunRecord => {
+export const jitterFaults = (run: RunRecord, chance: Random): RunRecord => {
   const { episodes } = run.schedule
   if (episodes.some(({ at }) => at === undefined)) return run
   const draw = (): number => (chance.int(0, 1) === 0 ? 0 : 2 * chance.float() - 1)
@@ -262,7 +262,7 @@ const simplerTargetsOf = (plan: Json): readonly Json[] => {
 }
 
 /** Variants in which one fault affects all packets instead of a random part, to remove chance. */
-export const certainFaults = (run: RunRecord): readonly RunRecord[] =>
+export const faultsOnAllPackets = (run: RunRecord): readonly RunRecord[] =>
   run.schedule.episodes.flatMap((episode, place) => {
     const { plan } = episode
     if (typeof plan !== 'object' || plan === null || !('percent' in plan)) return []

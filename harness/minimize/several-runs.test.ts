@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { playSeed, targetsOf } from '../testing/trials.ts'
+import { huntFactory, simulateSeed } from '../testing/trials.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { measureRun } from './size.ts'
 import type { Violation } from './violation.ts'
 
-const hunt = targetsOf('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
+const hunt = huntFactory('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
 const findFrom = async (from: number): Promise<Violation> => {
   for (let seed = from; ; seed++) {
-    const violation = (await playSeed(hunt, seed)).findViolation('stale-read')
+    const violation = (await simulateSeed(hunt, seed)).findViolation('stale-read')
     if (violation !== undefined) return violation
   }
 }

@@ -9,7 +9,7 @@ import { random } from '../random.ts'
 import { drawNeighbours, evolve } from './evolve.ts'
 import type { Minimizer, Pass, Strategy } from './minimizer.ts'
 import {
-  certainFaults,
+  faultsOnAllPackets,
   fewerClients,
   fewerNodes,
   findProofCalls,
@@ -87,7 +87,7 @@ const cutTime: Pass = async (minimizer) => {
 const simplifySettings: Pass = async (minimizer) => {
   await minimizer.applyWhilePossible(usualPlacement)
   await minimizer.applyWhilePossible((run) => smallerOptions(run, minimizer.system))
-  await minimizer.applyWhilePossible(certainFaults)
+  await minimizer.applyWhilePossible(faultsOnAllPackets)
 }
 
 /** Drops all calls after the last operation of the proof, because they cannot matter. */
@@ -130,7 +130,7 @@ const reduceUntilStable: Pass = async (minimizer) => {
     await minimizer.applyWhilePossible(withoutOneFault)
     await keepRelevantCalls(minimizer)
     await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes, MOST_SEEDS)
-    await minimizer.applyWhilePossible(certainFaults)
+    await minimizer.applyWhilePossible(faultsOnAllPackets)
     await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls, MOST_SEEDS)
     await minimizer.applyWhilePossible((run) => fewerNodes(run, minimizer.system))
     await minimizer.applyWhilePossible(fewerClients)

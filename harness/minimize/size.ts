@@ -1,6 +1,6 @@
 /** Measures the size of a run: everything that a reader must understand. */
 import type { RunSize } from '../../results/finding.ts'
-import { counted } from '../../results/report/text.ts'
+import { pluralize } from '../../results/report/text.ts'
 import type { Violation } from './violation.ts'
 
 export const measureRun = ({ run, calls }: Violation): RunSize => ({
@@ -13,10 +13,10 @@ export const measureRun = ({ run, calls }: Violation): RunSize => ({
 /** Formats a size. */
 export const describeSize = ({ operations, episodes, nodes, clients }: RunSize): string =>
   [
-    counted(operations, 'operation'),
-    counted(episodes, 'fault episode'),
-    counted(nodes, 'node'),
-    counted(clients, 'client'),
+    pluralize(operations, 'operation'),
+    pluralize(episodes, 'fault episode'),
+    pluralize(nodes, 'node'),
+    pluralize(clients, 'client'),
   ].join(', ')
 
 /** A run of this size is easy to understand. */
@@ -35,7 +35,7 @@ export const measureExcess = (violation: Violation): number => {
 }
 
 /** A size for ranking runs. A fault episode counts as five operations, and earlier calls and faults break ties. */
-export const weigh = ({ run: { schedule }, calls }: Violation): number => {
+export const sizeScore = ({ run: { schedule }, calls }: Violation): number => {
   const { episodes, calls: planned = calls } = schedule
   const times = [
     ...planned.map(({ at }) => at),

@@ -29,20 +29,20 @@ import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'
 import {
   type Delivery,
   deliveryKey,
+  type Heartbeat,
   JOINED,
   nameJob,
   nameQueue,
-  type Presence,
   type Session,
 } from './protocol.ts'
 import {
   type Channel,
-  giveTime,
   hidePassword,
   openQueue,
   registerQueues,
   removeQueues,
   sessionsIn,
+  waitAtMost,
   waitingConnection,
   workersIn,
 } from './redis.ts'
@@ -88,7 +88,7 @@ const STOP_MS = 100_000
 const NOT_RUN: Reason = { code: 'not-run', message: 'no worker began the run in time' }
 
 export class Coordinator implements Executor {
-  private workers: readonly Presence[] = []
+  private workers: readonly Heartbeat[] = []
   readonly id = randomBytes(6).toString('hex')
   private state: Session['state'] = 'running'
   private readonly queues = new Map<ClusterName, ReturnType<typeof openQueue>>()
@@ -137,7 +137,7 @@ export class Coordinator implements Executor {
   }
 
   /** The workers that take runs of this kind. */
-  workersFor(cluster: ClusterName): readonly Presence[] {
+  workersFor(cluster: ClusterName): readonly Heartbeat[] {
     return this.workers.filter(
       ({ sessions, capacity }) => sessions[this.id] === JOINED && cluster in capacity,
     )
@@ -246,9 +246,9 @@ export class Coordinator implements Executor {
     this.stop()
     this.abandonJobs()
     this.ending.abort()
-    await giveTime(this.ticking, 500)
+    await waitAtMost(this.ticking, 500)
     this.state = 'ended'
-    await giveTime(
+    await waitAtMost(
       Promise.all([
         ...this.listeners.map((listener) => listener.close()),
         ...[...this.queues.values()].map((queue) => queue.close()),
@@ -355,7 +355,7 @@ export class Coordinator implements Executor {
     }
   }
 
-  private noteWorkers(workers: readonly Presence[]): void {
+  private noteWorkers(workers: readonly Heartbeat[]): void {
     const { printLine, warn } = this.options
     for (const { id, name } of this.workers)
       if (this.said.has(id) && workers.every((one) => one.id !== id))

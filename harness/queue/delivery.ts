@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { isInside, relativePath } from '../../results/platform.ts'
-import { attempt, pointLatest } from '../../results/store.ts'
+import { pointLatest, withFileError } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { BadEntry, parseEntry } from './entries.ts'
@@ -52,7 +52,7 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
     const path = resolve(store, name)
     if (!isInside(store, path))
       throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
-    attempt(path, 'cannot be written', () => {
+    withFileError(path, 'cannot be written', () => {
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, Buffer.from(content, 'base64'))
     })

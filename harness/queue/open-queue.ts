@@ -5,7 +5,7 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
-import { backends, usualConcurrency } from '../run/backends.ts'
+import { backends, defaultConcurrency } from '../run/backends.ts'
 import { checkQemu } from '../vm/qemu.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
 import { listNeededVariables, listUserFiles, readInputs } from './inputs.ts'
@@ -37,7 +37,7 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   const machine: Pick<WorkerOptions, 'capacity' | 'abilities'> = {
     capacity: Object.fromEntries(
-      possible.map((cluster) => [cluster, jobs ?? usualConcurrency(cluster)]),
+      possible.map((cluster) => [cluster, jobs ?? defaultConcurrency(cluster)]),
     ),
     abilities: Object.keys(abilities).filter((ability) => !lacking.includes(ability)),
   }

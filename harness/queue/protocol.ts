@@ -55,7 +55,7 @@ export const sessionShape = z.object({
 }) satisfies z.ZodType<Session>
 
 /** A worker's heartbeat. */
-export interface Presence extends WorkerState {
+export interface Heartbeat extends WorkerState {
   /** The number of concurrent runs for each supported backend. */
   readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
   /** The abilities that its containers offer to faults. */
@@ -77,7 +77,7 @@ export const presenceShape = workerState.extend({
 })
 
 /** The time to live of a session or worker entry that is not refreshed, in ms. */
-export const ENTRY_MS = 15_000
+export const ENTRY_TTL_MS = 15_000
 
 export const jobShape = z.object({
   spec: z.object({

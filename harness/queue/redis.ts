@@ -13,10 +13,10 @@ import { findOnPath, hasSignals, ownTree } from '../platform.ts'
 import { succeeds } from '../promises.ts'
 import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
 import {
-  ENTRY_MS,
+  ENTRY_TTL_MS,
+  type Heartbeat,
   nameQueue,
   PREFIX,
-  type Presence,
   presenceShape,
   type Session,
   sessionShape,
@@ -105,7 +105,7 @@ export const waitingConnection = (url: string) => ({
 })
 
 /** Waits at most `ms` for `work`, so that a dead server cannot block the caller. Never rejects. */
-export const giveTime = (work: Promise<unknown>, ms = 2000): Promise<unknown> =>
+export const waitAtMost = (work: Promise<unknown>, ms = 2000): Promise<unknown> =>
   Promise.race([succeeds(work), delay(ms, undefined, { ref: false })])
 
 /** A Redis connection, with the signer that verifies its entries and a callback for rejected ones. */
@@ -138,7 +138,7 @@ class Roster<Entry extends { readonly id: string }> {
   async publish(entry: Entry): Promise<void> {
     const { redis, signer } = this.channel
     const key = this.keyOf(entry.id)
-    await redis.set(key, signer.seal(key, JSON.stringify(entry)), 'PX', ENTRY_MS)
+    await redis.set(key, signer.seal(key, JSON.stringify(entry)), 'PX', ENTRY_TTL_MS)
     await withRepair(redis, this.key, () => redis.sadd(this.key, entry.id))
   }
 
@@ -182,7 +182,7 @@ class Roster<Entry extends { readonly id: string }> {
 export const sessionsIn = (channel: Channel) =>
   new Roster<Session>(channel, 'session', sessionShape)
 export const workersIn = (channel: Channel) =>
-  new Roster<Presence>(channel, 'worker', presenceShape)
+  new Roster<Heartbeat>(channel, 'worker', presenceShape)
 
 /** Removes the queues of a session with all their jobs. */
 export const removeQueues = async (

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ENTRY_MS, type Session } from './protocol.ts'
+import { ENTRY_TTL_MS, type Session } from './protocol.ts'
 import { ReplayFilter } from './replays.ts'
 
 const entry = (sequence: number, clockMs: number, state: Session['state'] = 'running') =>
@@ -8,7 +8,7 @@ const entry = (sequence: number, clockMs: number, state: Session['state'] = 'run
 test('a replayed session is rejected by a new worker at once, and by the original worker once it expires', () => {
   const copy = entry(1, 100)
   expect(new ReplayFilter('w').keepCurrent([copy], 200)).toEqual([copy])
-  expect(new ReplayFilter('w').keepCurrent([copy], 100 + ENTRY_MS)).toEqual([])
+  expect(new ReplayFilter('w').keepCurrent([copy], 100 + ENTRY_TTL_MS)).toEqual([])
   expect(new ReplayFilter('new').keepCurrent([copy], 200)).toEqual([])
 })
 
@@ -16,6 +16,6 @@ test('an earlier entry never brings an ended session back', () => {
   const filter = new ReplayFilter('w')
   const [running, ended] = [entry(1, 100), entry(2, 100, 'ended')]
   expect(filter.keepCurrent([ended], 200)).toEqual([ended])
-  for (let nowMs = 200; nowMs < 3 * ENTRY_MS; nowMs += 500)
+  for (let nowMs = 200; nowMs < 3 * ENTRY_TTL_MS; nowMs += 500)
     expect(filter.keepCurrent([running], nowMs)).toEqual([])
 })

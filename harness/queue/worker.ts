@@ -28,23 +28,23 @@ import { NO_PERMISSION, needsPermission } from './permission.ts'
 import {
   type Delivery,
   deliveryKey,
+  type Heartbeat,
   JOINED,
   nameQueue,
-  type Presence,
   type Session,
 } from './protocol.ts'
 import {
   type Channel,
-  giveTime,
   removeQueues,
   sessionsIn,
+  waitAtMost,
   waitingConnection,
   workersIn,
 } from './redis.ts'
 import { isFinished, ReplayFilter } from './replays.ts'
 import type { Signer } from './signer.ts'
 
-export interface WorkerOptions extends Pick<Presence, 'capacity' | 'abilities'> {
+export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'> {
   readonly address: string
   readonly redis: Redis
   readonly signer: Signer
@@ -133,7 +133,7 @@ export class QueueWorker {
     const { signal, isOnce, printLine } = this.options
     let wasConnected = true
     while (!signal.aborted && !(isOnce && this.hasServed && this.joined.size === 0)) {
-      const isConnected = (await giveTime(this.tick(), 5000)) === true
+      const isConnected = (await waitAtMost(this.tick(), 5000)) === true
       if (isConnected !== wasConnected)
         printLine(
           isConnected
@@ -147,7 +147,7 @@ export class QueueWorker {
     for (const one of [...this.joined.values()]) this.leave(one, 'to others')
     await Promise.all(this.leaving.values())
     await this.warm?.close()
-    await giveTime(workersIn(this.channel).remove(this.id))
+    await waitAtMost(workersIn(this.channel).remove(this.id))
   }
 
   private async tick(): Promise<void> {
@@ -164,7 +164,7 @@ export class QueueWorker {
     await workersIn(this.channel).publish(this.describe())
   }
 
-  private describe(): Presence {
+  private describe(): Heartbeat {
     const { id, name, runs } = this
     const { capacity, abilities } = this.options
     const refused = [...this.refused].map(([session, { says }]) => [session, says] as const)
@@ -287,9 +287,9 @@ export class QueueWorker {
       const closing = Promise.all(one.consumers.map((consumer) => succeeds(consumer.close())))
       one.interrupt.abort(new Interrupted())
       await one.executor.close()
-      await giveTime(Promise.all([closing, Promise.allSettled(one.working)]))
+      await waitAtMost(Promise.all([closing, Promise.allSettled(one.working)]))
       for (const consumer of one.consumers) void succeeds(consumer.disconnect())
-      if (how === 'for good') await giveTime(removeQueues(redis, id, clusters))
+      if (how === 'for good') await waitAtMost(removeQueues(redis, id, clusters))
       printLine(`left ${title}; ${this.runs} runs so far`)
       this.leaving.delete(id)
     }

@@ -9,7 +9,7 @@ import { unlimited } from '../../checkers/core/checker.ts'
 import { findingFiles, listFindings } from '../../results/finding.ts'
 import { readHistory } from '../../results/formats/read.ts'
 import { files } from '../../results/store.ts'
-import { find, loadCatalog } from '../catalog.ts'
+import { loadCatalog, requirePlugIn } from '../catalog.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { isSeeded } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
@@ -48,7 +48,10 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
 
   test('the recorded history still shows the same anomaly', () => {
     const run = planRun(request, catalog)
-    const { checkers } = planWorkload(run, find('workload', catalog.workloads, plan.workload))
+    const { checkers } = planWorkload(
+      run,
+      requirePlugIn('workload', catalog.workloads, plan.workload),
+    )
     const { history } = readHistory(join(folder, files.history))
     const verdict = checkers[plan.violates.checker]!(history, unlimited)
     expect(verdict.valid === false ? verdict.anomalies : []).toContainEqual(

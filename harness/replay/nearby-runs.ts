@@ -5,7 +5,7 @@
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
-import { replaceTriggers, shakeFaults } from '../minimize/reductions.ts'
+import { jitterFaults, replaceTriggers } from '../minimize/reductions.ts'
 import type { Violation } from '../minimize/violation.ts'
 import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
@@ -26,7 +26,7 @@ export const listNearbyRuns = function* (found: Violation): Generator<RunRecord,
     const episodes = cut.schedule.episodes.map((episode) => rotateNodes(episode, run, nth))
     const variant = { ...cut, seed, schedule: { ...cut.schedule, episodes } }
     yield {
-      ...(nth < WIDTHS.length ? variant : shakeFaults(variant, chance)),
+      ...(nth < WIDTHS.length ? variant : jitterFaults(variant, chance)),
       cluster: 'vm',
       lenientFaults: true,
       rate: Math.min(run.rate, backends.vm.maxRate!),

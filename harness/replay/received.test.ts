@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { split } from 'shlex'
 import { afterAll, describe, expect, test } from 'vitest'
-import { writeWhole } from '../../results/store.ts'
+import { writeAtomically } from '../../results/store.ts'
 import { commandIn } from '../testing/command.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-received-'))
@@ -273,7 +273,7 @@ describe('links and pipes in a received folder', () => {
     const { write, read, at } = makeProject()
     write('private', SECRET)
     symlinkSync(at('private'), at(`.verdict.json.${process.pid}.tmp`))
-    writeWhole(at('.'), 'verdict.json', '{}')
+    writeAtomically(at('.'), 'verdict.json', '{}')
     expect([read('private'), read('verdict.json')]).toEqual([SECRET, '{}'])
   })
 })

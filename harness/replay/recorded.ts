@@ -25,7 +25,7 @@ import { chooseCluster, loadSystem, type ResolvedSystem } from '../user-systems/
 import type { FoundRun } from './find-run.ts'
 
 /** Settings that the user overrides for the replay. */
-export interface Changes {
+export interface ReplayOverrides {
   readonly cluster?: ClusterName | undefined
   readonly systemVersion?: string | undefined
   readonly promise?: string | undefined
@@ -67,7 +67,7 @@ export interface Recorded {
  */
 export const loadRecorded = async (
   stored: FoundRun,
-  changes: Changes,
+  changes: ReplayOverrides,
   named: NamedCode,
 ): Promise<Recorded> => {
   const { options = {}, isControl = false, cluster: asked, ...parameters } = changes

@@ -5,8 +5,8 @@ import { parseOption } from '../../checkers/core/options.ts'
 import { readRun } from '../../results/read-run.ts'
 import { listRegular, readRegular } from '../../results/regular-file.ts'
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
-import { attempt, files } from '../../results/store.ts'
-import { failuresOf, UsageError } from '../errors.ts'
+import { files, withFileError } from '../../results/store.ts'
+import { catchMessages, UsageError } from '../errors.ts'
 import type { Requests } from '../vm/job.ts'
 
 export type StopAt = { readonly event: number } | { readonly ns: number } | { readonly log: RegExp }
@@ -16,7 +16,7 @@ export const parseStopAt = (text: string): StopAt => {
   const [, event] = /^event:(\d{1,9})$/.exec(text) ?? []
   if (event !== undefined) return { event: Number(event) }
   const [, pattern] = /^log:(.+)$/.exec(text) ?? []
-  const [wrong] = failuresOf(() => new RegExp(pattern ?? ''))
+  const [wrong] = catchMessages(() => new RegExp(pattern ?? ''))
   if (wrong !== undefined) throw new UsageError(`--stop-at ${text}: ${wrong}`)
   if (pattern !== undefined) return { log: new RegExp(pattern) }
   const time = parseOption(
@@ -31,7 +31,7 @@ export const parseStopAt = (text: string): StopAt => {
 }
 
 const readText = (file: string): string =>
-  attempt(file, 'cannot be read', () => readRegular(file).toString())
+  withFileError(file, 'cannot be read', () => readRegular(file).toString())
 
 /** The lines of a stored history; none if there is no such file. */
 export const readHistoryLines = (folder: string): readonly string[] => {
@@ -51,7 +51,7 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
 export const findStop = (stop: StopAt, folder: string): Requests & { readonly says: string } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>
-    attempt(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
+    withFileError(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
   if ('event' in stop) {
     const line = lines[stop.event]
     if (line === undefined)

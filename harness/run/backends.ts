@@ -71,7 +71,7 @@ export const backends: Readonly<Record<ClusterName, Backend>> = {
 }
 
 /** The default number of concurrent runs. A real-time run gets the host to itself. */
-export const usualConcurrency = (cluster: ClusterName): number =>
+export const defaultConcurrency = (cluster: ClusterName): number =>
   backends[cluster].isDeterministic ? availableParallelism() : 1
 
 /** The usual duration of a run, or the time after which it counts as stuck; ms. */

@@ -12,7 +12,7 @@ import type { Workload } from '../plugin/workload.ts'
 import { suggestion } from '../suggestion.ts'
 
 /** The settings that determine a run's promise, apart from the system. */
-export interface Promising {
+export interface PromiseSettings {
   /** Absent options have their defaults. */
   readonly options?: OptionTexts
   /** As `--promise`; absent: the system's own claim. */
@@ -23,7 +23,7 @@ export interface Promising {
 export const findClaim = (
   system: System,
   { client }: Workload,
-  { options = {}, promise }: Promising,
+  { options = {}, promise }: PromiseSettings,
 ): Claim => {
   const claim = system.claims(readOwnOptions(system, options))[client]
   if (claim === undefined)
@@ -51,7 +51,7 @@ export const listWorkloadsWithClient = (
 export const supportedWorkloads = (
   system: System,
   catalog: Catalog,
-  promising: Promising = {},
+  promising: PromiseSettings = {},
 ): readonly string[] =>
   listWorkloadsWithClient(system, catalog).filter((name) => {
     const workload = catalog.workloads.get(name)!
@@ -63,7 +63,7 @@ export const findDefaultWorkload = (
   name: string,
   system: System,
   catalog: Catalog,
-  promising: Promising = {},
+  promising: PromiseSettings = {},
 ): string => {
   const supported = supportedWorkloads(system, catalog, promising)
   const [first] = Object.keys(system.clients).flatMap((type) =>
@@ -83,7 +83,7 @@ export const requireWorkload = (
   names: { readonly system: string; readonly workload: string },
   system: System,
   catalog: Catalog,
-  promising: Promising,
+  promising: PromiseSettings,
 ): void => {
   const workload = catalog.workloads.get(names.workload)!
   if (!(workload.client in system.clients))

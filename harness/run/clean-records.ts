@@ -2,13 +2,13 @@
 import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { cleanBytes, cleanText, mapTexts } from '../foreign-text.ts'
+import { cleanBytes, cleanText, mapStrings } from '../foreign-text.ts'
 import type { EventLog } from '../recorder.ts'
 import { maskSecrets } from '../secrets.ts'
 
 /** Client values keep their control characters, because stripping them could make a wrong answer equal the right one. */
 const cleanEvent = (event: HistoryEvent): HistoryEvent => {
-  const value = mapTexts(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
+  const value = mapStrings(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
   const cleaned = value === event.value ? event : { ...event, value }
   return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) }
 }

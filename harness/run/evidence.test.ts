@@ -4,7 +4,7 @@ import { unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { errorsOf } from '../../results/outcome.ts'
 import type { Schedule } from '../../results/schedule.ts'
-import { find, loadCatalog } from '../catalog.ts'
+import { loadCatalog, requirePlugIn } from '../catalog.ts'
 import type { Call } from '../index.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import type { OpenClient } from '../plugin/client.ts'
@@ -15,7 +15,7 @@ import type { RunRequest } from './request.ts'
 import { runInMemory } from './simulate.ts'
 
 const builtIn = await loadCatalog()
-const raft = find('system', builtIn.systems, 'raft')
+const raft = requirePlugIn('system', builtIn.systems, 'raft')
 
 /** Called with each call and the simulated time in s. May return a wrong answer or throw; undefined lets the call through. */
 type Mistake = (call: Call, atS: number) => unknown
@@ -66,7 +66,7 @@ const judge = async ({ mistake = () => undefined, changes, ...asked }: Setup) =>
   const run = planRun({ ...request, cluster: 'sim', rate: 50, ...asked }, catalog)
   const { history, verdict } = await runInMemory(run, catalog)
   const problems = errorsOf(verdict)
-  const { checkers } = planWorkload(run, find('workload', catalog.workloads, run.workload))
+  const { checkers } = planWorkload(run, requirePlugIn('workload', catalog.workloads, run.workload))
   const verdicts = Object.values(checkers).map((check) => check(history, unlimited))
   return { objections: [...new Set(verdicts.flatMap(objectionsOf))], verdicts, history, problems }
 }

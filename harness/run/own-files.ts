@@ -48,7 +48,7 @@ export const mapFiles = <P extends Naming>(
 }
 
 /** Replaces the file paths in `faults` and `template` by the names that the files export. @throws UsageError */
-export const nameFiles = <P extends Naming>(parameters: P, catalog: Catalog): P =>
+export const resolveFileNames = <P extends Naming>(parameters: P, catalog: Catalog): P =>
   mapFiles(parameters, (file, kind) => {
     const names = [...catalog[kind]].flatMap(([name, { origin }]) =>
       origin !== undefined && resolve(origin.file) === resolve(file) ? [name] : [],

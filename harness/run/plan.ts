@@ -9,9 +9,9 @@ import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
-import { formatVersions, readByNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
+import { formatVersions, parsePerNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
 import { chooseOwnCheckers } from '../judge/own-checkers.ts'
 import { completeOptions, mergeOptions } from '../options.ts'
@@ -50,14 +50,14 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
   if (parsed.data.rate < LEAST_RATE && asked.cluster !== 'programs')
     throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${LEAST_RATE}`)
-  const system = find('system', catalog.systems, asked.system)
+  const system = requirePlugIn('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
   const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request
   const workloadName = nameWorkload(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
   )
-  const workload = find('workload', catalog.workloads, workloadName)
+  const workload = requirePlugIn('workload', catalog.workloads, workloadName)
   requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request)
   const nodes = chooseSize(request, system)
   if (
@@ -152,7 +152,7 @@ const describeVersions = (
   const changing = Object.keys(needs).find((fault) => needs[fault]!.includes('versions'))
   if (changing !== undefined)
     throw new UsageError(`fault ${changing} would replace --image ${image}: use --version instead`)
-  const imageOf = readByNode(image, members)
+  const imageOf = parsePerNode(image, members)
   return formatVersions(members, (name) => (imageOf(name) ? UNKNOWN_VERSION : versionOf(name)))
 }
 
@@ -180,7 +180,7 @@ const makeSchedule = (
       random: chance,
     })
   const faults = new Map(
-    request.faults.map((name) => [name, find('fault', catalog.faults, name)] as const),
+    request.faults.map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const),
   )
   return generateSchedule({
     faults,

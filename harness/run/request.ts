@@ -9,14 +9,14 @@ import { defined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
 import type { FileRules } from '../../results/regular-file.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
-import { type ClusterName, LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type ClusterName, MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
 import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
 import { backends } from './backends.ts'
-import { nameFiles } from './own-files.ts'
+import { resolveFileNames } from './own-files.ts'
 import { listCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */
@@ -65,12 +65,12 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     requireTrust(planFile!, [...code, ...listTextOptions(finding, catalog, options)], parameters)
   }
   return {
-    seed: seed ?? randomInt(LARGEST_SEED),
+    seed: seed ?? randomInt(MAX_SEED),
     ...system.cluster?.defaults?.(parameters),
     ...backends[cluster].defaults,
     ...(schedule !== undefined && { faults: [] }),
     ...replayed,
-    ...nameFiles(parameters, catalog),
+    ...resolveFileNames(parameters, catalog),
     ...spec,
     cluster,
     options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
@@ -130,6 +130,6 @@ const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): RunSpec['optio
 }
 
 const findOptions = ({ system, workload }: FindingPlan, catalog: Catalog) => ({
-  ...find('system', catalog.systems, system).options,
-  ...find('workload', catalog.workloads, workload).options,
+  ...requirePlugIn('system', catalog.systems, system).options,
+  ...requirePlugIn('workload', catalog.workloads, workload).options,
 })

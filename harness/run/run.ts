@@ -14,16 +14,16 @@ import {
   EXECUTED,
   files,
   HistoryLog,
+  writeAtomically,
   writeRun,
   writeVerdict,
-  writeWhole,
 } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import { realClock, withDeadline } from '../clock.ts'
 import type { Environment, KeptNode } from '../cluster/cluster.ts'
-import { EnvironmentError, failuresOf } from '../errors.ts'
-import { mapTexts } from '../foreign-text.ts'
+import { catchMessages, EnvironmentError } from '../errors.ts'
+import { mapStrings } from '../foreign-text.ts'
 import type { ReportMode } from '../judge/input.ts'
 import { judgeRun, type Reported } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
@@ -103,7 +103,7 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
     if (reason.code === 'interrupted' && uncaught.signal.aborted) return
     reasons.push(reason)
     // The problem may be that the history cannot be written.
-    failuresOf(() => testRun.warn(reason.message))
+    catchMessages(() => testRun.warn(reason.message))
   }
   const attempt = async (step: string, work: () => unknown): Promise<void> => {
     const late = () => new EnvironmentError(`${step} did not end within ${STEP_MS / 1000} s`)
@@ -122,9 +122,9 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
   await attempt('closing the history', () => testRun.close())
-  const executed = mapTexts(testRun.executedSchedule(), maskSecrets)
+  const executed = mapStrings(testRun.executedSchedule(), maskSecrets)
   await attempt(`writing ${EXECUTED}`, () =>
-    writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
+    writeAtomically(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
   )
   progress.printLine('checking the history')
   // The logs are saved first, because the verdict quotes them.
@@ -161,7 +161,7 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   if (reasons.length > 0) judged = await reportAgain(withReasons(judged.verdict, reasons))
   // A checker thread that exceeded its limits has not written a verdict.
   if (!existsSync(join(folder, files.verdict)))
-    failuresOf(() => writeVerdict(folder, judged.verdict))
+    catchMessages(() => writeVerdict(folder, judged.verdict))
   const run = { ...testRun.run, options: options.run.options }
   return { ...judged, folder, run, executed, ...(kept && { kept }) }
 }

@@ -6,7 +6,7 @@ import { History, type HistoryEvent } from '../../checkers/core/history/history.
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS, startLimits } from '../judge/limits.ts'
 import { withOwnCheckers } from '../judge/own-checkers.ts'
@@ -67,7 +67,7 @@ export const runInMemory = async (
   await environment.drive(testRun.removeCluster())
   testRun.close()
   const history = History.from(log.events)
-  const workload = find('workload', catalog.workloads, run.workload)
+  const workload = requirePlugIn('workload', catalog.workloads, run.workload)
   const { checkers } = planWorkload(run, withOwnCheckers(workload, run, catalog))
   return {
     run,

@@ -9,7 +9,7 @@ import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { type Entry, find } from '../catalog.ts'
+import { type Entry, requirePlugIn } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
@@ -89,10 +89,13 @@ export class TestRun {
     const { run, catalog, environment, log, onEvent } = options
     this.run = run
     this.clock = environment.clock
-    this.system = find('system', catalog.systems, run.system)
-    this.workload = find('workload', catalog.workloads, run.workload)
+    this.system = requirePlugIn('system', catalog.systems, run.system)
+    this.workload = requirePlugIn('workload', catalog.workloads, run.workload)
     this.faults = new Map(
-      run.schedule.episodes.map(({ fault }) => [fault, find('fault', catalog.faults, fault)]),
+      run.schedule.episodes.map(({ fault }) => [
+        fault,
+        requirePlugIn('fault', catalog.faults, fault),
+      ]),
     )
     this.plan = planWorkload(run, this.workload)
     this.triggers = new Triggers(run.schedule.episodes)

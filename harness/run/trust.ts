@@ -15,7 +15,7 @@ import { quote } from '../../results/command-line.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import type { Catalog } from '../catalog.ts'
-import { failuresOf, UsageError } from '../errors.ts'
+import { catchMessages, UsageError } from '../errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 import type { WorkloadName } from '../plugin/names.ts'
 
@@ -94,7 +94,7 @@ export const formatCode = ({ argv }: Code): string =>
     : argv.map(quote).join(' ')
 
 /** Warns about extra container privileges, which a sender could otherwise hide in a long list of arguments. */
-export const warnOfRights = (all: readonly Code[]): string => {
+export const privilegeWarning = (all: readonly Code[]): string => {
   const argv = all.flatMap((code) => code.argv)
   const options = ['--allow-capability', '--allow-mount'].filter((option) =>
     argv.some((word) => word.startsWith(option)),
@@ -129,7 +129,7 @@ export const rememberCode = (specs: readonly CodeSpec[]): void => {
     ]
   })
   for (const marker of new Set(all.map(markerOf)))
-    failuresOf(() => {
+    catchMessages(() => {
       mkdirSync(memoryFolder(), { recursive: true, mode: 0o700 })
       writeFileSync(marker, '')
     })
@@ -155,6 +155,6 @@ export const requireTrust = (
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`
   throw new UsageError(
-    `${place}: names code that you have not run in this folder, so nothing was executed${warnOfRights(all)}. If you trust it, ${advice}`,
+    `${place}: names code that you have not run in this folder, so nothing was executed${privilegeWarning(all)}. If you trust it, ${advice}`,
   )
 }

@@ -85,7 +85,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
   for (let turn: string[] = []; ; ) {
     if (turn.length === 0) turn = random.shuffle([...faults.keys()])
     const length = draw(FAULT_S)
-    if (at + length > timeLimitS) return withoutSurplus({ episodes }, request)
+    if (at + length > timeLimitS) return limitEpisodeCounts({ episodes }, request)
     const name = turn.shift()!
     const episode = { at, for: length, fault: name, plan: planned(name) }
     episodes.push(episode)
@@ -96,7 +96,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
 }
 
 /** Drops episodes beyond a fault's maximum count, such as upgrades past the last version. */
-export const withoutSurplus = (
+export const limitEpisodeCounts = (
   { episodes }: Schedule,
   { faults, topology }: Pick<ScheduleRequest, 'faults' | 'topology'>,
 ): Schedule => ({

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seconds, sleep } from '../clock.ts'
-import { episode, play } from '../testing/schedules.ts'
+import { episode, runSchedule } from '../testing/schedules.ts'
 
 describe('for any schedule', () => {
   const start = fc.oneof(
@@ -33,7 +33,7 @@ describe('for any schedule', () => {
         behaviour,
         fc.integer({ min: 1, max: 60 }),
         async (planned, how, limitS) => {
-          const { testRun, executed, message } = await play(planned, {
+          const { testRun, executed, message } = await runSchedule(planned, {
             faults: { cut: how, kill: how },
             limitS,
             beside: async ({ clock, recorder }) => {

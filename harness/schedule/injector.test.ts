@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import type { PlannedEpisode } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
-import { episode, play } from '../testing/schedules.ts'
+import { episode, runSchedule } from '../testing/schedules.ts'
 
 describe('timed episodes', () => {
   test('are injected and healed at their times', async () => {
-    const { testRun, message } = await play([episode('kill', { at: 3 })])
+    const { testRun, message } = await runSchedule([episode('kill', { at: 3 })])
     expect(testRun).toEqual([
       '3 inject kill#0',
       '3 injected kill#0',
@@ -16,7 +16,7 @@ describe('timed episodes', () => {
   })
 
   test('of different faults do not wait for each other', async () => {
-    const { testRun } = await play(
+    const { testRun } = await runSchedule(
       [episode('slow', { at: 1, for: 8 }), episode('kill', { at: 2, for: 3 })],
       { faults: { slow: { injectS: 6 } } },
     )
@@ -33,9 +33,12 @@ describe('timed episodes', () => {
   })
 
   test('of the same fault wait until the previous episode is healed', async () => {
-    const { testRun } = await play([episode('kill', { at: 1 }), episode('kill', { at: 3 })], {
-      faults: { kill: { healS: 2 } },
-    })
+    const { testRun } = await runSchedule(
+      [episode('kill', { at: 1 }), episode('kill', { at: 3 })],
+      {
+        faults: { kill: { healS: 2 } },
+      },
+    )
     expect(testRun.filter((line) => /inject |healed/.test(line))).toEqual([
       '1 inject kill#0',
       '5 healed kill#0',
@@ -45,7 +48,7 @@ describe('timed episodes', () => {
   })
 
   test('that do not overlap in the plan never overlap in the run', async () => {
-    const { testRun } = await play(
+    const { testRun } = await runSchedule(
       [episode('slow', { at: 1 }), episode('kill', { at: 4 }), episode('cut', { at: 2, for: 1 })],
       { faults: { slow: { injectS: 6 } } },
     )
@@ -60,22 +63,27 @@ describe('timed episodes', () => {
   })
 
   test('that cannot start in time cause a warning', async () => {
-    const { warnings } = await play([episode('slow', { at: 1 }), episode('kill', { at: 4 })], {
-      faults: { slow: { injectS: 6 } },
-      limitS: 5,
-    })
+    const { warnings } = await runSchedule(
+      [episode('slow', { at: 1 }), episode('kill', { at: 4 })],
+      {
+        faults: { slow: { injectS: 6 } },
+        limitS: 5,
+      },
+    )
     expect(warnings).toEqual(['fault kill #2 was not injected: the main phase ended first'])
   })
 
   test('are healed when the main phase ends first', async () => {
-    const { testRun, message } = await play([episode('kill', { at: 3, for: 9 })], { limitS: 5 })
+    const { testRun, message } = await runSchedule([episode('kill', { at: 3, for: 9 })], {
+      limitS: 5,
+    })
     expect(testRun).toContain('5 healed kill#0')
     expect(message).toBeUndefined()
   })
 
   test('draw their targets from the seed and their index', async () => {
     const targetsOf = async () => {
-      const { executed } = await play(
+      const { executed } = await runSchedule(
         [1, 4, 7, 10].map((at) => episode('kill', { at, plan: { targets: 'one' } })),
       )
       return executed.map((one) => ('targets' in one ? one.targets.join() : ''))
@@ -88,7 +96,7 @@ describe('timed episodes', () => {
   test('draw the same targets whatever the episodes before them drew', async () => {
     const second = async (before: PlannedEpisode): Promise<unknown> => {
       const one = episode('cut', { at: 4, plan: { targets: 'one' } })
-      return (await play([before, one])).executed.map(
+      return (await runSchedule([before, one])).executed.map(
         (each) => 'targets' in each && each.targets,
       )[1]
     }
@@ -100,7 +108,7 @@ describe('timed episodes', () => {
 
 describe('quiet windows', () => {
   test('end active episodes and delay triggered ones', async () => {
-    const { testRun } = await play(
+    const { testRun } = await runSchedule(
       {
         quiet: [{ at: 4, for: 3 }],
         episodes: [
@@ -132,7 +140,7 @@ describe('episodes that replace each other', () => {
   ]
 
   test('are not healed in between', async () => {
-    const { testRun, executed } = await play(chain, {
+    const { testRun, executed } = await runSchedule(chain, {
       faults: { cut: { replaces: true, healS: 1 } },
     })
     expect(testRun.filter((line) => /(inject|healed) /.test(line))).toEqual([
@@ -151,7 +159,7 @@ describe('episodes that replace each other', () => {
   })
 
   test('are healed in between if the fault cannot be replaced', async () => {
-    const { testRun } = await play(chain, { faults: { cut: { healS: 1 } } })
+    const { testRun } = await runSchedule(chain, { faults: { cut: { healS: 1 } } })
     expect(testRun).toContain('4 healed cut#0')
     expect(testRun).toContain('4 inject cut#1')
   })
@@ -159,7 +167,7 @@ describe('episodes that replace each other', () => {
 
 describe('a fault that fails', () => {
   test('ends the run with its name, and everything else is healed', async () => {
-    const { testRun, message } = await play(
+    const { testRun, message } = await runSchedule(
       [episode('cut', { at: 1, for: 20 }), episode('kill', { at: 4, name: 'second' })],
       { faults: { kill: { holds: () => false } } },
     )
@@ -170,7 +178,7 @@ describe('a fault that fails', () => {
   })
 
   test('is only a warning with lenientFaults, and the run continues', async () => {
-    const { warnings, message, executed } = await play(
+    const { warnings, message, executed } = await runSchedule(
       [episode('kill', { at: 1 }), episode('kill', { at: 20 })],
       { faults: { kill: { holds: (nth) => nth > 0 } }, lenientFaults: true },
     )
@@ -180,7 +188,7 @@ describe('a fault that fails', () => {
   })
 
   test('without a target has nothing to heal, and the warning gives the reason', async () => {
-    const { warnings, message } = await play([episode('kill', { at: 1 })], {
+    const { warnings, message } = await runSchedule([episode('kill', { at: 1 })], {
       faults: { kill: { refuses: 'nobody leads' } },
       lenientFaults: true,
     })
@@ -190,7 +198,7 @@ describe('a fault that fails', () => {
   // Found by a hunt: a disk error crashed a node just after healing another fault had restarted it.
   test('to heal gets extra time while another active fault may be the cause', async () => {
     const killWhileCut = (heals: (nowS: number) => boolean) =>
-      play([episode('cut', { at: 1, for: 20 }), episode('kill', { at: 2 })], {
+      runSchedule([episode('cut', { at: 1, for: 20 }), episode('kill', { at: 2 })], {
         faults: { kill: { heals } },
       })
     expect((await killWhileCut((nowS) => nowS > 22)).message).toBeUndefined()
@@ -200,11 +208,13 @@ describe('a fault that fails', () => {
   })
 
   test('by hanging in its injection or heal times out', async () => {
-    const inject = await play([episode('kill', { at: 1 })], {
+    const inject = await runSchedule([episode('kill', { at: 1 })], {
       faults: { kill: { injectS: 'hang' } },
     })
     expect(inject.message).toBe('fault kill #1 had no effect: its injection timed out after 120 s')
-    const heal = await play([episode('kill', { at: 1 })], { faults: { kill: { healS: 'hang' } } })
+    const heal = await runSchedule([episode('kill', { at: 1 })], {
+      faults: { kill: { healS: 'hang' } },
+    })
     expect(heal.message).toBe('fault kill #1 did not heal: its heal timed out after 60 s')
   })
 })

@@ -10,7 +10,7 @@ import { pluralize } from '../../checkers/shared/format.ts'
 import type { ExecutedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
 import { EnvironmentError, FaultWithoutEffect } from '../errors.ts'
-import { type ActiveEpisode, Performer, type PerformerOptions } from './performer.ts'
+import { type ActiveEpisode, EpisodeRunner, type PerformerOptions } from './performer.ts'
 import { findAwaitedEpisode, follows, isBefore } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
 
@@ -36,7 +36,7 @@ export const STOPPED = 'the run was stopped at a violation'
 export class Injector {
   /** The last episode of each fault that waits for its turn. */
   private readonly queues = new Map<string, Promise<void>>()
-  private readonly performer: Performer
+  private readonly performer: EpisodeRunner
   /** Resolved when an episode ends: healed, replaced or skipped. */
   private readonly ends: readonly Deferred[]
   /** Episodes whose trigger has fired. */
@@ -46,7 +46,7 @@ export class Injector {
   /** Schedule times are relative to this call. */
   constructor(private readonly options: InjectorOptions) {
     this.start = options.clock.now()
-    this.performer = new Performer(options)
+    this.performer = new EpisodeRunner(options)
     this.ends = options.schedule.episodes.map(() => new Deferred())
   }
 

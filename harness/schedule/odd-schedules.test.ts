@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { inheritedNames, oddEdits, withEdits } from '../../checkers/testing/odd-values.ts'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadPlugIns } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { random } from '../random.ts'
@@ -47,7 +47,7 @@ test('a schedule of any fault with odd edits is accepted, or refused with the na
       ]
       if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
     }),
-    { numRuns: runsOf(300) },
+    { numRuns: propertyRuns(300) },
   )
   expect(refused).toBeGreaterThan(0)
 })

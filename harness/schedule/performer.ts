@@ -58,7 +58,7 @@ const POLL_MS = 50
 /** Recorded for a failed injection. */
 const NO_INJECTION: Injection = { targets: [], done: null }
 
-export class Performer {
+export class EpisodeRunner {
   private readonly results = new Map<number, ExecutedEpisode>()
   /** The active episodes. One of them may prevent another episode from healing. */
   private readonly active = new Set<number>()

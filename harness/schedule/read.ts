@@ -5,7 +5,12 @@
 
 import { refuseDeepNesting } from '../../results/formats/rounded-numbers.ts'
 import { type FileRules, readRegular } from '../../results/regular-file.ts'
-import { executedSchedule, replayOf, type Schedule, schedule } from '../../results/schedule.ts'
+import {
+  executedSchedule,
+  type Schedule,
+  schedule,
+  toReplaySchedule,
+} from '../../results/schedule.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { checkSchedule, formatFirstIssue, type ScheduleContext } from './check.ts'
 
@@ -23,7 +28,7 @@ const readContent = (file: string): Schedule => {
   if (wasExecuted) {
     const result = executedSchedule.safeParse(found)
     if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)
-    return replayOf(result.data)
+    return toReplaySchedule(result.data)
   }
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
   const result = schedule.safeParse(isWithin ? found.schedule : found)

@@ -14,7 +14,7 @@ import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
 
 /** Target keywords and their meanings. */
-export const targetWords = {
+export const targetKeywords = {
   primary: 'the node that reports itself as leader',
   leader: 'same as primary',
   followers: 'the nodes with the leader’s role that are not the leader',
@@ -23,7 +23,7 @@ export const targetWords = {
   minority: 'the largest group whose loss leaves a majority, chosen by the seed',
   majority: 'a smallest majority, chosen by the seed',
 } as const
-type TargetWord = keyof typeof targetWords
+type TargetWord = keyof typeof targetKeywords
 
 const picks = ['one', 'minority', 'majority', 'all'] as const
 
@@ -35,7 +35,7 @@ export const targets = z.union(
     z.array(z.string().min(1)).min(1).readonly(),
   ],
   {
-    error: `expected ${Object.keys(targetWords).join(', ')}, {"role": NAME, "pick": ${picks.join('|')}} or a list of nodes`,
+    error: `expected ${Object.keys(targetKeywords).join(', ')}, {"role": NAME, "pick": ${picks.join('|')}} or a list of nodes`,
   },
 )
 export type Targets = z.infer<typeof targets>
@@ -191,7 +191,7 @@ export const unknownTargets = (
   if (members.some(({ role }) => role === word)) return []
   if (needsLeader(word)) return hasPrimaries ? [] : [word]
   if (members.some(({ service }) => service === word)) return []
-  return typeof wanted === 'string' && Object.hasOwn(targetWords, word) ? [] : [word]
+  return typeof wanted === 'string' && Object.hasOwn(targetKeywords, word) ? [] : [word]
 }
 
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
@@ -206,7 +206,7 @@ export const describeUnknownTarget = (stranger: string, topology: Topology): str
   }
   if (needsLeader(stranger))
     return `this system does not report its leader, so \`${stranger}\` cannot be a target`
-  const words = Object.keys(targetWords).join(', ')
+  const words = Object.keys(targetKeywords).join(', ')
   return (
     `unknown node or role ${JSON.stringify(stranger)}; ` +
     `nodes: ${namesOf(members)}; roles: ${rolesOf(members)}; other targets: ${words}` +
@@ -266,7 +266,7 @@ export const maxTargetCount = (
 }
 
 /** Retargets a plan at `victim`. A plan without targets is returned unchanged. */
-export const aimAt = (plan: Json, victim: Json): Json => {
+export const retarget = (plan: Json, victim: Json): Json => {
   if (typeof plan !== 'object' || plan === null) return plan
   if ('targets' in plan) return { ...plan, targets: victim }
   const { links } = plan as { readonly links?: Json }

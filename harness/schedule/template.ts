@@ -4,7 +4,7 @@
  */
 
 import type { Schedule } from '../../results/schedule.ts'
-import { find } from '../catalog.ts'
+import { requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { parseOptions } from '../options.ts'
 import type { OptionTexts } from '../plugin/options.ts'
@@ -24,7 +24,7 @@ export interface TemplateRequest extends ScheduleContext {
 export const templateSchedule = (request: TemplateRequest): Schedule => {
   const { asked, templates, topology, random } = request
   const [name = '', ...rest] = asked.split(':')
-  const template = find('template', templates, name)
+  const template = requirePlugIn('template', templates, name)
   const given = splitParameters(rest.join(':'))
   const values = parseOptions(template.parameters, given, `--template ${name}:`)
   checkTopology(name, template, topology)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { seconds, sleep } from '../clock.ts'
 import type { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { TestRecorder } from '../testing/faults.ts'
-import { episode, play } from '../testing/schedules.ts'
+import { episode, runSchedule } from '../testing/schedules.ts'
 
 describe('triggers', () => {
   const ops =
@@ -15,27 +15,33 @@ describe('triggers', () => {
     }
 
   test('fire after n ok operations plus a delay', async () => {
-    const { testRun } = await play([episode('kill', { when: { after: { ok: 5 }, plus: 0.5 } })], {
-      beside: ops(1, 9),
-    })
+    const { testRun } = await runSchedule(
+      [episode('kill', { when: { after: { ok: 5 }, plus: 0.5 } })],
+      {
+        beside: ops(1, 9),
+      },
+    )
     expect(testRun[0]).toBe('5.5 inject kill#0')
   })
 
   test('fire on the nth leader change; the first leader does not count as a change', async () => {
-    const { testRun } = await play([episode('kill', { when: { on: 'leader-change', nth: 2 } })], {
-      beside: async ({ clock, recorder }) => {
-        for (const primaries of [['n1'], [], ['n1'], ['n2'], ['n1', 'n2'], ['n3']]) {
-          await sleep(clock, seconds(1))
-          recorder.recordObservation({ kind: 'primaries', primaries })
-        }
+    const { testRun } = await runSchedule(
+      [episode('kill', { when: { on: 'leader-change', nth: 2 } })],
+      {
+        beside: async ({ clock, recorder }) => {
+          for (const primaries of [['n1'], [], ['n1'], ['n2'], ['n1', 'n2'], ['n3']]) {
+            await sleep(clock, seconds(1))
+            recorder.recordObservation({ kind: 'primaries', primaries })
+          }
+        },
       },
-    })
+    )
     expect(testRun[0]).toBe('5 inject kill#0')
   })
 
   test('fire on a matching log line of the named node', async () => {
     const when = { on: 'log', pattern: 'became leader at term \\d+', node: 'n2' } as const
-    const { testRun } = await play([episode('kill', { when })], {
+    const { testRun } = await runSchedule([episode('kill', { when })], {
       beside: async ({ clock, triggers }) => {
         const lines = [
           { node: 'n1', text: 'became leader at term 3' },
@@ -52,7 +58,7 @@ describe('triggers', () => {
   })
 
   test('fire when another episode, given by name or index, is installed or healed', async () => {
-    const { testRun } = await play([
+    const { testRun } = await runSchedule([
       episode('cut', { at: 2, name: 'first' }),
       episode('kill', { when: { on: 'installed', episode: 'first', plus: 0.5 } }),
       episode('pause', { when: { on: 'healed', episode: 1 } }),
@@ -65,7 +71,7 @@ describe('triggers', () => {
   })
 
   test('that end an episode count operations from its injection', async () => {
-    const { testRun } = await play(
+    const { testRun } = await runSchedule(
       [episode('cut', { at: 3.5, for: 30, until: { after: { ok: 4 } } })],
       { beside: ops(1, 20) },
     )
@@ -73,7 +79,7 @@ describe('triggers', () => {
   })
 
   test('that do not fire in time cause a warning, and the episode is recorded as skipped', async () => {
-    const { testRun, warnings, executed, message } = await play([
+    const { testRun, warnings, executed, message } = await runSchedule([
       episode('kill', { when: { after: { ok: 5 }, within: 4 } }),
       episode('cut', { when: { on: 'leader-change' } }),
     ])

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http'
 
 /** An HTTP response. */
-export interface Answer {
+export interface HttpResponse {
   readonly status?: number
   readonly type: string
   readonly headers?: Readonly<Record<string, string>>
@@ -21,19 +21,19 @@ const always: Readonly<Record<string, string>> = {
   'X-Frame-Options': 'DENY',
 }
 
-export const json = (body: object, status = 200): Answer => ({
+export const json = (body: object, status = 200): HttpResponse => ({
   status,
   type: 'application/json; charset=utf-8',
   body: `${JSON.stringify({ version: 1, ...body })}\n`,
 })
 
-export const failure = (status: number, error: string): Answer => json({ error }, status)
+export const failure = (status: number, error: string): HttpResponse => json({ error }, status)
 
 /** Sends a response, omitting the body for HEAD. */
 export const respond = (
   response: ServerResponse,
   method: string,
-  { status = 200, type, headers, body }: Answer,
+  { status = 200, type, headers, body }: HttpResponse,
 ): void => {
   for (const [name, value] of Object.entries({ ...always, 'Content-Type': type, ...headers }))
     response.setHeader(name, value)

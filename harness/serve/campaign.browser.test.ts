@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { complaintsAbout, launched } from '../../results/report/testing/chromium.ts'
+import { collectBrowserErrors, launchChromium } from '../../results/report/testing/chromium.ts'
 import { startQueue, startSchism } from '../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
-const [queue, browser] = await Promise.all([startQueue(), launched()])
+const [queue, browser] = await Promise.all([startQueue(), launchChromium()])
 const options = [
   '--bug',
   'RA4',
@@ -37,7 +37,7 @@ test('shows workers, findings and coverage live, and links the dashboard of the 
   expect((await fetch(`${url.origin}/queue/api/queues`)).status).toBe(401)
   const page = await browser.newPage()
   page.setDefaultTimeout(90_000)
-  const complaints = complaintsAbout(page, (address) => new URL(address).origin === url.origin)
+  const complaints = collectBrowserErrors(page, (address) => new URL(address).origin === url.origin)
   await page.goto(url.href)
   await page.click('a:text("campaigns")')
   await page.waitForSelector('h1:text("Campaign raft: running")')

@@ -1,7 +1,7 @@
 /** Prepares the records of campaigns for the page. */
 import { type CampaignRecord, listCampaignFolders, readCampaign } from '../../results/campaign.ts'
 import { countRuns, isLive } from '../campaign/record.ts'
-import { failuresOf } from '../errors.ts'
+import { catchMessages } from '../errors.ts'
 
 export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
   readonly runs: number
@@ -46,7 +46,7 @@ const showCampaign = (record: CampaignRecord): ShownCampaign => {
 export const showCampaigns = (store: string): Omit<CampaignsAnswer, 'hasDashboard'> => {
   const campaigns: ShownCampaign[] = []
   const problems = listCampaignFolders(store).flatMap((folder) =>
-    failuresOf(() => {
+    catchMessages(() => {
       const record = readCampaign(folder)
       if (record !== undefined) campaigns.push(showCampaign(record))
     }),

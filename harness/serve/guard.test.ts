@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest'
-import { type Asking, admit, type Gate, isLoopback } from './guard.ts'
+import { admit, type Gate, isLoopback, type RequestFields } from './guard.ts'
 
 const gate: Gate = { token: 'right-token', host: '127.0.0.1', port: 8008 }
 const inside = { cookie: 'a=b; schism-8008=right-token; c=d' }
-const own: Asking = {
+const own: RequestFields = {
   method: 'GET',
   url: '/api/runs?sort=seed',
   host: '127.0.0.1:8008',
   origin: undefined,
   cookie: undefined,
 }
-const asked = (change: Partial<Asking>, at = gate) => admit({ ...own, ...change }, at)
-const status = (change: Partial<Asking>, at = gate) => {
+const asked = (change: Partial<RequestFields>, at = gate) => admit({ ...own, ...change }, at)
+const status = (change: Partial<RequestFields>, at = gate) => {
   const admission = asked(change, at)
   return admission.kind === 'refused' ? admission.status : admission.kind
 }

@@ -15,7 +15,7 @@ export interface Gate {
 }
 
 /** The request fields that `admit` checks. */
-export interface Asking {
+export interface RequestFields {
   readonly method: string
   readonly url: string
   readonly host: string | undefined
@@ -31,7 +31,7 @@ export type Admission =
 
 const methods = ['GET', 'HEAD', 'POST']
 
-export const admit = (asking: Asking, gate: Gate): Admission => {
+export const admit = (asking: RequestFields, gate: Gate): Admission => {
   const { method, url, host } = asking
   if (host === undefined || !isOwn(host, gate))
     return refused(403, 'unrecognized Host header: open the address that "schism serve" printed')

@@ -1,7 +1,7 @@
 /** Summarizes a run in progress, updated event by event. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import { line } from '../../results/report/text.ts'
+import { printableLine } from '../../results/report/text.ts'
 
 interface KindCounts {
   readonly f: string
@@ -70,7 +70,7 @@ export class ProgressCounter {
 
   private addCompletion(f: string, type: 'ok' | 'fail' | 'info'): void {
     this.open--
-    const own = line(String(f), 60)
+    const own = printableLine(String(f), 60)
     const name = this.kinds.has(own) || this.kinds.size < KINDS_MAX ? own : 'others'
     const kind = this.kinds.get(name) ?? { f: name, ok: 0, fail: 0, info: 0 }
     this.kinds.set(name, kind)
@@ -84,7 +84,7 @@ export class ProgressCounter {
   private addFault(f: string, record: FaultRecord): void {
     if (record.phase === 'injected')
       this.active.set(record.episode, {
-        fault: line(f, 60),
+        fault: printableLine(f, 60),
         targets: names(record.targets).join(', '),
         sinceS: this.atS,
       })
@@ -92,12 +92,14 @@ export class ProgressCounter {
   }
 
   private addObservation(value: Observation): void {
-    if (value.kind === 'phase') this.phase = line(String(value.phase), 60)
+    if (value.kind === 'phase') this.phase = printableLine(String(value.phase), 60)
     if (value.kind === 'primaries') this.leaders = names(value.primaries)
     if (value.kind === 'warning')
-      this.warnings = [...this.warnings, line(String(value.message), 300)].slice(-WARNINGS_MAX)
+      this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(
+        -WARNINGS_MAX,
+      )
   }
 }
 
 const names = (nodes: unknown): readonly string[] =>
-  [nodes ?? []].flat().map((node) => line(String(node), 60))
+  [nodes ?? []].flat().map((node) => printableLine(String(node), 60))

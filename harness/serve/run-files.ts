@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { ZipFile } from 'yazl'
 import { relativePath } from '../../results/platform.ts'
-import type { Answer } from './answer.ts'
+import type { HttpResponse } from './answer.ts'
 
 export interface RunFile {
   /** Relative to the run's folder. */
@@ -29,7 +29,7 @@ const pathsIn = (folder: string): readonly string[] =>
   })
 
 /** A file as plain text, so that browsers do not execute it. */
-export const fileAnswer = (path: string): Answer => ({
+export const fileAnswer = (path: string): HttpResponse => ({
   type: 'text/plain; charset=utf-8',
   body: (response) => {
     const bytes = createReadStream(path)
@@ -40,7 +40,7 @@ export const fileAnswer = (path: string): Answer => ({
 })
 
 /** Streams the run as a zip archive, without holding it in memory. */
-export const zipAnswer = (folder: string, id: string): Answer => ({
+export const zipAnswer = (folder: string, id: string): HttpResponse => ({
   type: 'application/zip',
   headers: { 'Content-Disposition': `attachment; filename="${id}.zip"` },
   body: (response) => sendZip(folder, id, response),

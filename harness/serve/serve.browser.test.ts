@@ -5,7 +5,11 @@ import { join } from 'node:path'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
-import { complaintsAbout, launched, patience } from '../../results/report/testing/chromium.ts'
+import {
+  collectBrowserErrors,
+  launchChromium,
+  pollOptions,
+} from '../../results/report/testing/chromium.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import type { Served } from './server.ts'
 
@@ -70,7 +74,7 @@ beforeAll(async () => {
       throw error
     },
   })
-  browser = await launched()
+  browser = await launchChromium()
   context = await browser.newContext({ viewport: { width: 1300, height: 900 } })
   const page = await opened('')
   await page.close()
@@ -85,7 +89,7 @@ afterAll(async () => {
 const opened = async (place: string): Promise<Page> => {
   const page = await context.newPage()
   const origin = new URL(served.url).origin
-  complaints = complaintsAbout(page, (address) => new URL(address).origin === origin)
+  complaints = collectBrowserErrors(page, (address) => new URL(address).origin === origin)
   await page.goto(place === '' ? served.url : `${origin}/#${place}`)
   return page
 }
@@ -96,11 +100,11 @@ const seeds = (page: Page) => cells(page, '#runs', 7)
 
 test('the table starts newest first, and clicking a column header sorts it', async () => {
   const page = await opened('/')
-  await expect.poll(() => seeds(page), patience).toEqual(['3', '2', '1', '7'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['3', '2', '1', '7'])
   await page.click('th button:text("p99")')
-  await expect.poll(() => seeds(page), patience).toEqual(['7', '3', '2', '1'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['7', '3', '2', '1'])
   await page.click('th button:text("p99")')
-  await expect.poll(() => seeds(page), patience).toEqual(['1', '2', '3', '7'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['1', '2', '3', '7'])
   expect(await page.getAttribute('th:has(button:text("p99"))', 'aria-sort')).toBe('ascending')
   // The sort order is in the URL, so a shared link shows the same table.
   expect(page.url()).toContain('sort=p99')
@@ -110,16 +114,16 @@ test('the table starts newest first, and clicking a column header sorts it', asy
 
 test('the table can be searched from the keyboard and filtered', async () => {
   const page = await opened('/')
-  await expect.poll(() => seeds(page), patience).toHaveLength(4)
+  await expect.poll(() => seeds(page), pollOptions).toHaveLength(4)
   await page.focus('input[name=search]')
   await page.keyboard.type('redis lost')
-  await expect.poll(() => seeds(page), patience).toEqual(['7'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['7'])
   await page.fill('input[name=search]', '')
-  await expect.poll(() => seeds(page), patience).toHaveLength(4)
+  await expect.poll(() => seeds(page), pollOptions).toHaveLength(4)
   await page.selectOption('select[name=outcome]', 'valid')
-  await expect.poll(() => seeds(page), patience).toEqual(['3', '2', '1'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['3', '2', '1'])
   await page.fill('input[name=seed]', '2')
-  await expect.poll(() => seeds(page), patience).toEqual(['2'])
+  await expect.poll(() => seeds(page), pollOptions).toEqual(['2'])
   expect(await page.innerText('#counts')).toBe('1 of 4 runs')
   expect(complaints).toEqual([])
   await page.close()
@@ -129,7 +133,7 @@ test('a run page escapes HTML and links to a sandboxed report that cannot reach 
   const page = await opened('/')
   await page.click('#runs a:text("2026-01-02")')
   await expect
-    .poll(() => page.innerText('#says'), patience)
+    .poll(() => page.innerText('#says'), pollOptions)
     .toContain('<img src=x onerror=document.title="owned">\\u202e')
   expect(await page.locator('main img').count()).toBe(0)
   expect(await page.innerText('#files')).toMatch(/history\.jsonl/)
@@ -137,7 +141,7 @@ test('a run page escapes HTML and links to a sandboxed report that cannot reach 
     context.waitForEvent('page'),
     page.click('a:text("Open the report")'),
   ])
-  await expect.poll(() => report.title(), patience).toMatch(/^VIOLATION/)
+  await expect.poll(() => report.title(), pollOptions).toMatch(/^VIOLATION/)
   // The report has an opaque origin, so it can neither use the cookie nor call the API.
   expect(await report.evaluate('self.origin')).toBe('null')
   const asks = `fetch('/api/runs').then(() => 'answered', () => 'refused')`
@@ -152,7 +156,7 @@ test('two runs can be selected and compared', async () => {
   await page.check('input[aria-label="compare b-register-2"]')
   await page.click('#compare')
   await expect
-    .poll(() => cells(page, '#plan', 1), patience)
+    .poll(() => cells(page, '#plan', 1), pollOptions)
     .toEqual(expect.arrayContaining(['seed', 'workload', 'system']))
   const plan = await page.locator('#plan tbody tr').allInnerTexts()
   expect(plan.map((row) => row.split(/\s+/))).toContainEqual(['workload', 'set', 'register'])
@@ -164,7 +168,7 @@ test('two runs can be selected and compared', async () => {
 
 test('the history of a configuration is drawn and listed over time', async () => {
   const page = await opened('/history/b-register-1')
-  await expect.poll(() => cells(page, '#history', 3), patience).toEqual(['3', '2', '1'])
+  await expect.poll(() => cells(page, '#history', 3), pollOptions).toEqual(['3', '2', '1'])
   expect(await page.innerText('#shares')).toBe('0 violations in 3 runs with a verdict')
   expect(await page.locator('.chart .sign').count()).toBe(3)
   const points = await page.getAttribute('.chart polyline.p99', 'points')
@@ -190,25 +194,25 @@ test('a live run updates until it has a verdict, and can then be checked again',
   const page = await opened('/run/c-live')
   const reads = () => cells(page, '#live-kinds', 2)
   await expect
-    .poll(() => page.innerText('#live-faults'), patience)
+    .poll(() => page.innerText('#live-faults'), pollOptions)
     .toMatch(/^partition on n1 since/)
   expect(await page.locator('.rate rect').count()).toBeGreaterThan(5)
   const before = await reads()
   for (const event of events.slice(during + 200)) log.append(event)
   log.close()
-  await expect.poll(reads, patience).not.toEqual(before)
-  await expect.poll(() => page.innerText('#live-faults'), patience).toBe('none')
+  await expect.poll(reads, pollOptions).not.toEqual(before)
+  await expect.poll(() => page.innerText('#live-faults'), pollOptions).toBe('none')
   const [report] = await Promise.all([
     context.waitForEvent('page'),
     page.click('a:text("Open the report")'),
   ])
-  await expect.poll(() => report.title(), patience).toMatch(/^UNKNOWN/)
+  await expect.poll(() => report.title(), pollOptions).toMatch(/^UNKNOWN/)
   await report.close()
   writeVerdict(folder, { ...verdict, input: folder, outcome: 'unknown', valid: 'unknown' })
-  await expect.poll(() => page.innerText('h1'), patience).toMatch(/unknown/)
+  await expect.poll(() => page.innerText('h1'), pollOptions).toMatch(/unknown/)
   expect(await page.locator('#live').count()).toBe(0)
   await page.click('#check')
-  await expect.poll(() => page.innerText('h1'), patience).toMatch(/(valid|violation) etcd/)
+  await expect.poll(() => page.innerText('h1'), pollOptions).toMatch(/(valid|violation) etcd/)
   expect(complaints).toEqual([])
   await page.close()
 })

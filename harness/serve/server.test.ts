@@ -20,9 +20,9 @@ import {
   createRunFolder,
   files,
   HistoryLog,
+  writeAtomically,
   writeRun,
   writeVerdict,
-  writeWhole,
 } from '../../results/store.ts'
 import type { Served, ServeOptions } from './server.ts'
 
@@ -229,7 +229,7 @@ describe('runs', () => {
   })
 
   test("run only schism's own script in a report", async () => {
-    writeWhole(join(store, 'b-register'), files.report, '<script>evil()</script>')
+    writeAtomically(join(store, 'b-register'), files.report, '<script>evil()</script>')
     const { headers, body } = await send('/runs/b-register/report')
     expect(headers['content-security-policy']).toMatch(/; script-src 'sha256-[^ ]+';/)
     expect(String(body)).not.toContain('evil()')
@@ -243,7 +243,7 @@ describe('runs', () => {
     const data = JSON.parse(/id="data">(.*)<\/script>/.exec(String(body))![1]!)
     expect(data.logs).toMatchObject([{ node: 'n1' }])
     expect(existsSync(join(store, 'a-set', files.report))).toBe(false)
-    writeWhole(join(store, 'b-register'), files.report, `${body}as it was made`)
+    writeAtomically(join(store, 'b-register'), files.report, `${body}as it was made`)
     expect(String((await send('/runs/b-register/report')).body)).toMatch(/as it was made$/)
     expect(String((await send('/runs/c-unfinished/report')).body)).toContain('no verdict')
   })

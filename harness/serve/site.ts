@@ -8,20 +8,20 @@ import { join } from 'node:path'
 import type { RunDifference } from '../../results/archive/difference.ts'
 import type { RunIndex } from '../../results/archive/index.ts'
 import type { RunRow } from '../../results/archive/row.ts'
-import { configurationOf } from '../../results/archive/select.ts'
+import { configurationKey } from '../../results/archive/select.ts'
 import { readStored } from '../../results/archive/stored.ts'
 import { readRegular } from '../../results/regular-file.ts'
 import { reportPolicy } from '../../results/report/html.ts'
 import { contentPolicy, htmlPage, inline } from '../../results/report/html-page.ts'
 import type { PageFiles } from '../../results/report/page-build.ts'
 import { pageFiles } from '../../results/report/page-files.ts'
-import { files, writeWhole } from '../../results/store.ts'
+import { files, writeAtomically } from '../../results/store.ts'
 import { monotonicMs } from '../clock.ts'
 import { messageOf } from '../errors.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { workerPool } from '../worker-pool.ts'
-import { type Answer, failure, json } from './answer.ts'
+import { failure, type HttpResponse, json } from './answer.ts'
 import { type CampaignsAnswer, showCampaigns } from './campaigns.ts'
 import { confinedFile, confinedRun } from './confine.ts'
 import { Followers } from './follow.ts'
@@ -65,7 +65,7 @@ export class Site {
     this.pool = new JudgePool(options.budget, 'report', 1)
   }
 
-  async answer({ method, path, query }: Request): Promise<Answer> {
+  async answer({ method, path, query }: Request): Promise<HttpResponse> {
     const parts = path.split('/').slice(1).map(decodePart)
     if (parts.includes(undefined)) return failure(400, 'invalid address: wrong percent-encoding')
     const [first, second, id = '', ...rest] = parts as string[]
@@ -108,7 +108,7 @@ export class Site {
     return find()
   }
 
-  private runDetails(id: string, what: string): Answer {
+  private runDetails(id: string, what: string): HttpResponse {
     const folder = confinedRun(this.options.store, id)
     const row = this.rowOf(id)
     if (folder === undefined || row === undefined) return noRun
@@ -119,7 +119,10 @@ export class Site {
     return json({ row, run, verdict, missing, files: filesOf(folder), changes })
   }
 
-  private runFile(id: string, [what = '', ...rest]: readonly string[]): Answer | Promise<Answer> {
+  private runFile(
+    id: string,
+    [what = '', ...rest]: readonly string[],
+  ): HttpResponse | Promise<HttpResponse> {
     const folder = confinedRun(this.options.store, id)
     if (folder === undefined || !existsSync(join(folder, files.run))) return noRun
     if (what === 'report' && rest.length === 0) return this.report(folder)
@@ -130,11 +133,11 @@ export class Site {
   }
 
   /** Summarizes the runs with the same configuration as run `id`: the violation count and the latest runs, oldest first. */
-  private configurationHistory(id: string): Answer {
+  private configurationHistory(id: string): HttpResponse {
     const row = this.rowOf(id)
     if (row === undefined) return noRun
-    const configuration = configurationOf(row)
-    const runs = this.knownRows().filter((one) => configurationOf(one) === configuration)
+    const configuration = configurationKey(row)
+    const runs = this.knownRows().filter((one) => configurationKey(one) === configuration)
     const count = (...outcomes: readonly RunRow['outcome'][]) =>
       runs.filter(({ outcome }) => outcomes.includes(outcome)).length
     return json({
@@ -147,7 +150,7 @@ export class Site {
   }
 
   /** The progress of a run, as server-sent events. */
-  private progress(folder: string): Answer {
+  private progress(folder: string): HttpResponse {
     return {
       type: 'text/event-stream; charset=utf-8',
       body: (response) => {
@@ -161,7 +164,7 @@ export class Site {
     }
   }
 
-  private async compare(query: URLSearchParams): Promise<Answer> {
+  private async compare(query: URLSearchParams): Promise<HttpResponse> {
     const folders = ['a', 'b'].map((name) => confinedRun(this.options.store, query.get(name) ?? ''))
     const [one, other] = folders
     if (one === undefined || other === undefined) return noRun
@@ -169,7 +172,7 @@ export class Site {
   }
 
   /** Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict. */
-  private async report(folder: string): Promise<Answer> {
+  private async report(folder: string): Promise<HttpResponse> {
     const path = join(folder, files.report)
     const page = await pageFiles()
     const stored = existsSync(path) ? readRegular(path) : undefined
@@ -179,13 +182,14 @@ export class Site {
     return this.inBackground('makeReport', folder, (result) => {
       const html = result as string
       const hasVerdict = existsSync(join(folder, files.verdict))
-      if (hasVerdict && this.options.changes === 'allowed') writeWhole(folder, files.report, html)
+      if (hasVerdict && this.options.changes === 'allowed')
+        writeAtomically(folder, files.report, html)
       return reportPage(html, page)
     })
   }
 
   /** Reruns the checkers on a run. This is the only POST route. */
-  private async checkAgain(path: string, id: string): Promise<Answer> {
+  private async checkAgain(path: string, id: string): Promise<HttpResponse> {
     if (path !== `/api/runs/${id}/check`) return failure(405, 'method not allowed: expected GET')
     if (this.options.changes === 'refused')
       return failure(403, 'read-only: start "schism serve --allow-changes" to check runs again')
@@ -200,8 +204,8 @@ export class Site {
   private inBackground(
     name: keyof typeof import('./thread.ts'),
     task: unknown,
-    answer: (result: unknown) => Answer,
-  ): Promise<Answer> {
+    answer: (result: unknown) => HttpResponse,
+  ): Promise<HttpResponse> {
     return this.background
       .run(task, { name })
       .then(answer, (error: unknown) => failure(500, messageOf(error)))
@@ -211,14 +215,14 @@ export class Site {
 const notFound = failure(404, 'no such page')
 const noRun = failure(404, 'no such run in this store')
 
-const htmlAnswer = (body: string | Buffer, policy: string): Answer => ({
+const htmlAnswer = (body: string | Buffer, policy: string): HttpResponse => ({
   type: 'text/html; charset=utf-8',
   body,
   headers: { 'Content-Security-Policy': policy },
 })
 
 /** The single-page app. Its inline script fetches all data from the API. */
-const indexPage = async (): Promise<Answer> => {
+const indexPage = async (): Promise<HttpResponse> => {
   const page = await pageFiles(join(import.meta.dirname, 'page'))
   const body = htmlPage(
     'schism',
@@ -236,7 +240,7 @@ const indexPage = async (): Promise<Answer> => {
  * A stored report is untrusted, and so is its embedded content security policy. This header allows only schism's own script,
  * in a sandboxed origin that cannot send requests to this server.
  */
-const reportPage = (body: string | Buffer, page: PageFiles): Answer =>
+const reportPage = (body: string | Buffer, page: PageFiles): HttpResponse =>
   htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)
 
 const decodePart = (part: string): string | undefined => {

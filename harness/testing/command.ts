@@ -9,14 +9,14 @@ const built = pathToFileURL(
   join(import.meta.dirname, '../../dist/packed/harness/command-line.js'),
 ).href
 
-export interface Ended {
+export interface CommandResult {
   readonly exitCode: number
   /** Without the trailing newline, as in `execa`. */
   readonly stdout: string
   readonly stderr: string
 }
 
-export interface Surroundings {
+export interface CommandOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
 }
@@ -26,11 +26,14 @@ const inTurn = oneAtATime()
 
 /** Returns a function that runs `schism` in `cwd`. By default, Docker is unreachable. */
 export const commandIn =
-  ({ cwd, env = {} }: Surroundings) =>
-  (...args: readonly string[]): Promise<Ended> =>
+  ({ cwd, env = {} }: CommandOptions) =>
+  (...args: readonly string[]): Promise<CommandResult> =>
     inTurn(() => run(args, { cwd, env }))
 
-const run = async (args: readonly string[], { cwd, env }: Surroundings): Promise<Ended> => {
+const run = async (
+  args: readonly string[],
+  { cwd, env }: CommandOptions,
+): Promise<CommandResult> => {
   const { runCommandLine } = (await import(
     /* @vite-ignore */ built
   )) as typeof import('../command-line.ts')

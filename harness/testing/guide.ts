@@ -33,7 +33,7 @@ const stepsOf = ([, file, text = '']: RegExpMatchArray): readonly Step[] =>
  * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says otherwise.
  * @returns the working directory after the step
  */
-export const perform = async ({ file, text }: Step, at: string): Promise<string> => {
+export const runGuideStep = async ({ file, text }: Step, at: string): Promise<string> => {
   if (file !== undefined) {
     writeFileSync(join(at, file), text)
     return at

@@ -10,7 +10,7 @@ const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
 /** The environment that a command needs to talk to the workers of `startQueue`. */
 export const queueEnv = { SCHISM_QUEUE_SECRET: 'shared by the tests of the queue' }
 
-export interface Place {
+export interface SpawnOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
   /** Another copy of `bin/schism.mjs`. */
@@ -18,7 +18,7 @@ export interface Place {
 }
 
 /** Starts a command of schism in a process of its own. */
-export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }: Place) => {
+export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }: SpawnOptions) => {
   const child = execa('node', [bin, ...args], {
     cwd,
     env: { NO_COLOR: '1', ...queueEnv, ...env },
@@ -69,7 +69,7 @@ export const startQueue = async () => {
     address,
     ask,
     stopWorkers,
-    startWorker: async (name: string, place: Place, ...args: readonly string[]) => {
+    startWorker: async (name: string, place: SpawnOptions, ...args: readonly string[]) => {
       const worker = startSchism(['worker', '--queue', address, '--name', name, ...args], place)
       workers.push(worker)
       await worker.awaitText(/waits at/)

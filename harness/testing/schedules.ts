@@ -17,7 +17,7 @@ export const episode = (fault: string, changes: Partial<PlannedEpisode> = {}): P
   ...changes,
 })
 
-export interface Play {
+export interface RunScheduleOptions {
   readonly faults?: Readonly<Record<string, Behaviour>>
   readonly lenientFaults?: boolean
   /** The length of the main phase, in seconds. */
@@ -31,7 +31,10 @@ export interface Play {
 }
 
 /** Runs the schedule. Returns its fault events as lines, its warnings, its error message and the executed episodes. */
-export const play = async (content: Schedule | readonly PlannedEpisode[], options: Play = {}) => {
+export const runSchedule = async (
+  content: Schedule | readonly PlannedEpisode[],
+  options: RunScheduleOptions = {},
+) => {
   const schedule: Schedule = 'episodes' in content ? content : { episodes: [...content] }
   const clock = new Scheduler()
   const triggers = new Triggers(schedule.episodes)

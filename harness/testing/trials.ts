@@ -10,7 +10,7 @@ import { runInMemory } from '../run/simulate.ts'
 const builtIn = await loadCatalog()
 
 /** Returns a factory for simulated hunts of one system, with runs of `timeLimitS` simulated seconds. */
-export const targetsOf =
+export const huntFactory =
   (system: string, timeLimitS: number) =>
   (options: OptionTexts, focus: Partial<Hunt> = {}): Hunt => ({
     system,
@@ -24,7 +24,7 @@ export const targetsOf =
 export const drawRun = (hunt: Hunt, seed: number): RunRecord => drawFromHunt(hunt, seed, builtIn)
 
 /** Simulates a run in this process, so that a test can look at its history and use its own catalog. */
-export const playRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
+export const simulateRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
   const simulated = await runInMemory(run, catalog)
   const { verdict, history, situations } = simulated
   const proofs = verdict.anomalies.map(({ checker, ...anomaly }) => ({ checker, anomaly }))
@@ -43,13 +43,13 @@ export const playRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
 }
 
 /** Simulates the hunt's run for this seed. */
-export const playSeed = (hunt: Hunt, seed: number) => playRun(drawRun(hunt, seed))
+export const simulateSeed = (hunt: Hunt, seed: number) => simulateRun(drawRun(hunt, seed))
 
 /** Runs seeds 1 to `seeds`, and returns one line of explanation for each run that is not valid. */
-export const complaints = async (hunt: Hunt, seeds: number): Promise<readonly string[]> => {
+export const listInvalidRuns = async (hunt: Hunt, seeds: number): Promise<readonly string[]> => {
   const lines: string[] = []
   for (let seed = 1; seed <= seeds; seed++) {
-    const { outcome, anomalies, reasons } = (await playSeed(hunt, seed)).verdict
+    const { outcome, anomalies, reasons } = (await simulateSeed(hunt, seed)).verdict
     if (outcome !== 'valid')
       lines.push(`seed ${seed}: ${outcome}: ${anomalies[0]?.summary ?? reasons[0]!.message}`)
   }

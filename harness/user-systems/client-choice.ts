@@ -1,5 +1,5 @@
 /** Resolves `--client` to a protocol and its clients for a user's system. */
-import { type Catalog, find } from '../catalog.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { DataType } from '../plugin/data-types.ts'
@@ -33,7 +33,8 @@ export const chooseClient = (
   catalog: Catalog,
 ): ChosenClient => {
   const [client = '', ...rest] = asked.split(':')
-  const protocol = client === NO_CLIENT ? noClient : find('client', catalog.protocols, client)
+  const protocol =
+    client === NO_CLIENT ? noClient : requirePlugIn('client', catalog.protocols, client)
   const argument = rest.join(':')
   if (protocol.argument === undefined && argument !== '')
     throw new UsageError(`--client ${client}:…: the client ${client} takes no argument`)

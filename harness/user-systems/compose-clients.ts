@@ -13,7 +13,7 @@ import type { Target } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { addSecretVariables } from '../secrets.ts'
 import { type ChosenClient, type ClientChoice, chooseClient } from './client-choice.ts'
-import { filesNamed, wordsIn } from './login.ts'
+import { expandArgv, readFileVariables } from './login.ts'
 
 interface TestedService {
   readonly name: string
@@ -130,8 +130,8 @@ class ServiceAccess {
     const { name } = context.node
     if (this.learned.has(name)) return
     const asked = this.target(context)
-    const environment = { ...asked.environment, ...(await filesNamed(asked)) }
-    const command = wordsIn((await context.cluster.argv?.(name)) ?? [], environment)
+    const environment = { ...asked.environment, ...(await readFileVariables(asked)) }
+    const command = expandArgv((await context.cluster.argv?.(name)) ?? [], environment)
     const login = await this.chosen.protocol.login?.({ ...asked, environment, command })
     addSecretVariables({ ...environment, ...login })
     this.learned.set(name, { environment: { ...environment, ...login }, command })

@@ -8,7 +8,7 @@ import { defined } from '../../results/defined.ts'
 import type { Catalog } from '../catalog.ts'
 import { restarts } from '../compose/keys.ts'
 import { networkOf, remarkNetworks } from '../compose/networks.ts'
-import { ComposeFile } from '../compose/read.ts'
+import { ComposeProject } from '../compose/read.ts'
 import { type Consent, listUnconfirmedSubnets, requireConsent } from '../compose/rights.ts'
 import {
   listDependencies,
@@ -47,7 +47,7 @@ export interface ComposeSystem extends ClientChoice, Consent {
 /** @throws UsageError in one line that names file, line and column, or the option */
 export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = process.env) => {
   const client = chooseClient(asked, catalog)
-  const file = new ComposeFile(asked.compose, {
+  const file = new ComposeProject(asked.compose, {
     shell,
     envFiles: asked.envFiles ?? [],
   })
@@ -94,7 +94,7 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
  */
 const withoutOtherProtocols = (
   selection: Selection,
-  { file, asked, catalog }: { file: ComposeFile; asked: ComposeSystem; catalog: Catalog },
+  { file, asked, catalog }: { file: ComposeProject; asked: ComposeSystem; catalog: Catalog },
 ): Selection => {
   const { client, protocol } = chooseClient(asked, catalog)
   // A client program may speak any protocol.
@@ -119,7 +119,7 @@ class Composed {
   readonly participants: readonly string[]
 
   constructor(
-    private readonly file: ComposeFile,
+    private readonly file: ComposeProject,
     private readonly selection: Selection,
     private readonly consent: Consent,
   ) {
@@ -188,7 +188,7 @@ class Composed {
 }
 
 /** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
-const portOf = (file: ComposeFile, service: string, protocol: Protocol): number => {
+const portOf = (file: ComposeProject, service: string, protocol: Protocol): number => {
   const ports = portsOf(file, service)
   if (protocol === noClient) return ports[0] ?? NO_PORT
   const { entrypoint = [], command = [] } = file.service(service)

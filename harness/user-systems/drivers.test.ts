@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { expect, test } from 'vitest'
-import { findPlugInFile, namesOf } from '../catalog.ts'
+import { findPlugInFile, listPlugInNames } from '../catalog.ts'
 
 const root = join(import.meta.dirname, '../..')
 const packed = join(root, 'dist/packed')
@@ -51,7 +51,7 @@ test('importing the entries of the package loads no driver', () => {
 
 test('no system or client imports a second driver', () => {
   const imported = (['systems', 'protocols'] as const).flatMap((kind) =>
-    namesOf(kind).map((name) => {
+    listPlugInNames(kind).map((name) => {
       const source = relative(root, findPlugInFile(kind, name)!)
       return { source, drivers: listImported(join(packed, source.replace(/\.ts$/, '.js'))) }
     }),

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { files, listRuns } from '../../results/store.ts'
-import { perform, readGuide } from '../testing/guide.ts'
+import { readGuide, runGuideStep } from '../testing/guide.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-guide-'))
@@ -31,7 +31,7 @@ beforeAll(async () => {
     `./${filename}`,
   ]
   installed = (await execa('npm', install, { cwd: folder, all: true })).all
-  await perform(sections[0]!.steps[0]!, folder)
+  await runGuideStep(sections[0]!.steps[0]!, folder)
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -56,7 +56,7 @@ describe('the guide to testing your own system', () => {
     async ({ title, steps }) => {
       let at = folder
       for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
-        at = await perform(step, at)
+        at = await runGuideStep(step, at)
     },
   )
 

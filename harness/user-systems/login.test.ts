@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { portIn, wordsIn } from './login.ts'
+import { expandArgv, portIn } from './login.ts'
 
 test.each([
   [
@@ -15,7 +15,7 @@ test.each([
     ['sh', '-c', 'echo', `"it's`],
   ],
 ])('wordsIn splits %j', (argv, words) => {
-  expect(wordsIn(argv, { PASSWORD: 'secret' })).toEqual(words)
+  expect(expandArgv(argv, { PASSWORD: 'secret' })).toEqual(words)
 })
 
 test.each([

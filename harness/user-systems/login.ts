@@ -8,7 +8,7 @@ import type { Target } from '../plugin/protocol.ts'
 type Values = Readonly<Record<string, string>>
 
 /** Flattens a command. An argument that contains whitespace is split like a shell script, and its variables are expanded. */
-export const wordsIn = (argv: readonly string[], environment: Values): readonly string[] =>
+export const expandArgv = (argv: readonly string[], environment: Values): readonly string[] =>
   argv.flatMap((word) => {
     if (!/\s/.test(word)) return [word]
     try {
@@ -28,7 +28,11 @@ export const portIn = (words: readonly string[]): number | undefined => {
 }
 
 /** Reads variables whose values are in files of the container, such as `POSTGRES_PASSWORD_FILE`. */
-export const filesNamed = async ({ cluster, node, environment }: Target): Promise<Values> => {
+export const readFileVariables = async ({
+  cluster,
+  node,
+  environment,
+}: Target): Promise<Values> => {
   const named = Object.entries(environment).flatMap(([variable, path]) => {
     const [, name] = /^(\w+(?:PASSWORD|USER|USERNAME|DB|DATABASE))_FILE$/.exec(variable) ?? []
     return name === undefined || name in environment || path === '' ? [] : [{ name, path }]

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { inheritedNames, oddEdits, withEdits } from '../../checkers/testing/odd-values.ts'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../catalog.ts'
-import { ComposeFile } from '../compose/read.ts'
+import { ComposeProject } from '../compose/read.ts'
 import { UsageError } from '../errors.ts'
 import { composeSystem } from './compose-system.ts'
 
@@ -87,7 +87,7 @@ test('a project with odd edits becomes a system, or is refused with the name of 
       if (told.startsWith('[')) accepted++
       expect(told).not.toMatch(/\[object |native code/)
     }),
-    { numRuns: runsOf(150) },
+    { numRuns: propertyRuns(150) },
   )
   expect(accepted).toBeGreaterThan(0)
 })
@@ -130,7 +130,7 @@ test.each(inheritedNames)('the variable %s is unset until a file sets it', (name
   const compose = write('variables.yml', service(`command: [echo, "\${${name}-unset}"]`))
   const commandWith = (variables: string) => {
     const envFiles = [write('variables.env', variables)]
-    return new ComposeFile([compose], { shell: {}, envFiles }).service('a').command
+    return new ComposeProject([compose], { shell: {}, envFiles }).service('a').command
   }
   expect(commandWith(`${name}\n`)).toEqual(['echo', 'unset'])
   expect(commandWith(`${name}=set$${name}\n`)).toEqual(['echo', 'set'])

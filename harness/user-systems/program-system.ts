@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs'
 import { basename, extname, resolve } from 'node:path'
 import { splitCommand } from '../../results/command-line.ts'
 import { isClient } from '../../results/report/message-lines.ts'
-import { MOST_NODES } from '../../results/run-parameters.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { MAX_NODES } from '../../results/run-parameters.ts'
+import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { readInterpreter } from '../cluster/processes/interpreter.ts'
 import { programOptions } from '../cluster/processes/options.ts'
 import { processAbilities, processEnvironment } from '../cluster/processes/processes.ts'
 import { serviceNames } from '../cluster/processes/services.ts'
-import { EnvironmentError, failuresOf, UsageError } from '../errors.ts'
+import { catchMessages, EnvironmentError, UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import {
   findOnPath,
@@ -44,7 +44,7 @@ const RECOVERY_MS = 30_000
 
 /** The returned catalog contains only this workload and the faults that work on programs. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
-  const workload = find('workload', catalog.programWorkloads, given.workload)
+  const workload = requirePlugIn('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
   const names = given.nodeNames === undefined ? undefined : parseNodeNames(given.nodeNames)
   const usualNodes = names?.length ?? USUAL_NODES
@@ -54,7 +54,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     version: 'program',
     sizes: {
       default: usualNodes,
-      allowed: Array.from({ length: names?.length ?? MOST_NODES }, (_, nth) => nth + 1),
+      allowed: Array.from({ length: names?.length ?? MAX_NODES }, (_, nth) => nth + 1),
     },
     options: programOptions,
     members: (length) =>
@@ -155,7 +155,7 @@ const findNamedInterpreter = (words: readonly string[]): readonly string[] | und
 const findCommand = (program: string): readonly string[] => {
   const wrong = (why: string) => new UsageError(`--program ${program}: ${why}`)
   const isWhole = findProgramFile(program) !== undefined
-  const [unsplit] = isWhole ? [] : failuresOf(() => splitCommand(program))
+  const [unsplit] = isWhole ? [] : catchMessages(() => splitCommand(program))
   if (unsplit !== undefined) throw wrong(unsplit)
   const [first = '', ...rest] = isWhole ? [program] : splitCommand(program)
   const file = findProgramFile(first)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { execa, execaSync } from 'execa'
 import { describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
-import { perform, readGuide } from '../testing/guide.ts'
+import { readGuide, runGuideStep } from '../testing/guide.ts'
 import { languages } from './starts.ts'
 
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
@@ -252,5 +252,5 @@ test('docs/programs.md works block by block', { timeout: 600_000 }, async () => 
   symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
   const steps = readGuide('programs.md').flatMap((section) => section.steps)
   expect(steps).toHaveLength(7)
-  for (const step of steps) await perform(step, folder)
+  for (const step of steps) await runGuideStep(step, folder)
 })

@@ -5,7 +5,13 @@ import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { formatSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
-import { type Catalog, find, findPlugInFile, loadCatalog, namesOf } from '../catalog.ts'
+import {
+  type Catalog,
+  findPlugInFile,
+  listPlugInNames,
+  loadCatalog,
+  requirePlugIn,
+} from '../catalog.ts'
 import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { kindOfDefinition } from '../define.ts'
@@ -97,7 +103,7 @@ const findSystem = async (
   }
   const source = { file: findPlugInFile('systems', given) ?? resolve(at(given)) }
   if (!looksLikeFile(given)) {
-    const system = find('system', catalog.systems, given)
+    const system = requirePlugIn('system', catalog.systems, given)
     return { spec: { system: given }, system, catalog, source, remarks: [] }
   }
   const exports = await importFile(at(given))
@@ -121,7 +127,7 @@ const addToCatalog = (
   userSystem: UserSystem,
   catalog: Catalog,
 ): Pick<ResolvedSystem, 'spec' | 'system' | 'catalog'> => {
-  const isTaken = catalog.systems.has(wanted) || namesOf('systems').includes(wanted)
+  const isTaken = catalog.systems.has(wanted) || listPlugInNames('systems').includes(wanted)
   const name = isTaken ? `own-${wanted}` : wanted
   return {
     spec: { system: name, userSystem },

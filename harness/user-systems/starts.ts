@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../errors.ts'
 
-export const starts = {
+export const templates = {
   compose: {
     summary: 'a Docker Compose file, without code',
     next: [
@@ -40,7 +40,7 @@ export const starts = {
 } as const satisfies Readonly<
   Record<string, { readonly summary: string; readonly next: readonly string[] }>
 >
-export type Start = keyof typeof starts
+export type TemplateName = keyof typeof templates
 
 const testProgram = (file: string): string =>
   `npx schism test --program ./${file} --workload broadcast --faults partition`
@@ -63,7 +63,11 @@ const examples = ['../../examples', '../../../examples']
  * @returns the names of the copied files
  * @throws UsageError if any of them already exists; nothing is written in that case
  */
-export const writeStart = (start: Start, folder: string, only?: string): readonly string[] => {
+export const writeTemplate = (
+  start: TemplateName,
+  folder: string,
+  only?: string,
+): readonly string[] => {
   const from = join(examples ?? '', start)
   const names = only === undefined ? readdirSync(from) : [only]
   const taken = names.filter((name) => existsSync(join(folder, name)))

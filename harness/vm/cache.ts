@@ -20,11 +20,11 @@ import {
 import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
-import { foldersOf } from '../../results/finding.ts'
+import { listSubfolders } from '../../results/finding.ts'
 import { wallTime } from '../clock.ts'
 import { findLiveness, ownController } from '../cluster/docker/controller.ts'
 import { cacheFolder } from '../cluster/docker/saved-images.ts'
-import { EnvironmentError, failuresOf, messageOf, UsageError } from '../errors.ts'
+import { catchMessages, EnvironmentError, messageOf, UsageError } from '../errors.ts'
 
 const USUAL_LIMIT = '10GB'
 /** Free space that making an entry may need, bytes. */
@@ -45,7 +45,7 @@ export const digestOf = (...parts: readonly (string | Buffer)[]): string =>
 /** Fills an empty folder. The signal also aborts when the disk is full, because some programs then wait forever. */
 type MakeEntry = (folder: string, signal: AbortSignal) => Promise<void>
 
-export interface Waiting {
+export interface WaitOptions {
   readonly progress: (line: string) => void
   readonly signal: AbortSignal
 }
@@ -56,7 +56,7 @@ export interface Waiting {
  */
 export const ensureEntry = async (
   name: string,
-  { progress, signal }: Waiting,
+  { progress, signal }: WaitOptions,
   make: MakeEntry,
 ): Promise<string> => {
   const folder = join(machineCache(), name)
@@ -74,7 +74,7 @@ export const ensureEntry = async (
 /** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
 const readOwner = (folder: string): string => {
   let owner = ''
-  failuresOf(() => {
+  catchMessages(() => {
     owner = readlinkSync(`${folder}.lock`)
   })
   return owner
@@ -129,12 +129,12 @@ const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) =
   const unfinished = unfinishedFolder(folder, ownController())
   const full = new AbortController()
   const checkSpace = (): void => {
-    for (const problem of failuresOf(() => requireSpace(FULL_BYTES)))
+    for (const problem of catchMessages(() => requireSpace(FULL_BYTES)))
       full.abort(new EnvironmentError(problem))
   }
   const watch = setInterval(() => {
     checkSpace()
-    failuresOf(() => lutimesSync(`${folder}.lock`, wallTime(), wallTime()))
+    catchMessages(() => lutimesSync(`${folder}.lock`, wallTime(), wallTime()))
   }, 500)
   try {
     if (existsSync(folder)) return
@@ -168,7 +168,7 @@ const removeLeastUsed = (): void => {
   let left = bytes.parse(text)
   if (left === null)
     throw new UsageError(`SCHISM_SNAPSHOTS_SIZE=${text}: expected a size such as 10GB`)
-  const entries = foldersOf(machineCache())
+  const entries = listSubfolders(machineCache())
     .filter((name) => !name.includes('.'))
     .map((name) => join(machineCache(), name))
     .map((folder) => ({ folder, usedMs: statSync(folder).mtimeMs }))

@@ -7,11 +7,11 @@ import type { Container } from 'dockerode'
 import { extract } from 'tar-stream'
 import type { PreparedImage } from '../cluster/docker/build.ts'
 import { attempt, type Engine } from '../cluster/docker/engine.ts'
-import { labelOf, labelsOfRun } from '../cluster/docker/labels.ts'
+import { labelKeys, labelsOfRun } from '../cluster/docker/labels.ts'
 import { joinFrames } from '../cluster/docker/logs.ts'
 import { removeLabelled } from '../cluster/docker/remove.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
-import { digestOf, ensureEntry, type Waiting } from './cache.ts'
+import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
 import { HOLD_ADDRESS } from './qemu.ts'
 
 /** The guest operating system. Debian 13 has Node 20, so the guest needs no binaries from the host. */
@@ -54,7 +54,7 @@ export const ensureDisk = async (
   engine: Engine,
   image: PreparedImage,
   machine: PreparedImage,
-  waiting: Waiting,
+  waiting: WaitOptions,
 ): Promise<Disk> => {
   const kind = image.id === machine.id ? 'machine' : 'image'
   const script = readOwn('make-disk.sh')
@@ -94,7 +94,7 @@ export const ensureDisk = async (
         throw new EnvironmentError(`cannot make a disk of ${image.name}: ${messageOf(said)}`)
       }
       for (const file of results) await fetchResult(maker, file, into, abortSignal)
-    }).finally(() => removeLabelled(engine, (labels) => labels[labelOf.run] === runId))
+    }).finally(() => removeLabelled(engine, (labels) => labels[labelKeys.run] === runId))
     const disk = join(into, 'disk')
     truncateSync(disk, Math.ceil(statSync(disk).size / DISK_UNIT_BYTES) * DISK_UNIT_BYTES)
   })

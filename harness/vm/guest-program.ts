@@ -7,11 +7,11 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { dirname, extname, join, relative, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
-import { type Catalog, findPlugInFile, namesOf } from '../catalog.ts'
+import { type Catalog, findPlugInFile, listPlugInNames } from '../catalog.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findOwnModule } from '../judge/user-file.ts'
 import type { ArchivedFile } from './archive.ts'
-import { digestOf, ensureEntry, type Waiting } from './cache.ts'
+import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
 
 /**
  * How the guest loads a system: it is the default export of `file` or, given `data`, that export called with `data` and the
@@ -31,7 +31,7 @@ const entry = join(import.meta.dirname, 'guest-entry.js')
 export const listGuestFiles = async (
   source: SystemSource,
   catalog: Catalog,
-  waiting: Waiting,
+  waiting: WaitOptions,
 ): Promise<readonly ArchivedFile[]> => {
   const scripts = ['harness/cluster/docker', 'harness/vm/guest']
     .flatMap((folder) =>
@@ -83,7 +83,7 @@ const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): s
 const changedMs = (path: string): number => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0
 
 /** Bundling takes a second or two, so the bundle is kept until one of its files changes. */
-const ensureBundle = async (text: string, waiting: Waiting): Promise<string> => {
+const ensureBundle = async (text: string, waiting: WaitOptions): Promise<string> => {
   const folder = await ensureEntry(`program-${digestOf(text)}`, waiting, async (into) => {
     const { code, moduleIds } = await bundleGuest(text)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
@@ -119,7 +119,7 @@ const importedWorkloads: Plugin = {
   load: {
     filter: { id: /\/harness\/library\/workloads\/index\.[jt]s$/ },
     handler: () => {
-      const names = namesOf('workloads')
+      const names = listPlugInNames('workloads')
       const paths = names.map((name) => JSON.stringify(findPlugInFile('workloads', name)))
       return [
         ...paths.map((path, at) => `import part${at} from ${path}`),

@@ -3,13 +3,13 @@
  * canonical.
  */
 
-import { type Disturbance, MOST_DELAY_US } from '../../results/machine.ts'
+import { type Disturbance, MAX_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { findJudgedPromise } from '../judge/promise.ts'
 import { random } from '../random.ts'
 
 /** Large enough to reorder messages and timers, and too small for any timeout; µs. */
-const MOST = { waitUs: 20_000, delayUs: MOST_DELAY_US, pauseUs: 4000 }
+const MOST = { waitUs: 20_000, delayUs: MAX_DELAY_US, pauseUs: 4000 }
 
 /** Returns the plan's recorded disturbance, or draws a new one if there is none or the seed or the nodes have changed. */
 export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Disturbance => {

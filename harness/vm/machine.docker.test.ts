@@ -14,8 +14,8 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { MOST_DELAY_US } from '../../results/machine.ts'
-import { perform, readGuide } from '../testing/guide.ts'
+import { MAX_DELAY_US } from '../../results/machine.ts'
+import { readGuide, runGuideStep } from '../testing/guide.ts'
 import { cleanMachineCache, machineCache } from './cache.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -87,7 +87,7 @@ test('the guide leads from a violation to the log line, and its finding replays 
   symlinkSync(join(root, 'bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
   const { steps } = readGuide('replay.md')[0]!
   expect(steps).toHaveLength(5)
-  for (const step of steps) await perform(step, folder)
+  for (const step of steps) await runGuideStep(step, folder)
 
   const finding = join(folder, 'findings/etcd', readdirSync(join(folder, 'findings/etcd'))[0]!)
   const replay = realpathSync(join(folder, 'results/runs/latest'))
@@ -100,7 +100,7 @@ test('the guide leads from a violation to the log line, and its finding replays 
 
   // A disturbance with longer delays than the fault's own must not falsify the fault's evidence.
   const plan = JSON.parse(read(finding, 'plan.json'))
-  for (const node of plan.machine.disturbance.nodes) node.delayUs = MOST_DELAY_US
+  for (const node of plan.machine.disturbance.nodes) node.delayUs = MAX_DELAY_US
   plan.schedule = {
     episodes: [
       {

@@ -9,7 +9,7 @@ import { defined } from '../../results/defined.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { find } from '../catalog.ts'
+import { requirePlugIn } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import { readOwnOptions } from '../options.ts'
 import type { RemoteContext, RemoteEnvironment, RunPhases } from '../run/run.ts'
@@ -77,7 +77,7 @@ class MachineRun implements RunPhases {
   private async prepareSnapshot(): Promise<Snapshot> {
     const { run, catalog, signal, printLine } = this.context
     const abilities = [...listAbilities(run, catalog)]
-    const system = find('system', catalog.systems, run.system)
+    const system = requirePlugIn('system', catalog.systems, run.system)
     const snapshot = await ensureSnapshot({
       ...this.host,
       catalog,

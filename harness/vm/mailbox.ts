@@ -11,13 +11,13 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
-import { attempt } from '../../results/store.ts'
+import { withFileError } from '../../results/store.ts'
 import { machineCache } from './cache.ts'
 import { type GuestMessage, mailboxLayout } from './protocol.ts'
 
 /** Opens an unlinked file, which disappears when the last process closes it. */
 const openUnnamed = (): number =>
-  attempt(machineCache(), 'cannot be written to', () => {
+  withFileError(machineCache(), 'cannot be written to', () => {
     const path = join(machineCache(), randomUUID())
     const file = openSync(path, 'wx+')
     rmSync(path, { force: true })
@@ -37,7 +37,7 @@ export class Mailbox {
   }
 
   write(part: keyof typeof mailboxLayout, bytes: NodeJS.ArrayBufferView): void {
-    attempt(machineCache(), 'cannot be written to', () =>
+    withFileError(machineCache(), 'cannot be written to', () =>
       writeSync(this.file, bytes, 0, bytes.byteLength, mailboxLayout[part]),
     )
   }

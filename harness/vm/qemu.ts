@@ -11,8 +11,8 @@ import type { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import type { Support } from '../cluster/cluster.ts'
-import { EnvironmentError, failuresOf, messageOf } from '../errors.ts'
-import { findMachineObstacle, ownTree } from '../platform.ts'
+import { catchMessages, EnvironmentError, messageOf } from '../errors.ts'
+import { ownTree, whyVmUnsupported } from '../platform.ts'
 import type { Mailbox } from './mailbox.ts'
 import { mailboxLayout } from './protocol.ts'
 
@@ -64,7 +64,7 @@ export const hardware: readonly string[] = [
 
 /** Returns the version of QEMU. @throws EnvironmentError with what to install */
 export const requireQemu = async (): Promise<string> => {
-  const obstacle = findMachineObstacle()
+  const obstacle = whyVmUnsupported()
   if (obstacle !== undefined)
     throw new EnvironmentError(`--cluster vm ${obstacle}; --cluster docker works here`)
   const { stdout = '', stderr, exitCode } = await execa(PROGRAM, ['--version'], { reject: false })
@@ -103,9 +103,9 @@ export interface MachineFiles {
  * `boot` and `continue` write to the snapshot's files. `resume` gets private copies of the pages that it changes, so many
  * can run at once.
  */
-export type Start = 'boot' | 'continue' | 'resume'
+export type StartMode = 'boot' | 'continue' | 'resume'
 
-const listArguments = ({ disks }: MachineFiles, start: Start): readonly string[] => {
+const listArguments = ({ disks }: MachineFiles, start: StartMode): readonly string[] => {
   const share = start === 'resume' ? 'off' : 'on'
   const memory = (id: string, path: string, size: number, shared = share) => [
     '-object',
@@ -151,7 +151,7 @@ export class Qemu {
 
   constructor(
     files: MachineFiles,
-    private readonly start: Start,
+    private readonly start: StartMode,
     private readonly mailbox: Mailbox,
   ) {
     // Ends with schism, even after SIGKILL. Detached, because Ctrl-C is for schism to handle.
@@ -166,7 +166,7 @@ export class Qemu {
     )
     // Linux schedules a detached process as a group of its own, which would undo `nice schism …`.
     if (getPriority() > 0)
-      failuresOf(() => writeFileSync(`/proc/${this.child.pid}/autogroup`, `${getPriority()}`))
+      catchMessages(() => writeFileSync(`/proc/${this.child.pid}/autogroup`, `${getPriority()}`))
     this.shell = this.child.stdio.at(5) as Duplex
     this.stub = this.child.stdio.at(6) as Duplex
     const addError = (text: unknown): void => {
@@ -176,7 +176,7 @@ export class Qemu {
     for (const stream of [this.child.stdin!, this.shell, this.stub]) stream.on('error', () => {})
     createInterface(this.child.stdout!).on('line', (line) => {
       // A killed QEMU may leave half a line.
-      failuresOf(() => this.handleMessage(JSON.parse(line)))
+      catchMessages(() => this.handleMessage(JSON.parse(line)))
     })
     this.ended = new Promise((resolve) => this.child.on('close', resolve)).then(() => {
       this.state = 'ended'
@@ -246,7 +246,7 @@ export class Qemu {
 
   /** The host CPU time that QEMU has used, in seconds. After QEMU has exited, returns the last value measured. */
   measureProcessorS(): number {
-    failuresOf(() => {
+    catchMessages(() => {
       const fields = readFileSync(`/proc/${this.child.pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
       this.processorS = (Number(fields[11]) + Number(fields[12])) / 100
     })

@@ -63,7 +63,7 @@ export const keepServerOptions = (
 }
 
 /** Returns the members' node specs as plain data, and the host files that they mount or copy. */
-export const carrySpecs = async (request: ClusterRequest, members: readonly Member[]) => {
+export const serializeSpecs = async (request: ClusterRequest, members: readonly Member[]) => {
   const paths: string[] = []
   const carry = ({ from, to }: Copy): Copy => {
     if (!paths.includes(from)) paths.push(from)

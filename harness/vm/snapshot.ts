@@ -15,7 +15,7 @@ import { EnvironmentError, NotReady } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import { packFiles } from './archive.ts'
-import { digestOf, ensureEntry, type Waiting } from './cache.ts'
+import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
 import { ensureDisk, machineImage } from './disks.ts'
 import { listGuestFiles, type SystemSource } from './guest-program.ts'
 import { Mailbox } from './mailbox.ts'
@@ -27,9 +27,9 @@ import {
   type MachineFiles,
   MEMORY_BYTES,
   Qemu,
-  type Start,
+  type StartMode,
 } from './qemu.ts'
-import { carrySpecs, keepServerOptions } from './setup.ts'
+import { keepServerOptions, serializeSpecs } from './setup.ts'
 
 export interface Snapshot extends MachineFiles {
   /** All inputs of the snapshot, as versions and digests. */
@@ -106,7 +106,7 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   const abilities = Object.values(needs).flat()
   const steps = abilities.includes('versions') ? (system.upgrades?.steps ?? []) : []
   const options = keepServerOptions(request, all)
-  const { specs, files } = await carrySpecs({ ...request, options }, all)
+  const { specs, files } = await serializeSpecs({ ...request, options }, all)
   const setup: Setup = {
     systemName,
     nodes,
@@ -143,7 +143,7 @@ const makeSparse = (path: string, size: number): string => {
 const ensureBooted = async (
   [own, ...others]: MachineFiles['disks'],
   { qemu, machine }: Snapshot['inputs'],
-  waiting: Waiting,
+  waiting: WaitOptions,
 ): Promise<string> => {
   const init = await packFiles([
     { name: 'init.sh', content: readFileSync(join(import.meta.dirname, 'guest/init.sh')) },
@@ -166,7 +166,7 @@ const makeSnapshot = async (
   files: MachineFiles,
   inputs: Snapshot['inputs'],
   archive: Buffer,
-  waiting: Waiting,
+  waiting: WaitOptions,
 ) => {
   if (archive.length > mailboxLayout.requests / 2)
     throw new EnvironmentError(
@@ -182,9 +182,9 @@ const makeSnapshot = async (
 
 const runUntilHeld = async (
   files: MachineFiles,
-  start: Start,
+  start: StartMode,
   archive: Buffer,
-  { progress, signal }: Waiting,
+  { progress, signal }: WaitOptions,
 ) => {
   const mailbox = new Mailbox(mailboxLayout.bootMessages)
   mailbox.write('files', archive)

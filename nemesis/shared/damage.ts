@@ -205,7 +205,7 @@ interface Change extends DataEdit {
 }
 
 /** Overwrites byte ranges. @returns the damage done, omitting ranges whose file has since been deleted */
-export const overwritePlaces = async (
+export const overwriteRanges = async (
   cluster: ClusterWith<'disks'>,
   node: string,
   changes: readonly Change[],

@@ -3,7 +3,7 @@ import type { ClusterWith, DiskAnswer, Evidence, Injection } from '../../harness
 import { countInState } from './nodes.ts'
 
 /** The nodes on which a test write has one of the `wanted` outcomes. */
-export const findNodesByWrite = async (
+export const findNodesByWriteOutcome = async (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
   wanted: readonly DiskAnswer[],
@@ -18,7 +18,7 @@ export const checkDisksHealed = async (
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> => {
   const [{ length: written }, running] = await Promise.all([
-    findNodesByWrite(cluster, targets, ['written']),
+    findNodesByWriteOutcome(cluster, targets, ['written']),
     countInState(cluster, targets, 'running'),
   ])
   return {

@@ -57,7 +57,7 @@ export const planRemoval = (
 }
 
 /** Healing restores the original membership, and checks that every responsive node reports it. */
-export const membershipRestored = {
+export const membershipHealing = {
   heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
   async healed(cluster: ClusterWith<'membership'>): Promise<Evidence> {
     const own = nodeNames(cluster)

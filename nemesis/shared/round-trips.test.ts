@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isLikely, lostShare, medianMs, percentOverWays } from './round-trips.ts'
+import { isPlausibleCount, lossRate, medianMs, roundTripPercent } from './round-trips.ts'
 
 describe('round-trip statistics', () => {
   const echo = (...sequences: number[]) => ({
@@ -10,18 +10,18 @@ describe('round-trip statistics', () => {
   test('the median and the loss rate are computed from the replies', () => {
     expect(medianMs(echo(3, 1, 2))).toBe(2)
     expect(medianMs(echo())).toBeNaN()
-    expect(lostShare(echo(0, 1, 1))).toBe(0.5)
+    expect(lossRate(echo(0, 1, 1))).toBe(0.5)
   })
   test('a count is plausible only near its expected value, with more tolerance for bursts', () => {
-    expect(isLikely(20, 100, 20)).toBe(true)
-    expect(isLikely(60, 100, 20)).toBe(false)
-    expect(isLikely(0, 400, 20)).toBe(false)
-    expect(isLikely(60, 100, 20, 9)).toBe(true)
-    expect(isLikely(100, 100, 100)).toBe(true)
-    expect(isLikely(90, 100, 100)).toBe(false)
+    expect(isPlausibleCount(20, 100, 20)).toBe(true)
+    expect(isPlausibleCount(60, 100, 20)).toBe(false)
+    expect(isPlausibleCount(0, 400, 20)).toBe(false)
+    expect(isPlausibleCount(60, 100, 20, 9)).toBe(true)
+    expect(isPlausibleCount(100, 100, 100)).toBe(true)
+    expect(isPlausibleCount(90, 100, 100)).toBe(false)
   })
   test('shaping both directions affects more round trips than one, but fewer than twice as many', () => {
-    expect(percentOverWays(20, 1)).toBeCloseTo(20)
-    expect(percentOverWays(20, 2)).toBeCloseTo(36)
+    expect(roundTripPercent(20, 1)).toBeCloseTo(20)
+    expect(roundTripPercent(20, 2)).toBeCloseTo(36)
   })
 })

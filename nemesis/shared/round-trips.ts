@@ -72,10 +72,10 @@ export const medianMs = ({ replies }: Echo): number => {
 }
 
 /** The loss tolerated on unshaped links. They drop nothing, but a busy host may reply too late. */
-export const TOLERATED_SHARE = 0.05
+export const TOLERATED_LOSS_RATE = 0.05
 
 /** The share of requests that were not answered. */
-export const lostShare = ({ sent, replies }: Echo): number =>
+export const lossRate = ({ sent, replies }: Echo): number =>
   1 - new Set(replies.map(({ sequence }) => sequence)).size / sent
 
 /**
@@ -84,12 +84,17 @@ export const lostShare = ({ sent, replies }: Echo): number =>
  * `run`, the variance is multiplied by `run`; one more burst is allowed for the ends of the sample. For 100 tries at 20 %,
  * the deviation is 4, so up to 20 + 5 × 4 + 1 = 41 hits pass.
  */
-export const isLikely = (hits: number, tries: number, percent: number, run = 1): boolean => {
+export const isPlausibleCount = (
+  hits: number,
+  tries: number,
+  percent: number,
+  run = 1,
+): boolean => {
   const share = percent / 100
   const deviation = Math.sqrt(tries * share * (1 - share) * run)
   return Math.abs(hits - tries * share) <= 5 * deviation + run
 }
 
 /** The percentage of round trips affected when each shaped direction affects `percent` of its packets. */
-export const percentOverWays = (percent: number, ways: number): number =>
+export const roundTripPercent = (percent: number, ways: number): number =>
   100 * (1 - (1 - percent / 100) ** ways)

@@ -5,16 +5,16 @@ import { differenceText } from '../report/difference-text.ts'
 import { runsText } from '../report/runs-text.ts'
 import { sampleRun } from '../report/sample.test-helper.ts'
 import { difference, runDifference, type Side } from './difference.ts'
-import { numbersOf } from './numbers.ts'
+import { computeRunStats } from './numbers.ts'
 import type { RunRow } from './row.ts'
-import { configurationOf, selectRuns } from './select.ts'
+import { configurationKey, selectRuns } from './select.ts'
 
 const sample = (workload: 'set' | 'register', faults = true) =>
   sampleRun(workload, { seconds: 20, faults })
 
 const side = ({ run, verdict, history }: ReturnType<typeof sample>, change: object = {}): Side => ({
   stored: { folder: `/runs/${run.id}`, run: { ...run, ...change }, verdict, missing: [] },
-  numbers: numbersOf(history),
+  numbers: computeRunStats(history),
 })
 
 describe('a comparison of two runs', () => {
@@ -91,7 +91,7 @@ describe('a comparison of two runs', () => {
 
 test('the statistics of a run match a direct count of its history', () => {
   const { history } = sample('register')
-  const numbers = numbersOf(history)
+  const numbers = computeRunStats(history)
   const clients = [...history].filter(({ process }) => process !== 'nemesis')
   const many = (of: string, type: string) =>
     clients.filter((event) => event.f === of && event.type === type).length
@@ -100,7 +100,7 @@ test('the statistics of a run match a direct count of its history', () => {
     expect([ok, fail, info]).toEqual([many(f, 'ok'), many(f, 'fail'), many(f, 'info')])
   expect(numbers.faults).toEqual([{ fault: 'partition', planned: 1, held: 1, healed: 1 }])
   expect(numbers.leaderChanges).toBe(1)
-  expect(numbersOf(History.from([]))).toMatchObject({ operations: 0, kinds: [], faults: [] })
+  expect(computeRunStats(History.from([]))).toMatchObject({ operations: 0, kinds: [], faults: [] })
 })
 
 const row = (change: Partial<RunRow>): RunRow => ({
@@ -146,7 +146,7 @@ describe('run rows', () => {
   })
 
   test('share a configuration regardless of seed, start time, version and fault order', () => {
-    const of = (change: Partial<RunRow>) => configurationOf(row(change))
+    const of = (change: Partial<RunRow>) => configurationKey(row(change))
     const same = { seed: 5, startedAt: '2027', systemVersion: '4', faults: ['pause', 'kill'] }
     expect(of({ ...same, id: 'x', outcome: 'violation' })).toBe(of({}))
     const others: readonly Partial<RunRow>[] = [

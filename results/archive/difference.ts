@@ -5,16 +5,16 @@
 import { basename } from 'node:path'
 import { z } from 'zod'
 import { defined } from '../defined.ts'
-import { shown } from '../report/text.ts'
+import { formatValue } from '../report/text.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { type RunNumbers, runNumbers } from './numbers.ts'
 import { outcomeOf, rowOutcomes } from './row.ts'
-import type { StoredRun } from './stored.ts'
+import type { LoadedRun } from './stored.ts'
 
 /** One side of a comparison. `numbers` is undefined if the history is unreadable. */
 export interface Side {
-  readonly stored: StoredRun
+  readonly stored: LoadedRun
   readonly numbers: RunNumbers | undefined
 }
 
@@ -149,7 +149,7 @@ const fieldsOf = (run: RunRecord | undefined): readonly (readonly [string, strin
 
 const text = (value: unknown): string => {
   if (typeof value === 'string') return value
-  return Array.isArray(value) ? value.join(', ') : shown(value, 200)
+  return Array.isArray(value) ? value.join(', ') : formatValue(value, 200)
 }
 
 /** Summarizes a schedule: the number of episodes, and the fault and start time of the first few. */

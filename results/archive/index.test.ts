@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
-import { createRunFolder, StoreError, writeRun, writeVerdict, writeWhole } from '../store.ts'
+import { createRunFolder, StoreError, writeAtomically, writeRun, writeVerdict } from '../store.ts'
 import { INDEX, RunIndex } from './index.ts'
 import { resolveRun } from './resolve.ts'
 
@@ -114,15 +114,15 @@ describe('the index of a store', () => {
     outcomes()
     const path = join(store, INDEX)
     const good = readFileSync(path, 'utf8')
-    writeWhole(store, INDEX, damage(good))
+    writeAtomically(store, INDEX, damage(good))
     expect(outcomes()).toEqual(['a valid'])
     expect(readFileSync(path, 'utf8')).toBe(good)
   })
 
   test('lists damaged runs as damaged, along with the others', () => {
     keep('a', 'register')
-    writeWhole(keep('b', 'set'), 'run.json', '{"version":1')
-    writeWhole(keep('c', 'set'), 'verdict.json', '[]')
+    writeAtomically(keep('b', 'set'), 'run.json', '{"version":1')
+    writeAtomically(keep('c', 'set'), 'verdict.json', '[]')
     expect(outcomes()).toEqual(
       expect.arrayContaining(['a valid', 'b damaged', 'c damaged']) as string[],
     )

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRegular } from '../regular-file.ts'
-import { attempt, files, StoreError, storeFolders, writeWhole } from '../store.ts'
+import { files, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
 import { type RunRow, readRow } from './row.ts'
 
 /** The name of the index file in the store. */
@@ -70,7 +70,7 @@ export class RunIndex {
     const runs = JSON.stringify([...this.known.values()])
     const head: Head = { version: VERSION, sha256: sha256(runs) }
     try {
-      writeWhole(this.store, INDEX, `${JSON.stringify(head)}\n${runs}\n`)
+      writeAtomically(this.store, INDEX, `${JSON.stringify(head)}\n${runs}\n`)
     } catch (error) {
       // A read-only store works without an index file.
       if (!(error instanceof StoreError)) throw error
@@ -109,7 +109,7 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
 
 /** The folders of a store that may be runs. */
 const foldersOf = (store: string): readonly string[] =>
-  attempt(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
+  withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
     .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
     .map(({ name }) => name)
 

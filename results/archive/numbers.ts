@@ -46,7 +46,7 @@ export const runNumbers = z.object({
 export type RunNumbers = z.infer<typeof runNumbers>
 
 /** Computes the statistics of a history. O(events). */
-export const numbersOf = (history: History): RunNumbers => {
+export const computeRunStats = (history: History): RunNumbers => {
   const { kinds, operations, ok, okPerSecond, endNs } = measure(history)
   const { leaders, leaderChanges, recoveryMs } = readRunEvents(history)
   return {

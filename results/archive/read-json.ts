@@ -3,13 +3,13 @@
 import type { z } from 'zod'
 import { refuseDeepNesting } from '../formats/rounded-numbers.ts'
 import { readRegular } from '../regular-file.ts'
-import { attempt, StoreError } from '../store.ts'
+import { StoreError, withFileError } from '../store.ts'
 
 /** @throws StoreError naming the file and the first field that is wrong */
 export const readJson = <T>(path: string, shape: z.ZodType<T>): T => {
-  const text = attempt(path, 'cannot be read', () => readRegular(path).toString())
-  const json: unknown = attempt(path, 'is not JSON', () => JSON.parse(text))
-  const parsed = shape.safeParse(attempt(path, 'is damaged', () => refuseDeepNesting(json)))
+  const text = withFileError(path, 'cannot be read', () => readRegular(path).toString())
+  const json: unknown = withFileError(path, 'is not JSON', () => JSON.parse(text))
+  const parsed = shape.safeParse(withFileError(path, 'is damaged', () => refuseDeepNesting(json)))
   if (parsed.success) return parsed.data
   const [issue] = parsed.error.issues
   const field = issue?.path.join('.') || 'the document'

@@ -7,7 +7,7 @@ import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { defined } from '../defined.ts'
 import { outcomes } from '../outcome.ts'
-import { line } from '../report/text.ts'
+import { printableLine } from '../report/text.ts'
 import { runRecord, type VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
 import { readJson } from './read-json.ts'
@@ -119,7 +119,7 @@ const judged = (folder: string): Judgement => {
   const says = outcome === 'valid' ? '' : (found ?? reasons[0]?.message ?? '')
   return {
     outcome,
-    says: line(says, SAYS_MAX),
+    says: printableLine(says, SAYS_MAX),
     anomalies: [...new Set(anomalies.map(({ type }) => type))],
     ...defined({ counts: countsOf(checkers) }),
   }
@@ -165,7 +165,7 @@ const damaged = (folder: string, says: string): RunRow => ({
   schism: '',
   promised: '',
   outcome: 'damaged',
-  says: line(says, SAYS_MAX),
+  says: printableLine(says, SAYS_MAX),
   anomalies: [],
 })
 

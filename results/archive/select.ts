@@ -49,7 +49,7 @@ const holdsAll = (row: RunRow, words: readonly string[]): boolean => {
 }
 
 /** A key for grouping runs by configuration. It ignores the seed, the start time and the versions. */
-export const configurationOf = (row: RunRow): string => {
+export const configurationKey = (row: RunRow): string => {
   const { system, workload, template, cluster, nodes, timeLimitS, rate, concurrency } = row
   const options = Object.entries(row.options).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const faults = row.faults.toSorted()

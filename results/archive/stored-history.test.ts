@@ -3,9 +3,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
-import { createRunFolder, files, HistoryLog, writeRun, writeVerdict, writeWhole } from '../store.ts'
-import { readStored, toldVerdict } from './stored.ts'
-import { storedHistory } from './stored-history.ts'
+import {
+  createRunFolder,
+  files,
+  HistoryLog,
+  writeAtomically,
+  writeRun,
+  writeVerdict,
+} from '../store.ts'
+import { readStored, verdictForReport } from './stored.ts'
+import { readStoredHistory } from './stored-history.ts'
 
 const store = mkdtempSync(join(tmpdir(), 'schism-stored-'))
 afterAll(() => rmSync(store, { recursive: true }))
@@ -24,7 +31,7 @@ const keep = (count = events.length): string => {
   log.close()
   return folder
 }
-const stored = (folder: string) => storedHistory(readStored(folder))
+const stored = (folder: string) => readStoredHistory(readStored(folder))
 
 describe('a stored run', () => {
   test('that is intact has nothing missing', () => {
@@ -56,7 +63,7 @@ describe('a stored run', () => {
 
   test('with damaged files reports each of them, and has the outcome unknown', () => {
     const folder = keep()
-    writeWhole(folder, files.run, '{')
+    writeAtomically(folder, files.run, '{')
     writeFileSync(join(folder, files.verdict), '{"version":1}')
     const one = readStored(folder)
     expect(one).toMatchObject({ run: undefined, verdict: undefined })
@@ -64,7 +71,7 @@ describe('a stored run', () => {
       expect.stringMatching(/run\.json is not JSON/),
       expect.stringMatching(/verdict\.json: input: /),
     ])
-    const told = toldVerdict(one, one.missing)
+    const told = verdictForReport(one, one.missing)
     expect(told).toMatchObject({ outcome: 'unknown', valid: 'unknown', notes: [one.missing[1]] })
     expect(told.reasons).toEqual([{ code: 'not-run', message: one.missing[0] }])
   })

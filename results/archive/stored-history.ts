@@ -6,17 +6,17 @@ import { FormatError, readHistoryFrom, readRunHistory } from '../formats/read.ts
 import { isMissingOrEmpty, readRegular } from '../regular-file.ts'
 import { files, StoreError } from '../store.ts'
 import type { Side } from './difference.ts'
-import { numbersOf } from './numbers.ts'
-import { readStored, type StoredRun } from './stored.ts'
+import { computeRunStats } from './numbers.ts'
+import { type LoadedRun, readStored } from './stored.ts'
 
 /** Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events). */
-export const storedHistory = ({ folder, missing }: StoredRun) => {
+export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
   const path = join(folder, files.history)
   try {
     if (existsSync(path) && isMissingOrEmpty(path))
       return without(missing, `${path}: the run ended before its first event`)
     const { history, notes } = readRunHistory(path)
-    return { history, numbers: numbersOf(history), missing: [...missing, ...notes] }
+    return { history, numbers: computeRunStats(history), missing: [...missing, ...notes] }
   } catch (error) {
     if (error instanceof FormatError) return before(path, error, missing)
     if (error instanceof StoreError) return without(missing, error.message)
@@ -34,7 +34,7 @@ const before = (path: string, { message }: FormatError, missing: readonly string
   try {
     const { history } = readHistoryFrom(lines.join('\n'), path)
     const why = `${message}; what stands before it is shown`
-    return { history, numbers: numbersOf(history), missing: [...missing, why] }
+    return { history, numbers: computeRunStats(history), missing: [...missing, why] }
   } catch (error) {
     if (error instanceof FormatError) return without(missing, message)
     throw error
@@ -45,9 +45,9 @@ const before = (path: string, { message }: FormatError, missing: readonly string
 const PREFIX_BYTES = 256 * 2 ** 20
 
 /** Loads a run as one side of a comparison. */
-export const sideOf = (folder: string): Side => {
+export const loadComparisonSide = (folder: string): Side => {
   const stored = readStored(folder)
-  const { numbers, missing } = storedHistory(stored)
+  const { numbers, missing } = readStoredHistory(stored)
   return { stored: { ...stored, missing }, numbers }
 }
 

@@ -12,7 +12,7 @@ import { recordUnjudged } from '../unjudged.ts'
 import { readJson } from './read-json.ts'
 import { verdictRecord } from './verdict.ts'
 
-export interface StoredRun {
+export interface LoadedRun {
   readonly folder: string
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord | undefined
@@ -21,7 +21,7 @@ export interface StoredRun {
 }
 
 /** Reads a run's `run.json` and `verdict.json`. Damaged files are listed in `missing` instead of throwing. */
-export const readStored = (folder: string): StoredRun => {
+export const readStored = (folder: string): LoadedRun => {
   const missing: string[] = []
   const tried = <T>(read: () => T): T | undefined => {
     try {
@@ -49,8 +49,8 @@ export const readVerdict = (folder: string): VerdictRecord => {
 }
 
 /** The verdict for reports, with `missing` added to its notes. A run without a verdict is reported as unknown. */
-export const toldVerdict = (
-  { folder, verdict }: StoredRun,
+export const verdictForReport = (
+  { folder, verdict }: LoadedRun,
   missing: readonly string[],
 ): VerdictRecord => {
   if (verdict !== undefined) return { ...verdict, notes: [...verdict.notes, ...missing] }

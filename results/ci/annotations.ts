@@ -3,7 +3,7 @@
  * verdict. GitHub silently drops all but the first ten of each kind, so the tenth says how many more there are. Titles and
  * messages are escaped so that they cannot inject workflow commands.
  */
-import { line } from '../report/text.ts'
+import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeSkippedCases, describeVerdict } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
@@ -47,7 +47,7 @@ const limitNotes = (notes: readonly Note[]): readonly Note[] => {
 }
 
 const formatCommand = (kind: 'error' | 'warning', { title, message }: Note): string =>
-  `::${kind} title=${escapedProperty(line(title, annotationLimits.title))}::${escaped(line(message, annotationLimits.message))}`
+  `::${kind} title=${escapedProperty(printableLine(title, annotationLimits.title))}::${escaped(printableLine(message, annotationLimits.message))}`
 
 const escaped = (text: string): string =>
   text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')

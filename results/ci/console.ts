@@ -1,6 +1,6 @@
 /** The console report at the end of a CI run: the cases that need attention, worst first, and then the counts. */
 import chalk from 'chalk'
-import { line } from '../report/text.ts'
+import { printableLine } from '../report/text.ts'
 import { describeCounts, describeRepeats, describeShard, describeSkippedCases } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
@@ -20,16 +20,16 @@ export const ciReport = (record: CiRecord): string => {
   const shard = describeShard(record)
   return [
     ...detailed.map(detailOf),
-    ...(rest.length === 0 ? [] : [rest.slice(0, LINES).map(lineOf).join('\n')]),
+    ...(rest.length === 0 ? [] : [rest.slice(0, LINES).map(formatCaseLine).join('\n')]),
     ...(left > 0 ? [`and ${left} more`] : []),
-    ...describeSkippedCases(record).map((text) => chalk.yellow(line(text, LEFT_OUT))),
-    ...record.problems.map(({ message }) => chalk.red(line(message))),
+    ...describeSkippedCases(record).map((text) => chalk.yellow(printableLine(text, LEFT_OUT))),
+    ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,
   ].join('\n\n')
 }
 
 const detailOf = (one: CaseRecord): string =>
-  [chalk.bold(`== ${line(one.name)}`), one.detail ?? '', describeRepeats(one)]
+  [chalk.bold(`== ${printableLine(one.name)}`), one.detail ?? '', describeRepeats(one)]
     .filter((part) => part !== '')
     .join('\n')
 
@@ -42,5 +42,5 @@ const colours: Readonly<Record<CaseRecord['result'], (text: string) => string>> 
 }
 
 /** A case on one line. */
-export const lineOf = ({ result, name, says, expected }: CaseRecord): string =>
-  `${colours[result](result.padEnd(9))}  ${line(name, 120)}: ${line(expected ?? says, 300)}`
+export const formatCaseLine = ({ result, name, says, expected }: CaseRecord): string =>
+  `${colours[result](result.padEnd(9))}  ${printableLine(name, 120)}: ${printableLine(expected ?? says, 300)}`

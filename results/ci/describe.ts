@@ -1,13 +1,13 @@
 /** Text helpers that all CI report formats share. */
-import { counted } from '../report/text.ts'
-import { type CaseRecord, type CiRecord, countsOf } from './record.ts'
+import { pluralize } from '../report/text.ts'
+import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
 /** For example `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`. */
 export const describeCounts = (cases: readonly CaseRecord[]): string => {
-  const counts = countsOf(cases)
+  const counts = countByResult(cases)
   const parts = [
-    counts.violation > 0 ? counted(counts.violation, 'violation') : '',
-    counts.error > 0 ? counted(counts.error, 'error') : '',
+    counts.violation > 0 ? pluralize(counts.violation, 'violation') : '',
+    counts.error > 0 ? pluralize(counts.error, 'error') : '',
     counts.unknown > 0 ? `${counts.unknown} unknown` : '',
     counts['not-run'] > 0 ? `${counts['not-run']} not run` : '',
     `${counts.passed} passed`,
@@ -59,7 +59,7 @@ export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): read
   return [...names].map(([says, some]) => {
     const more = some.length > NAMED ? ` and ${some.length - NAMED} more` : ''
     const named = some.slice(0, NAMED).join('; ')
-    return `${counted(some.length, 'case')} ${says}${needed}: ${named}${more}`
+    return `${pluralize(some.length, 'case')} ${says}${needed}: ${named}${more}`
   })
 }
 

@@ -5,7 +5,7 @@
  * limits of the strictest reader.
  */
 import { XMLBuilder } from 'fast-xml-parser'
-import { line } from '../report/text.ts'
+import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
@@ -161,7 +161,7 @@ const propertiesOf = (one: CaseRecord): Readonly<Record<string, string>> => ({
 /** Names must not be empty, not even when they are trimmed. */
 const nameOf = (text: string): string => inLine(text).trim() || 'unnamed'
 
-const inLine = (text: string): string => line(text, TEXT)
+const inLine = (text: string): string => printableLine(text, TEXT)
 
 /** Maximum length of an attribute value, in characters. */
 const TEXT = 1000

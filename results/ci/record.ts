@@ -111,7 +111,9 @@ export const listConclusions = (
 }
 
 /** Counts the cases by result. */
-export const countsOf = (cases: readonly CaseRecord[]): Readonly<Record<CaseResult, number>> => {
+export const countByResult = (
+  cases: readonly CaseRecord[],
+): Readonly<Record<CaseResult, number>> => {
   const counts = { passed: 0, violation: 0, error: 0, unknown: 0, 'not-run': 0 }
   for (const { result } of cases) counts[result]++
   return counts

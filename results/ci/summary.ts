@@ -3,7 +3,7 @@
  * the passed cases. It becomes GitHub's job summary, which GitHub discards entirely if it exceeds 1 MiB. Untrusted text is
  * escaped, so a value from the system under test cannot inject markup or @-mention a user.
  */
-import { counted, line } from '../report/text.ts'
+import { pluralize, printableLine } from '../report/text.ts'
 import {
   describeCounts,
   describeRepeats,
@@ -60,7 +60,7 @@ const titleOf = (record: CiRecord): string => {
 
 const factsOf = ({ schism, tookMs, config, cases, budgetMs }: CiRecord): string => {
   const budget = budgetMs === undefined ? '' : ` of a budget of ${minutes(budgetMs)}`
-  return `${counted(cases.length, 'case')} of ${code(config)} in ${minutes(tookMs)}${budget}, schism ${schism.replaceAll(/[^\w.-]/g, '')}`
+  return `${pluralize(cases.length, 'case')} of ${code(config)} in ${minutes(tookMs)}${budget}, schism ${schism.replaceAll(/[^\w.-]/g, '')}`
 }
 
 const minutes = (ms: number): string =>
@@ -86,7 +86,7 @@ const blockOf = (one: CaseRecord, isDetailed: boolean): string => {
     ...describeVerdict(one).map((text) => `${safe(text)}\n`),
     ...(again === '' ? [] : [`${safe(again)}\n`]),
     ...retried.slice(0, 5).map((why) => `- tried again: ${safe(why)}`),
-    `${block(line(command, 4000))}\n`,
+    `${block(printableLine(command, 4000))}\n`,
     ...(run === undefined ? [] : [`Run: ${code(run)}\n`]),
   ]
   if (isDetailed && detail !== undefined && detail !== '')
@@ -103,7 +103,7 @@ const rowOf = ({ name, seed, tookMs, says, expected }: CaseRecord): string =>
 
 /** Escapes untrusted text: every character that is special in Markdown or HTML becomes an entity. */
 const safe = (text: string, max?: number): string =>
-  line(text, max).replaceAll(SPECIAL, (character) => `&#${character.codePointAt(0)};`)
+  printableLine(text, max).replaceAll(SPECIAL, (character) => `&#${character.codePointAt(0)};`)
 
 /** Markup characters. Some are special only at the start of a line, in `www.` or before a word (`:smile:`). */
 const SPECIAL = /[&<>"`*_{}[\]#+!|~@/\\$^=]|:(?=\S)|^-|(?<=www)\.|(?<=^\d+)[.)]/gi

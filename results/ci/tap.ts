@@ -1,7 +1,7 @@
 /** Renders the cases as a TAP 14 stream, for runners that read no other format. A case without a verdict is a skip. */
 import { stringify } from 'yaml'
 import type { Reason } from '../outcome.ts'
-import { line } from '../report/text.ts'
+import { printableLine } from '../report/text.ts'
 import { describeRepeats } from './describe.ts'
 import type { CaseRecord, CiRecord } from './record.ts'
 
@@ -27,12 +27,12 @@ const pointOf = (one: CaseRecord): Point => {
   if (result === 'unknown' || result === 'not-run') return { ok: true, name, skip: says }
   const again = describeRepeats(one)
   const more = {
-    message: line(says),
-    ...(proofFaults === undefined ? {} : { faults: line(proofFaults) }),
+    message: printableLine(says),
+    ...(proofFaults === undefined ? {} : { faults: printableLine(proofFaults) }),
     severity: result === 'violation' ? 'fail' : 'error',
     seed,
-    command: line(command, 2000),
-    ...(run === undefined ? {} : { run: line(run) }),
+    command: printableLine(command, 2000),
+    ...(run === undefined ? {} : { run: printableLine(run) }),
     ...(again === '' ? {} : { again }),
   }
   return { ok: false, name, more }
@@ -41,7 +41,7 @@ const pointOf = (one: CaseRecord): Point => {
 const problemOf = ({ message }: Reason): Point => ({ ok: false, name: message })
 
 /** TAP reads the text after an unescaped `#` as a directive. */
-const escaped = (text: string): string => line(text).replaceAll(/[\\#]/g, '\\$&')
+const escaped = (text: string): string => printableLine(text).replaceAll(/[\\#]/g, '\\$&')
 
 /** A block of YAML, indented by two. */
 const blockOf = (more: object): readonly string[] => [

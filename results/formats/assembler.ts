@@ -18,7 +18,7 @@ import { primitive } from '../../checkers/core/model.ts'
 import { GROWING } from '../../checkers/shared/quiescence.ts'
 import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { isPair, pairOf } from './jepsen.ts'
+import { isPair, splitKeyValue } from './jepsen.ts'
 import { interleave } from './sessions.ts'
 
 interface HeldEvent {
@@ -104,7 +104,7 @@ export class HistoryAssembler implements Sink {
       this.note(
         `${name}: every value is [key value]: taken for independent keys (--no-independent)`,
       )
-    if (told || options.independent === true) this.builder.separate(pairOf)
+    if (told || options.independent === true) this.builder.separate(splitKeyValue)
     if (this.jepsen && options.failedCas !== 'observe') this.builder.explainFailures()
     if (options.isGrowing === true) this.markAsGrowing()
     const history = this.builder.build()

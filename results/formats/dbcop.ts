@@ -5,7 +5,7 @@
 import type { Key } from '../../checkers/core/history/history.ts'
 import { BinaryReader } from './binary.ts'
 import { toExactValue } from './edn-numbers.ts'
-import { excerpt, type Format, short } from './format.ts'
+import { excerpt, type Format, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
 import {
@@ -77,7 +77,7 @@ const readBincode = (reader: BinaryReader): Sessions => {
 const readJson = (text: string, name: string): Sessions => {
   const wrong = (place: string, found: unknown, expected: string): FormatError =>
     new FormatError(
-      `${name}: ${place}: found ${short(JSON.stringify(found) ?? 'nothing')}: expected ${expected}`,
+      `${name}: ${place}: found ${truncate(JSON.stringify(found) ?? 'nothing')}: expected ${expected}`,
     )
   const list = <T>(
     value: unknown,

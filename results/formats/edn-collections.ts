@@ -2,7 +2,7 @@
 import { canonical } from '../../checkers/core/model.ts'
 
 /** Qualifies a key of a namespaced map. A key with its own namespace keeps it, and `:_/a` gets none. */
-export const within = (space: string, name: string): string =>
+export const qualifyKey = (space: string, name: string): string =>
   name.startsWith('_/') ? name.slice(2) : name.includes('/') ? name : space + name
 
 /** Sorts the elements of a set into a canonical order, so that equal sets become equal arrays. */

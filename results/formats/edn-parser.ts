@@ -7,12 +7,12 @@
 
 import { fieldNames } from '../../checkers/shared/key-names.ts'
 import { makeConvertible } from './convertible.ts'
-import { sortElements, within } from './edn-collections.ts'
+import { qualifyKey, sortElements } from './edn-collections.ts'
 import { parseNumber } from './edn-numbers.ts'
 import { characters, escapes, isSymbol, words } from './edn-words.ts'
 import { excerpt } from './format.ts'
 import type { FormatError } from './format-error.ts'
-import { byte, EXACT, TextCache } from './scan.ts'
+import { byte, MAX_EXACT_DIGITS, TextCache } from './scan.ts'
 import type { Source } from './source.ts'
 
 /** Thrown if the buffer ends inside a form. The caller can read more of the file and retry. */
@@ -223,7 +223,7 @@ export class EdnParser {
       const isKeyword = this.nextByte() === COLON
       const name = this.nextField()
       if (name === undefined) break
-      const keyword = space === undefined ? name : within(space, name)
+      const keyword = space === undefined ? name : qualifyKey(space, name)
       entries.push([isKeyword ? fieldNames.of(keyword) : name, this.value()])
     }
     this.depth--
@@ -315,7 +315,7 @@ export class EdnParser {
     let at = from
     let number = 0
     while (digit[bytes[at]!] === 1) number = number * 10 + bytes[at++]! - 48
-    const plain = at - from <= EXACT && (at - from === 1 || bytes[from] !== 48)
+    const plain = at - from <= MAX_EXACT_DIGITS && (at - from === 1 || bytes[from] !== 48)
     if (plain && at > from && at < this.end && delimiter[bytes[at]!] === 1) {
       this.at = at
       return negative ? 0 - number : number

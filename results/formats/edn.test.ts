@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom, recognise } from './read.ts'
 
-const runs = runsOf(5000)
+const runs = propertyRuns(5000)
 const patience = 60_000 + runs
 const read = (text: string, options = {}) => readHistoryFrom(text, 'h.edn', options)
 const events = (text: string, options = {}) => [...read(text, options).history]

@@ -5,7 +5,7 @@
 import { EdnParser, INCOMPLETE } from './edn-parser.ts'
 import type { Format, RawEvent, Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { eventOf, type Fields, fields } from './jepsen.ts'
+import { type Fields, fields, toEvent } from './jepsen.ts'
 import { byte } from './scan.ts'
 import type { Source } from './source.ts'
 
@@ -133,7 +133,7 @@ class Reader {
           name === 'error' || name === 'exception' ? parser.lenientValue() : parser.value()
     let event: RawEvent
     try {
-      event = eventOf(map)
+      event = toEvent(map)
     } catch (error) {
       if (error instanceof FormatError) throw source.error(at, error.message)
       throw error

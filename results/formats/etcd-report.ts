@@ -6,7 +6,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type FolderFormat, readWholeFile } from './folder-format.ts'
-import { type RawEvent, short } from './format.ts'
+import { type RawEvent, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
 
@@ -67,7 +67,7 @@ const readObjects = (path: string): Found[] => {
       if (text.trim() === '') return []
       if (text.startsWith('{'))
         return [{ place, fields: withoutEmptyFields(parseExactJson(text, place)) as Fields }]
-      throw new FormatError(`${place}: found ${short(JSON.stringify(text))}: expected an object`)
+      throw new FormatError(`${place}: found ${truncate(JSON.stringify(text))}: expected an object`)
     })
 }
 
@@ -89,7 +89,7 @@ const readOperation = ({ place, fields }: Found): Operation => {
     const value = fields[name] ?? 0
     if (Number.isInteger(value) && Number(value) >= 0 && Number(value) <= most) return Number(value)
     throw new FormatError(
-      `${place}: ${name} is ${short(JSON.stringify(value))}: expected an integer from 0 to ${most}`,
+      `${place}: ${name} is ${truncate(JSON.stringify(value))}: expected an integer from 0 to ${most}`,
     )
   }
   const [stream, from, to] = [integer('ClientId', 2 ** 30), integer('Call'), integer('Return')]

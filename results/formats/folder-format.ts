@@ -1,7 +1,7 @@
 /** Formats in which a history is a folder, with files for each client. */
 import { closeSync, readFileSync } from 'node:fs'
 import { openRegular } from '../regular-file.ts'
-import { attempt } from '../store.ts'
+import { withFileError } from '../store.ts'
 import type { FormatName, Sink } from './format.ts'
 
 export interface FolderFormat {
@@ -18,7 +18,7 @@ export interface FolderFormat {
 
 /** The folder may be untrusted, so symbolic links and devices are rejected. @throws StoreError */
 export const readWholeFile = (path: string): Buffer =>
-  attempt(path, 'cannot be read', () => {
+  withFileError(path, 'cannot be read', () => {
     const file = openRegular(path)
     try {
       return readFileSync(file)

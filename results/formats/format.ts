@@ -85,7 +85,8 @@ export interface Sink {
 }
 
 /** Quotes untrusted text for an error message, truncated and on one line. */
-export const excerpt = (text: string): string => short(JSON.stringify(text))
+export const excerpt = (text: string): string => truncate(JSON.stringify(text))
 
 /** Truncates single-line text for an error message. */
-export const short = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}…`)
+export const truncate = (text: string): string =>
+  text.length <= 60 ? text : `${text.slice(0, 57)}…`

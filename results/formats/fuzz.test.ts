@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, type FormatName, readHistoryFrom } from './read.ts'
 
-const runs = runsOf(10_000)
+const runs = propertyRuns(10_000)
 const porcupine = join(import.meta.dirname, '../../corpus/histories/porcupine')
 const head = (folder: string, lines: number): string => {
   const [file] = readdirSync(join(porcupine, folder))

@@ -6,7 +6,7 @@
 import { EdnParser, INCOMPLETE } from './edn-parser.ts'
 import { excerpt, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { eventOf } from './jepsen.ts'
+import { toEvent } from './jepsen.ts'
 import { lineFormat } from './lines.ts'
 import { Source } from './source.ts'
 
@@ -23,7 +23,7 @@ const event = (line: string): RawEvent | undefined => {
   }
   const [before, process, type, f] = match
   const { value, error } = valueAndError(line.slice(before.length), type === 'ok')
-  return eventOf({
+  return toEvent({
     process: process!.startsWith(':') ? process!.slice(1) : Number(process),
     type,
     f,

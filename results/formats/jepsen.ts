@@ -1,7 +1,7 @@
 /** Converts events from Jepsen and related tools to ours, in any notation: handles missing fields and their different names. */
 import type { Key, OpType, Process } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
-import { type RawEvent, short } from './format.ts'
+import { type RawEvent, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 
 /** The fields that readers use. Absent fields are undefined. */
@@ -30,7 +30,7 @@ export const fields: ReadonlySet<string> = new Set([
 const TUPLE = '#jepsen.independent/tuple'
 
 /** Converts a parsed map to an event. @throws FormatError naming the first invalid field */
-export const eventOf = (map: Fields): RawEvent => {
+export const toEvent = (map: Fields): RawEvent => {
   const type = typeOf(map.type)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
@@ -100,9 +100,9 @@ const processOf = (process: unknown, type: OpType): Process => {
 
 const tupleOf = (value: unknown): readonly [Key, unknown] | undefined => {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, TUPLE)) return undefined
-  const pair = pairOf((value as Record<string, unknown>)[TUPLE])
+  const pair = splitKeyValue((value as Record<string, unknown>)[TUPLE])
   if (pair !== undefined) return pair
-  throw new FormatError(`${short(JSON.stringify(value))}: expected a key and a value`)
+  throw new FormatError(`${truncate(JSON.stringify(value))}: expected a key and a value`)
 }
 
 /** Whether a value could be a `jepsen.independent` tuple, which prints as a plain vector. The key may have any type. */
@@ -110,7 +110,7 @@ export const isPair = (value: unknown): value is readonly [key: unknown, value: 
   Array.isArray(value) && value.length === 2
 
 /** Splits such a pair into the key's canonical name and the value. */
-export const pairOf = (value: unknown): readonly [Key, unknown] | undefined =>
+export const splitKeyValue = (value: unknown): readonly [Key, unknown] | undefined =>
   isPair(value) ? [keyNames.of(value[0]), value[1]] : undefined
 
 /** The error for a missing or invalid field. */
@@ -118,5 +118,5 @@ export const fieldError = (field: string, found: unknown, expected: string): For
   new FormatError(
     found === undefined || found === null
       ? `no field "${field}": expected ${expected}`
-      : `field "${field}" is ${short(JSON.stringify(found))}: expected ${expected}`,
+      : `field "${field}" is ${truncate(JSON.stringify(found))}: expected ${expected}`,
   )

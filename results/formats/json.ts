@@ -5,7 +5,7 @@
 
 import type { Format, RawEvent, Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { eventOf, type Fields, fields } from './jepsen.ts'
+import { type Fields, fields, toEvent } from './jepsen.ts'
 import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
 import { byte } from './scan.ts'
 import type { Source } from './source.ts'
@@ -113,7 +113,7 @@ const objectOf = (
     refuseRoundedNumbers([map.key, map.value, map.error], text)
     refuseDeepFields(map)
     const unknownFields = Object.keys(map).filter((name) => !fields.has(name))
-    return { event: eventOf(withoutColons(map)), unknownFields }
+    return { event: toEvent(withoutColons(map)), unknownFields }
   } catch (error) {
     if (error instanceof FormatError) throw source.error(source.at, error.message)
     const at = /position (\d+)/.exec((error as Error).message)

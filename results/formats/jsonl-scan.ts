@@ -4,7 +4,15 @@
  */
 import type { OpType } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
-import { byte, DEEPEST, EventDraft, EXACT, matchesAt, TextCache, UNKNOWN } from './scan.ts'
+import {
+  byte,
+  EventDraft,
+  MAX_DEPTH,
+  MAX_EXACT_DIGITS,
+  matchesAt,
+  TextCache,
+  UNKNOWN,
+} from './scan.ts'
 
 const NEWLINE = 10
 const QUOTE = byte('"')
@@ -104,7 +112,7 @@ export class JsonScan extends EventDraft {
   }
 
   private array(bytes: Buffer, depth: number): unknown {
-    if (depth === DEEPEST) return UNKNOWN
+    if (depth === MAX_DEPTH) return UNKNOWN
     const elements: unknown[] = []
     this.at++
     if (bytes[this.at] === CLOSE_ARRAY) {
@@ -140,7 +148,8 @@ export class JsonScan extends EventDraft {
     for (let digit = bytes[at]! - 48; digit >= 0 && digit <= 9; digit = bytes[++at]! - 48)
       number = number * 10 + digit
     const digits = at - from
-    if (digits === 0 || digits > EXACT || (digits > 1 && bytes[from] === 48)) return undefined
+    if (digits === 0 || digits > MAX_EXACT_DIGITS || (digits > 1 && bytes[from] === 48))
+      return undefined
     this.at = at
     return negative ? -number : number
   }

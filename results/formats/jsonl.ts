@@ -5,7 +5,7 @@
 
 import { excerpt, type Format, type RawEvent, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { eventOf, type Fields, fields } from './jepsen.ts'
+import { type Fields, fields, toEvent } from './jepsen.ts'
 import { JsonScan } from './jsonl-scan.ts'
 import { readLines } from './lines.ts'
 import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
@@ -42,7 +42,7 @@ const slow = (line: string, source: Source, sink: Sink): RawEvent | undefined =>
   const map: Fields = parsed
   refuseRoundedNumbers([map.key, map.value], line)
   refuseDeepFields(map)
-  const event = eventOf(map)
+  const event = toEvent(map)
   for (const field in parsed) if (!fields.has(field)) sink.unknownField(field, source.line)
   return event
 }

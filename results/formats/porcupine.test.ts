@@ -8,7 +8,7 @@ import casRegister, { configure } from '../../checkers/models/cas-register.ts'
 import kv from '../../checkers/models/kv.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { sequential } from '../../checkers/strong-consistency/sequential/index.ts'
-import { only } from '../../checkers/testing/histories.ts'
+import { restrictToOperations } from '../../checkers/testing/histories.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/porcupine')
@@ -21,7 +21,7 @@ const verdicts = readFileSync(join(folder, 'verdicts-etcd.tsv'), 'utf8')
 /** Rechecks only the operations of the proof. */
 const again = (history: History, verdict: Verdict, check: ReturnType<typeof linearizable>) => {
   if (verdict.valid !== false) throw new Error('there is no proof')
-  return check(only(history, verdict.anomalies[0].ops), unlimited).valid
+  return check(restrictToOperations(history, verdict.anomalies[0].ops), unlimited).valid
 }
 
 describe('a Jepsen run against etcd', () => {

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { openRegular } from '../regular-file.ts'
-import { attempt } from '../store.ts'
+import { withFileError } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
 import { cobra } from './cobra.ts'
 import { dbcop, dbcopJson, dbcopText } from './dbcop.ts'
@@ -73,7 +73,7 @@ export const readHistoryFolder = (folder: string, options: ReadOptions = {}) => 
 
 /** Reads the history in a run's folder, where it must be a regular file. @throws FormatError, StoreError */
 export const readRunHistory = (path: string, options: ReadOptions = {}) => {
-  const file = attempt(path, 'cannot be read', () => openRegular(path))
+  const file = withFileError(path, 'cannot be read', () => openRegular(path))
   return readAndClose(file, path, options)
 }
 

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
-import { only } from '../../checkers/testing/histories.ts'
+import { restrictToOperations } from '../../checkers/testing/histories.ts'
 import { listAppend } from '../../checkers/transactions/list-append.ts'
 import { rwRegister } from '../../checkers/transactions/rw-register.ts'
 import { readHistory } from './read.ts'
@@ -63,6 +63,6 @@ test.each(Object.entries(places))(
     const anomalies = verdict.valid === false ? verdict.anomalies : []
     const shown = anomalies.find((anomaly) => anomaly.type === type)
     expect(shown, `${type} among ${anomalies.map((anomaly) => anomaly.type)}`).toBeDefined()
-    expect(at(level)(only(history, shown!.ops), unlimited).valid).toBe(false)
+    expect(at(level)(restrictToOperations(history, shown!.ops), unlimited).valid).toBe(false)
   },
 )

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
-import { only } from '../../checkers/testing/histories.ts'
+import { restrictToOperations } from '../../checkers/testing/histories.ts'
 import spectrum from '../../checkers/weak-consistency/spectrum/index.ts'
 import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import { readHistory } from './read.ts'
@@ -28,7 +28,7 @@ test.each(Object.entries(places))(
     expect(verdict.stats).toEqual({ strongest, weakestBroken })
     for (const { summary, ops } of verdict.valid === false ? verdict.anomalies : []) {
       const level = levels.find(({ name }) => summary.startsWith(`not ${name}: `))!
-      expect(level.plugin.check(only(history, ops), unlimited).valid).toBe(false)
+      expect(level.plugin.check(restrictToOperations(history, ops), unlimited).valid).toBe(false)
     }
   },
 )

@@ -3,7 +3,7 @@
  * wrong verdict. Deep nesting overflows the stack.
  */
 import { makeConvertible } from './convertible.ts'
-import { short } from './format.ts'
+import { truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import type { Fields } from './jepsen.ts'
 
@@ -20,7 +20,7 @@ export const refuseRoundedNumbers = <T>(values: T, text: string): T => {
     for (const [number, whole, fraction] of text.replaceAll(STRING, '""').matchAll(LARGE))
       if (String(Number(whole)) !== whole || (Number(fraction ?? 0) > 0 && isLarge(Number(whole))))
         throw new FormatError(
-          `the number ${short(number)} is beyond 2^53, where numbers are not kept apart: expected a string`,
+          `the number ${truncate(number)} is beyond 2^53, where numbers are not kept apart: expected a string`,
         )
   return values
 }

@@ -39,10 +39,10 @@ export class EventDraft {
 export const UNKNOWN: unique symbol = Symbol('unknown')
 
 /** Deepest nesting of a value that scanners follow. */
-export const DEEPEST = 16
+export const MAX_DEPTH = 16
 
 /** An integer with at most this many digits is always exact as a double. */
-export const EXACT = 15
+export const MAX_EXACT_DIGITS = 15
 
 export const byte = (character: string): number => character.charCodeAt(0)
 

@@ -6,11 +6,11 @@ import {
   HistoryError,
   UNEXPLAINED,
 } from '../../checkers/core/history/history.ts'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
 import { type WriterName, writers } from './write.ts'
 
-const runs = runsOf(2000)
+const runs = propertyRuns(2000)
 const patience = 60_000 + runs
 const written = (format: WriterName, history: History): string =>
   [...writers[format](history)].join('')

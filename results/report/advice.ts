@@ -1,19 +1,19 @@
 /** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
 import { errorsOf, type ReasonCode } from '../outcome.ts'
-import type { Findings } from './findings.ts'
-import { line } from './text.ts'
+import type { ReportInput } from './findings.ts'
+import { printableLine } from './text.ts'
 
 /** Returns the advice as sentences, most promising step first. */
 export const adviceFor = ({
   run,
   verdict,
-}: Pick<Findings, 'run' | 'verdict'>): readonly string[] => {
+}: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
   if (verdict.outcome === 'violation') return []
   // After an error or an interrupt, the checkers are bound to have too few operations, so skip those reasons.
   const reasons = verdict.outcome === 'error' ? errorsOf(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
-  const name = line(run?.id ?? verdict.input, 200)
+  const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => table[code] ?? [])
   return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
 }

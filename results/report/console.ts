@@ -13,17 +13,17 @@ import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { adviceFor } from './advice.ts'
 import { groupErrors } from './errors.ts'
-import { type Findings, findingsOf, knowsFaults, neverStarted } from './findings.ts'
-import { notesOf, standingOf } from './first-screen.ts'
-import { found, headline, promised, type Tone } from './headline.ts'
+import { buildReportInput, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
+import { notesOf, summarizeLevels } from './first-screen.ts'
+import { formatPromise, found, headline, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
-import { kindHeads, kindRows, performanceFacts } from './measure.ts'
+import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
-import { operationCells, operationHeads, operationView, type Proof, proof } from './proof.ts'
+import { operationCells, operationHeaders, operationView, type Proof, proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
-import { count, counted, duration, indentOf, line, seconds } from './text.ts'
+import { duration, formatCount, indentOf, pluralize, printableLine, seconds } from './text.ts'
 
 export interface ConsoleReport {
   /** Absent for a history from another tool. */
@@ -55,7 +55,7 @@ const QUOTED_WIDTH = 240
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
 export const consoleReport = (report: ConsoleReport): string => {
   const { run, verdict, history, folder, reportPath, logs = [] } = report
-  const findings = findingsOf(run, verdict, history)
+  const findings = buildReportInput(run, verdict, history)
   const { sentence } = headline(findings)
   const [anomaly] = verdict.anomalies
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
@@ -81,13 +81,13 @@ export const consoleReport = (report: ConsoleReport): string => {
       ...labelled(
         'problem',
         errorsOf(verdict)
-          .filter(({ message }) => line(message) !== sentence)
-          .map(({ message }) => line(message, 1000)),
+          .filter(({ message }) => printableLine(message) !== sentence)
+          .map(({ message }) => printableLine(message, 1000)),
       ),
       ...labelled('note', noteTexts(findings)),
     ],
     Object.entries(paths).flatMap(([name, text]) =>
-      text === undefined ? [] : [`${label(name)}${line(text, 10_000)}`],
+      text === undefined ? [] : [`${label(name)}${printableLine(text, 10_000)}`],
     ),
   ])
 }
@@ -99,7 +99,7 @@ const tones: Readonly<Record<Tone, (text: string) => string>> = {
   broken: chalk.bold.magenta,
 }
 
-const titleLines = (findings: Findings): readonly string[] => {
+const titleLines = (findings: ReportInput): readonly string[] => {
   const { word, tone, sentence } = headline(findings)
   const indent = word.length + 2
   return wrap(sentence, WIDTH - indent).map((text, at) =>
@@ -111,7 +111,7 @@ const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
   reasons
     .flatMap(({ log = [] }) => log)
     .slice(0, QUOTED_MAX)
-    .map((text) => `  ${line(text, QUOTED_WIDTH)}`)
+    .map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`)
 
 const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH))
 
@@ -121,13 +121,13 @@ const labelled = (name: string, texts: readonly string[]): readonly string[] =>
     .flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH))
     .map((part, at) => label(at === 0 ? name : '') + part)
 
-const summaryLines = (findings: Findings): readonly string[] => {
+const summaryLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const { kept, broken, open } = verdict.valid === false ? standingOf(findings) : {}
+  const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {}
   const isPlaced = kept !== undefined && broken !== undefined
   return [
     ...labelled('tested', run === undefined ? [] : [describeRun(run)]),
-    ...labelled('promised', [promised(findings)]),
+    ...labelled('promised', [formatPromise(findings)]),
     ...labelled('found', found(findings)),
     ...labelled(
       'level',
@@ -139,17 +139,19 @@ const summaryLines = (findings: Findings): readonly string[] => {
 
 const describeRun = (run: RunRecord): string => {
   const { system, systemVersion, workload, faults, nodes, seed, startedAt } = run
-  const what = `${line(system, 60)} ${line(systemVersion, 60)} with ${line(workload, 60)}`
-  const broken = faults.length === 0 ? 'no faults' : `faults: ${line(faults.join(', '), 200)}`
+  const what = `${printableLine(system, 60)} ${printableLine(systemVersion, 60)} with ${printableLine(workload, 60)}`
+  const broken =
+    faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
   const place = run.cluster === 'vm' ? ' in the deterministic machine' : ''
-  const begun = line(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
-  return `${what}, ${counted(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
+  const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
+  return `${what}, ${pluralize(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
 }
 
 const proofLines = (found: Proof): readonly string[] => {
   const { anomaly, operations, total, digits, hasRealTime } = found
-  const some = total > operations.length ? `${operations.length} of the ${count(total)}` : 'the'
-  const by = `${line(anomaly.type, 60)}, found by ${line(anomaly.checker, 60)}`
+  const some =
+    total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
+  const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`
   // A step-by-step proof refers to operations by index, so the table must show the index.
   const hasNumbers = !hasRealTime || anomaly.summary.includes('T1 is operation')
   const row = (number: string, cells: readonly string[]): readonly string[] => [
@@ -159,7 +161,7 @@ const proofLines = (found: Proof): readonly string[] => {
   const rows = operations.map((one) => row(String(one.index), operationCells(one, digits)))
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
-    ...textTable(row('operation', operationHeads), rows, { width: WIDTH }),
+    ...textTable(row('operation', operationHeaders), rows, { width: WIDTH }),
     ...reasoningLines(anomaly.reasoning ?? []),
   ]
 }
@@ -170,8 +172,8 @@ const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
     ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
     ...reasoning
       .slice(0, REASONING_MAX)
-      .flatMap((step) => indented(line(step.trimStart(), 1000), 2 + indentOf(step))),
-    ...(more > 0 ? [`  and ${counted(more, 'more line')} in the report and in --json`] : []),
+      .flatMap((step) => indented(printableLine(step.trimStart(), 1000), 2 + indentOf(step))),
+    ...(more > 0 ? [`  and ${pluralize(more, 'more line')} in the report and in --json`] : []),
   ]
 }
 
@@ -186,7 +188,7 @@ const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
         ...indented(says, 2),
         ...indented(evidence, 4).map((text) => chalk.dim(text)),
       ]),
-    ...(more > 0 ? [`  and ${counted(more, 'more fault')}`] : []),
+    ...(more > 0 ? [`  and ${pluralize(more, 'more fault')}`] : []),
     ...(quiet === undefined ? [] : wrap(quiet, WIDTH)),
     ...leaderChanges.slice(0, FAULTS_MAX).flatMap((change) => wrap(change, WIDTH)),
   ]
@@ -195,7 +197,7 @@ const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
 /** Lists a minimized run's planned calls, faults and log lines in time order. Undefined for a larger run. */
 const wholeRunLines = (
   { run, history, logs = [] }: ConsoleReport,
-  { events }: Findings,
+  { events }: ReportInput,
 ): readonly string[] | undefined => {
   const calls = run?.schedule.calls?.length
   if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX) return undefined
@@ -237,7 +239,7 @@ const printedLines = ({ span: [from, to] }: Proof, logs: readonly NodeLog[]): re
 const indented = (text: string, indent: number): readonly string[] =>
   wrap(text, WIDTH - indent).map((part) => ' '.repeat(indent) + part)
 
-const numberLines = (findings: Findings): readonly string[] => {
+const numberLines = (findings: ReportInput): readonly string[] => {
   const { measures, events, verdict } = findings
   const { faults, skipped, recoveryMs } = events
   const installed = faults.filter((fault) => fault.installed)
@@ -245,10 +247,10 @@ const numberLines = (findings: Findings): readonly string[] => {
   const isKnown = knowsFaults(findings)
   const speed = Math.round(measures.okPerSecond)
   const facts = [
-    ...(speed === 0 && !isKnown ? [] : [`${count(speed)} ok operations a second`]),
+    ...(speed === 0 && !isKnown ? [] : [`${formatCount(speed)} ok operations a second`]),
     ...(planned > 0
       ? [
-          `${count(installed.length)} of ${counted(planned, 'fault')} installed${countNames(installed)}`,
+          `${formatCount(installed.length)} of ${pluralize(planned, 'fault')} installed${countNames(installed)}`,
         ]
       : isKnown
         ? ['no faults']
@@ -260,7 +262,7 @@ const numberLines = (findings: Findings): readonly string[] => {
   ]
   const rows = kindRows(measures)
   return [
-    ...(rows.length === 0 ? [] : textTable(kindHeads, rows, { width: WIDTH })),
+    ...(rows.length === 0 ? [] : textTable(kindHeaders, rows, { width: WIDTH })),
     ...(facts.length === 0 ? [] : indented(facts.join(', '), 2)),
     ...availabilityTexts(verdict).flatMap((text) => indented(text, 2)),
     ...performanceFacts(verdict).flatMap(({ name, text }) => indented(`${name}: ${text}`, 2)),
@@ -279,11 +281,11 @@ const errorLines = (history: History): readonly string[] => {
   if (groups.length === 0) return []
   const rows = groups
     .slice(0, ERRORS_MAX)
-    .map(({ f, outcome, error, count: times }) => [f, outcome, count(times), error])
+    .map(({ f, outcome, error, count: times }) => [f, outcome, formatCount(times), error])
   const more = groups.length - rows.length
   return [
     ...textTable(['f', 'outcome', 'times', 'error'], rows, { width: WIDTH, whole: 3 }),
-    ...(more > 0 ? [`  and ${counted(more, 'more kind', 'more kinds')} of errors`] : []),
+    ...(more > 0 ? [`  and ${pluralize(more, 'more kind', 'more kinds')} of errors`] : []),
   ]
 }
 
@@ -306,18 +308,18 @@ const periods: Readonly<Record<string, string>> = {
   after: 'after them',
 }
 
-const noteTexts = (findings: Findings): readonly string[] => {
+const noteTexts = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const notes = notesOf(findings).map((text) => line(text, 1000))
+  const notes = notesOf(findings).map((text) => printableLine(text, 1000))
   if (run?.expect !== undefined) {
     const { expect } = run
-    const wanted = expect === '' ? 'a violation' : `the violation ${line(expect, 60)}`
+    const wanted = expect === '' ? 'a violation' : `the violation ${printableLine(expect, 60)}`
     const isFound = verdict.anomalies.some(({ type }) => expect === '' || type === expect)
     notes.unshift(`expected ${wanted}: ${isFound ? 'found' : 'not found'}`)
   }
   // A simulation must never be taken for the real system.
   const cluster = run?.environment.cluster
-  if (cluster !== undefined) notes.unshift(`the cluster was ${line(cluster, 60)}`)
+  if (cluster !== undefined) notes.unshift(`the cluster was ${printableLine(cluster, 60)}`)
   const more = notes.length - NOTES_MAX
-  return more <= 0 ? notes : [...notes.slice(0, NOTES_MAX), `and ${counted(more, 'more note')}`]
+  return more <= 0 ? notes : [...notes.slice(0, NOTES_MAX), `and ${pluralize(more, 'more note')}`]
 }

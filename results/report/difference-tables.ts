@@ -1,6 +1,6 @@
 /** Compares two runs in tables with one column per run. The console and the server's page share these tables. */
 import type { RunDifference } from '../archive/difference.ts'
-import { count, counted, duration, line } from './text.ts'
+import { duration, formatCount, pluralize, printableLine } from './text.ts'
 
 /** Each row holds a label, followed by its value in each run. */
 export const differenceTables = (found: RunDifference) =>
@@ -9,11 +9,11 @@ export const differenceTables = (found: RunDifference) =>
       title: 'found',
       rows: [
         ...found.anomalies.map(({ type, checker, counts }) => [
-          `${line(type, 60)} (${line(checker, 60)})`,
-          ...counts.map((n) => counted(n, 'anomaly', 'anomalies')),
+          `${printableLine(type, 60)} (${printableLine(checker, 60)})`,
+          ...counts.map((n) => pluralize(n, 'anomaly', 'anomalies')),
         ]),
         ...found.checkers.map(({ checker, valid }) => [
-          line(checker, 60),
+          printableLine(checker, 60),
           ...valid.map((verdict) => verdicts[verdict ?? ''] ?? verdict ?? ''),
         ]),
       ],
@@ -21,15 +21,15 @@ export const differenceTables = (found: RunDifference) =>
     {
       title: 'plan',
       rows: found.plan.map(({ field, values }) => [
-        line(field, 40),
-        ...values.map((value) => line(value ?? '-', 400)),
+        printableLine(field, 40),
+        ...values.map((value) => printableLine(value ?? '-', 400)),
       ]),
     },
     { title: 'operations', rows: operationRows(found) },
     {
       title: 'faults',
       rows: found.faults.map(({ fault, planned, held }) => [
-        line(fault, 40),
+        printableLine(fault, 40),
         ...planned.map((n, at) => (n === 0 ? '-' : `${held[at]} of ${n} installed`)),
       ]),
     },
@@ -48,10 +48,10 @@ const operationRows = ({ kinds, totals }: RunDifference) => {
     ...totals.map((run) => (run === null ? '-' : describe(run))),
   ]
   return [
-    ...kinds.map(({ f, values }) => [line(f, 40), ...values.map(describeKind)]),
-    total('ok per second', ({ okPerSecond }) => count(Math.round(okPerSecond))),
+    ...kinds.map(({ f, values }) => [printableLine(f, 40), ...values.map(describeKind)]),
+    total('ok per second', ({ okPerSecond }) => formatCount(Math.round(okPerSecond))),
     total('leader changes', ({ leaderChanges }) =>
-      leaderChanges === undefined ? 'unknown' : count(leaderChanges),
+      leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges),
     ),
     total('recovery', ({ recoveryMs }) => (recoveryMs === undefined ? '-' : duration(recoveryMs))),
   ]
@@ -60,7 +60,7 @@ const operationRows = ({ kinds, totals }: RunDifference) => {
 const describeKind = (value: RunDifference['kinds'][number]['values'][0]): string => {
   if (value === null) return '-'
   const { ok, fail, info, latencyMs } = value
-  const counts = `${count(ok)} ok, ${count(fail)} fail, ${count(info)} info`
+  const counts = `${formatCount(ok)} ok, ${formatCount(fail)} fail, ${formatCount(info)} info`
   if (latencyMs === undefined) return counts
   const { p50, p99, max } = latencyMs
   return `${counts}; p50 ${duration(p50)}, p99 ${duration(p99)}, max ${duration(max)}`

@@ -3,14 +3,14 @@ import chalk from 'chalk'
 import type { RunDifference } from '../archive/difference.ts'
 import { differenceTables } from './difference-tables.ts'
 import { joinBlocks, textTable } from './terminal.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 /** @param width in columns */
 export const differenceText = (found: RunDifference, width: number): string =>
   joinBlocks([
     found.runs.flatMap(({ id, outcome, missing }, at) => [
-      `${'AB'[at]}  ${chalk.bold(outcome)}  ${line(id, 128)}`,
-      ...missing.map((text) => chalk.yellow(`   ${line(text, 400)}`)),
+      `${'AB'[at]}  ${chalk.bold(outcome)}  ${printableLine(id, 128)}`,
+      ...missing.map((text) => chalk.yellow(`   ${printableLine(text, 400)}`)),
     ]),
     ...differenceTables(found).map(({ title, rows }) =>
       textTable([title, 'A', 'B'], rows, { width, whole: 1 }),

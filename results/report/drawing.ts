@@ -11,7 +11,7 @@
  */
 import type { OperationView, Proof } from './proof.ts'
 import { describeLeaderChange } from './run-events.ts'
-import { line, seconds } from './text.ts'
+import { printableLine, seconds } from './text.ts'
 
 /** Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
 export type Drawing = NonNullable<ReturnType<typeof drawing>>
@@ -86,8 +86,8 @@ export const drawnEdges = (
     .map(({ from, to, relation, why }) => ({
       from: indexes.indexOf(from),
       to: indexes.indexOf(to),
-      relation: line(relation, 24),
-      why: line(why, 1000),
+      relation: printableLine(relation, 24),
+      why: printableLine(why, 1000),
     }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
 

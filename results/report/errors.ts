@@ -1,6 +1,6 @@
 /** Groups the errors of fail and info operations. Errors that differ only in numbers, addresses or IDs form one group. */
 import { FAIL, type History, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 export interface ErrorGroup {
   readonly f: string
@@ -35,7 +35,7 @@ export const groupErrors = (history: History): readonly ErrorGroup[] => {
     if (type[position] !== INVOKE || process[position] === NEMESIS || completion === NONE) continue
     const text = history.error(completion)
     if (text === undefined) continue
-    const example = printable.get(text) ?? line(text, 300)
+    const example = printable.get(text) ?? printableLine(text, 300)
     printable.set(text, example)
     const pattern = example.replaceAll(VARIABLE_PARTS, '…')
     const outcome = type[completion] === FAIL ? 'fail' : 'info'
@@ -48,7 +48,7 @@ export const groupErrors = (history: History): readonly ErrorGroup[] => {
       if (group.error !== example) group.error = pattern
     } else if (groups.size < GROUPS_MAX)
       groups.set(id, {
-        f: line(history.fs[f[position]!]!, 60),
+        f: printableLine(history.fs[f[position]!]!, 60),
         outcome,
         error: example,
         example,

@@ -24,7 +24,7 @@ import { type KeyHistory, splitByKey } from '../../checkers/shared/split-by-key.
 import { defined } from '../defined.ts'
 import type { VerdictRecord } from '../run.ts'
 import { roundStep } from './numbers.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 /**
  * - `kept`: acknowledged, and present in the end
@@ -97,7 +97,7 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   // `op` is the `index` of the add's invocation.
   const op = add === NEVER ? undefined : index[add]!
   return {
-    element: line(name, 80),
+    element: printableLine(name, 80),
     fate,
     ...defined({ op, addedS, acknowledgedS, firstSeenS, lastSeenS }),
   }

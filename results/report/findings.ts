@@ -4,9 +4,9 @@ import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { type Measures, measure } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
-export interface Findings {
+export interface ReportInput {
   /** Absent for a history from another tool. */
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord
@@ -15,11 +15,11 @@ export interface Findings {
 }
 
 /** O(events). */
-export const findingsOf = (
+export const buildReportInput = (
   run: RunRecord | undefined,
   verdict: VerdictRecord,
   history: History,
-): Findings => ({ run, verdict, measures: measure(history), events: readRunEvents(history) })
+): ReportInput => ({ run, verdict, measures: measure(history), events: readRunEvents(history) })
 
 /** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
 const VACUOUS: readonly ReasonCode[] = [
@@ -30,19 +30,21 @@ const VACUOUS: readonly ReasonCode[] = [
 ]
 
 /** Returns the reason why an unknown run was vacuous. Undefined if, for example, it only needs more time or memory. */
-export const findVacuity = ({ verdict }: Findings): Reason | undefined =>
+export const findVacuity = ({ verdict }: ReportInput): Reason | undefined =>
   verdict.outcome === 'unknown'
     ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))
     : undefined
 
 /** Whether the run failed before its first client operation, which leaves nothing to check. */
-export const neverStarted = ({ verdict, measures }: Findings): boolean =>
+export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
   verdict.outcome === 'error' && measures.operations === 0
 
 /** Whether the faults of the run are known: a history from another tool may not record them. */
-export const knowsFaults = ({ run, events }: Findings): boolean =>
+export const knowsFaults = ({ run, events }: ReportInput): boolean =>
   run !== undefined || events.isRecorded
 
 /** `etcd register`, or the name of the history file that was checked. */
-export const subject = ({ run, verdict }: Findings): string =>
-  run === undefined ? line(verdict.input, 120) : `${line(run.system, 60)} ${line(run.workload, 60)}`
+export const subject = ({ run, verdict }: ReportInput): string =>
+  run === undefined
+    ? printableLine(verdict.input, 120)
+    : `${printableLine(run.system, 60)} ${printableLine(run.workload, 60)}`

@@ -3,15 +3,15 @@ import { History } from '../../checkers/core/history/history.ts'
 import { conclude, concludeWith, type ReasonCode, reasonCodes } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
-import { findingsOf } from './findings.ts'
-import { firstScreen, standingOf } from './first-screen.ts'
+import { buildReportInput } from './findings.ts'
+import { firstScreen, summarizeLevels } from './first-screen.ts'
 import { type Sample, sampleRun } from './sample.test-helper.ts'
 
 const register = sampleRun('register')
 const set = sampleRun('set')
 
 const findings = ({ run, verdict, history }: Sample, change: Partial<VerdictRecord> = {}) =>
-  findingsOf(run, { ...verdict, ...change }, history)
+  buildReportInput(run, { ...verdict, ...change }, history)
 
 const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
   firstScreen(findings(sample, change), [{ node: 'n1', number: 1, text: 'the last words' }])
@@ -108,7 +108,7 @@ test('a run that proves nothing says so in its headline', () => {
 })
 
 describe('the consistency summary', () => {
-  const standing = (change: Partial<VerdictRecord>) => standingOf(findings(register, change))
+  const standing = (change: Partial<VerdictRecord>) => summarizeLevels(findings(register, change))
   const violation = (checker: string, type: string) => ({
     ...({ valid: false, outcome: 'violation' } as const),
     checkers: { [checker]: { valid: false } } as const,

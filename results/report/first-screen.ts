@@ -6,15 +6,15 @@ import type { Stats } from '../../checkers/core/checker.ts'
 import { errorsOf, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { adviceFor } from './advice.ts'
-import { type Findings, findVacuity, neverStarted, subject } from './findings.ts'
-import { found, type Headline, headline, passed, promised } from './headline.ts'
+import { findVacuity, neverStarted, type ReportInput, subject } from './findings.ts'
+import { formatPromise, found, type Headline, headline, listPassedCheckers } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 export type FirstScreen = ReturnType<typeof firstScreen>
 
 /** The consistency levels that the history satisfies and violates. An absent field is unknown. */
-export interface Standing {
+export interface LevelSummary {
   readonly kept?: string
   readonly broken?: string
   /** Levels that were not checked or could not be decided. */
@@ -23,7 +23,7 @@ export interface Standing {
 
 const LINES_MAX = 50
 
-export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) => {
+export const firstScreen = (findings: ReportInput, lastLines: readonly LogLine[]) => {
   const { run, verdict } = findings
   const { outcome } = verdict
   const isSettled = outcome === 'valid' || outcome === 'violation'
@@ -31,7 +31,7 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
   const hasStarted = !neverStarted(findings)
   return {
     /** The run's ID, or the history file that was checked. */
-    title: line(run?.id ?? verdict.input, 120),
+    title: printableLine(run?.id ?? verdict.input, 120),
     outcome,
     provesNothing: findVacuity(findings) !== undefined,
     headline: shortHeadline(findings),
@@ -40,34 +40,34 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
-    promised: promised(findings),
+    promised: formatPromise(findings),
     // A failed run is no evidence that the system satisfies a level.
-    standing: isSettled || isViolated ? standingOf(findings) : {},
-    found: isSettled || isViolated || !hasStarted ? found(findings) : passed(findings),
+    standing: isSettled || isViolated ? summarizeLevels(findings) : {},
+    found: isSettled || isViolated || !hasStarted ? found(findings) : listPassedCheckers(findings),
     notes: someLines(notesOf(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
-    command: run && line(run.command, 10_000),
+    command: run && printableLine(run.command, 10_000),
   }
 }
 
 const someLines = (texts: readonly string[]): readonly string[] =>
-  texts.slice(0, LINES_MAX).map((text) => line(text, 1000))
+  texts.slice(0, LINES_MAX).map((text) => printableLine(text, 1000))
 
 /** Returns the verdict's notes and the history's warnings, except warnings already reported as problems. */
-export const notesOf = ({ verdict, events }: Findings): readonly string[] => [
+export const notesOf = ({ verdict, events }: ReportInput): readonly string[] => [
   ...verdict.notes,
   ...events.warnings.filter(
-    (text) => !errorsOf(verdict).some(({ message }) => text.endsWith(line(message))),
+    (text) => !errorsOf(verdict).some(({ message }) => text.endsWith(printableLine(message))),
   ),
 ]
 
-const shortHeadline = (findings: Findings): Headline => {
+const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
   const vacuity = findVacuity(findings)
   if (vacuity !== undefined) {
     const what = findings.run === undefined ? 'history' : 'run'
-    const sentence = `${subject(findings)}: the ${what} proves nothing: ${line(vacuity.message)}`
+    const sentence = `${subject(findings)}: the ${what} proves nothing: ${printableLine(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // Shorten a long error. The list of problems below the headline has the full text.
@@ -85,16 +85,18 @@ const AFTER_VIOLATION: readonly ReasonCode[] = [
   'vacuous',
 ]
 
-const undecided = ({ verdict }: Findings): readonly string[] =>
+const undecided = ({ verdict }: ReportInput): readonly string[] =>
   someLines(
     verdict.reasons
       .filter((reason) => outcomeOfReason(reason) === 'unknown')
       .filter(({ code }) => verdict.outcome !== 'violation' || !AFTER_VIOLATION.includes(code))
-      .map(({ checker, message }) => (checker ? `${line(checker, 60)}: ${message}` : message)),
+      .map(({ checker, message }) =>
+        checker ? `${printableLine(checker, 60)}: ${message}` : message,
+      ),
   )
 
 /** Uses a checker's placement among consistency levels if there is one, otherwise the verdicts of single-level checkers. */
-export const standingOf = ({ verdict }: Findings): Standing => {
+export const summarizeLevels = ({ verdict }: ReportInput): LevelSummary => {
   const { placement, checkers, anomalies } = verdict
   const placed =
     placement ??
@@ -104,9 +106,9 @@ export const standingOf = ({ verdict }: Findings): Standing => {
   if (placed !== undefined) {
     const { strongest, weakestBroken, undecided } = placed
     return {
-      kept: strongest === 'none' ? 'no level' : line(strongest),
-      ...(weakestBroken === 'none' ? {} : { broken: line(weakestBroken) }),
-      ...(undecided === undefined ? {} : { open: `not decided: ${line(undecided)}` }),
+      kept: strongest === 'none' ? 'no level' : printableLine(strongest),
+      ...(weakestBroken === 'none' ? {} : { broken: printableLine(weakestBroken) }),
+      ...(undecided === undefined ? {} : { open: `not decided: ${printableLine(undecided)}` }),
     }
   }
   const isLevel = (name: string) => ['linearizable', 'sequential', 'causal'].includes(name)

@@ -5,8 +5,8 @@
 import { ownValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { type Findings, knowsFaults, neverStarted, subject } from './findings.ts'
-import { count, counted, line, listed } from './text.ts'
+import { knowsFaults, neverStarted, type ReportInput, subject } from './findings.ts'
+import { formatCount, formatList, pluralize, printableLine } from './text.ts'
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
 
@@ -17,9 +17,9 @@ export interface Headline {
   readonly sentence: string
 }
 
-export const headline = (findings: Findings): Headline => {
+export const headline = (findings: ReportInput): Headline => {
   const { verdict } = findings
-  const problem = line(verdict.reasons[0]?.message ?? 'no reason recorded')
+  const problem = printableLine(verdict.reasons[0]?.message ?? 'no reason recorded')
   switch (verdict.outcome) {
     case 'violation': {
       const sentence = describeViolation(findings) + describePromise(findings)
@@ -31,7 +31,11 @@ export const headline = (findings: Findings): Headline => {
       return { word: 'UNKNOWN', tone: 'unsure', sentence: describeUnknown(findings) }
     case 'error':
       if (hasReason(verdict, 'malformed-input'))
-        return { word: 'MALFORMED', tone: 'broken', sentence: `${line(verdict.input)}: ${problem}` }
+        return {
+          word: 'MALFORMED',
+          tone: 'broken',
+          sentence: `${printableLine(verdict.input)}: ${problem}`,
+        }
       return {
         word: hasReason(verdict, 'usage') ? 'USAGE ERROR' : 'INFRASTRUCTURE FAILURE',
         tone: 'broken',
@@ -57,54 +61,56 @@ const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
 ])
 
 /** A user's own workload may check a stronger level than the promised one, and the headline must not hide that. */
-const describePromise = ({ run, verdict: { placement, anomalies } }: Findings): string => {
+const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput): string => {
   // A crash or an outage has nothing to do with the consistency level.
   if (run === undefined || anomalies[0]?.checker.startsWith('run-')) return ''
-  const model = line(run.claim.model, 60)
+  const model = printableLine(run.claim.model, 60)
   if (model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? ''))
     return ` (promised: ${model}; the vendor documents that this can happen)`
   const { strongest = '', weakestBroken = 'none' } = placement ?? {}
   return strongest.split(', ').includes(model) && weakestBroken !== 'none'
-    ? ` (promised: ${model}; the history is ${model}, but not ${line(weakestBroken)})`
+    ? ` (promised: ${model}; the history is ${model}, but not ${printableLine(weakestBroken)})`
     : ` (promised: ${model})`
 }
 
-const describeUnknown = (findings: Findings): string => {
+const describeUnknown = (findings: ReportInput): string => {
   const messages = findings.verdict.reasons.map(({ message }) => message)
-  return `${subject(findings)}: ${line([...new Set(messages)].join('; '))}`
+  return `${subject(findings)}: ${printableLine([...new Set(messages)].join('; '))}`
 }
 
-const describeInterrupted = (findings: Findings): string =>
+const describeInterrupted = (findings: ReportInput): string =>
   findings.measures.operations > 0
-    ? `${subject(findings)}: no violation in the ${counted(findings.measures.operations, 'operation')} until then`
+    ? `${subject(findings)}: no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
     : `${subject(findings)}: stopped before the first operation`
 
 /** What the vendor promises, in the vendor's words. */
-export const promised = ({ run }: Findings): string =>
+export const formatPromise = ({ run }: ReportInput): string =>
   run === undefined
     ? 'unknown: the history was checked against a model, not a promise'
-    : `${line(run.claim.model, 60)}: ${line(run.claim.says, 300)}`
+    : `${printableLine(run.claim.model, 60)}: ${printableLine(run.claim.says, 300)}`
 
 /** Returns the summaries of the anomalies or, if there are none, each checker's result. */
-export const found = (findings: Findings): readonly string[] => {
+export const found = (findings: ReportInput): readonly string[] => {
   const { anomalies, reasons } = findings.verdict
   if (neverStarted(findings)) return []
   const summaries = anomalies
     .slice(0, FOUND_MAX)
-    .map(({ type, summary }) => `${line(type, 60)}: ${line(summary)}`)
+    .map(({ type, summary }) => `${printableLine(type, 60)}: ${printableLine(summary)}`)
   const left = anomalies.length - summaries.length
-  if (left > 0) summaries.push(`and ${counted(left, 'more anomaly', 'more anomalies')}`)
+  if (left > 0) summaries.push(`and ${pluralize(left, 'more anomaly', 'more anomalies')}`)
   if (summaries.length > 0) return summaries
   const undecided = reasons.flatMap(({ checker, message }) =>
-    checker === undefined ? [] : [`${line(checker, 60)}: unknown, ${line(message)}`],
+    checker === undefined
+      ? []
+      : [`${printableLine(checker, 60)}: unknown, ${printableLine(message)}`],
   )
-  return [...passed(findings), ...undecided]
+  return [...listPassedCheckers(findings), ...undecided]
 }
 
 const FOUND_MAX = 6
 
-export const passed = ({ verdict }: Findings): readonly string[] =>
-  passedCheckers(verdict).map((name) => `${line(name, 60)}: valid`)
+export const listPassedCheckers = ({ verdict }: ReportInput): readonly string[] =>
+  passedCheckers(verdict).map((name) => `${printableLine(name, 60)}: valid`)
 
 /** Lists the checkers that passed, except those that only collect statistics or check the run's health. */
 const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
@@ -113,24 +119,25 @@ const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
       checkers[name]!.valid === true && !/^(stats|availability|performance|run-.*)$/.test(name),
   )
 
-const describeViolation = (findings: Findings): string => {
+const describeViolation = (findings: ReportInput): string => {
   const { run, verdict } = findings
   const anomaly = verdict.anomalies[0]
   if (anomaly === undefined) return `${subject(findings)}: a checker found a violation`
-  const system = run === undefined ? line(verdict.input, 120) : line(run.system, 60)
+  const system =
+    run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
   const { strongest, weakestBroken } = verdict.checkers[anomaly.checker]?.stats ?? {}
   if (typeof strongest === 'string' && typeof weakestBroken === 'string') {
     const kept = strongest === 'none' ? 'no consistency level' : strongest
-    return `${system} keeps ${line(kept)} and breaks ${line(weakestBroken)}`
+    return `${system} keeps ${printableLine(kept)} and breaks ${printableLine(weakestBroken)}`
   }
   const others = verdict.anomalies.length - 1
-  const more = others === 0 ? '' : `, and ${counted(others, 'more anomaly', 'more anomalies')}`
+  const more = others === 0 ? '' : `, and ${pluralize(others, 'more anomaly', 'more anomalies')}`
   const misbehaviour = misbehaviours.get(anomaly.type)
   if (misbehaviour !== undefined)
-    return `${system} ${misbehaviour}: ${line(anomaly.summary)}${more}`
+    return `${system} ${misbehaviour}: ${printableLine(anomaly.summary)}${more}`
   const describe = findSubject(anomaly) && ownValue(anomalySentences, anomaly.type)
   const sentence = describe?.(anomaly, findings)
-  return `${system} ${sentence ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
+  return `${system} ${sentence ?? `shows ${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary)}`}${more}`
 }
 
 /** Anomalies that break no consistency level, and whose summaries name the node and quote its log. */
@@ -169,7 +176,7 @@ const objects: ReadonlyMap<string, string> = new Map([
 ])
 
 const anomalySentences: Readonly<
-  Record<string, (anomaly: FoundAnomaly, findings: Findings) => string | undefined>
+  Record<string, (anomaly: FoundAnomaly, findings: ReportInput) => string | undefined>
 > = {
   lost: (anomaly, findings) => describeLoss(anomaly, findings),
   unexpected: (anomaly, { run }) =>
@@ -178,20 +185,20 @@ const anomalySentences: Readonly<
   duplicated: (anomaly, { run }) => `duplicated an element${ofObject(anomaly, run)}`,
   'stale-read': (anomaly, { run }) => `answered a read${ofObject(anomaly, run)} with a stale value`,
   nonlinearizable: (anomaly, { run }) =>
-    `is not linearizable: no order explains ${counted(anomaly.ops.length, 'operation')}${ofObject(anomaly, run, 'on')}`,
+    `is not linearizable: no order explains ${pluralize(anomaly.ops.length, 'operation')}${ofObject(anomaly, run, 'on')}`,
 }
 
 /** Undefined if the checker does not count what was lost. */
-const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: Findings): string | undefined => {
+const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: ReportInput): string | undefined => {
   const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
   if (typeof lost !== 'number') return undefined
   // For registers, `lost` counts the keys whose final value should have been overwritten.
   if (objects.get(run?.workload ?? '') === 'register')
-    return `lost acknowledged writes to ${counted(lost, 'register')}`
+    return `lost acknowledged writes to ${pluralize(lost, 'register')}`
   if (typeof acknowledged !== 'number' || lostUnacknowledged !== undefined)
-    return `lost ${counted(lost, 'element')}${ofObject(anomaly, run)}`
-  const all = acknowledged < lost ? '' : ` of ${count(acknowledged)}`
-  return `lost ${count(lost)}${all} acknowledged ${findSubject(anomaly)!.updates}${ofObject(anomaly, run, 'to')}`
+    return `lost ${pluralize(lost, 'element')}${ofObject(anomaly, run)}`
+  const all = acknowledged < lost ? '' : ` of ${formatCount(acknowledged)}`
+  return `lost ${formatCount(lost)}${all} acknowledged ${findSubject(anomaly)!.updates}${ofObject(anomaly, run, 'to')}`
 }
 
 /** ` of a register`; empty if the object is unknown, as in a history from another tool. */
@@ -204,23 +211,23 @@ const ofObject = (
   return object === undefined ? '' : ` ${preposition} a ${object}`
 }
 
-const describeValid = (findings: Findings): string => {
+const describeValid = (findings: ReportInput): string => {
   const { run, measures, events, verdict } = findings
   const installed = events.faults.filter((fault) => fault.installed).length
   const changes = events.leaderChanges.length
   const through = [
-    ...(knowsFaults(findings) ? [counted(installed, 'fault')] : []),
-    ...(changes === 0 ? [] : [counted(changes, 'leader change')]),
+    ...(knowsFaults(findings) ? [pluralize(installed, 'fault')] : []),
+    ...(changes === 0 ? [] : [pluralize(changes, 'leader change')]),
   ]
   const kept = passedCheckers(verdict).map((name) =>
     run !== undefined && ISOLATION_CHECKERS.includes(name)
-      ? `no violation of ${line(run.claim.model, 60)}`
-      : (ownValue(meanings, name) ?? `${line(name, 60)} passed`),
+      ? `no violation of ${printableLine(run.claim.model, 60)}`
+      : (ownValue(meanings, name) ?? `${printableLine(name, 60)} passed`),
   )
   return (
-    `${subject(findings)}: ${listed(kept) || 'no checker judged it'} over ` +
-    counted(measures.operations, 'operation') +
-    (through.length === 0 ? '' : `, through ${listed(through)}`)
+    `${subject(findings)}: ${formatList(kept) || 'no checker judged it'} over ` +
+    pluralize(measures.operations, 'operation') +
+    (through.length === 0 ? '' : `, through ${formatList(through)}`)
   )
 }
 

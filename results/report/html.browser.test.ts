@@ -5,7 +5,7 @@ import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
 import { sampleRun } from './sample.test-helper.ts'
 import { type OpenedReport, type Opening, reportBrowser } from './testing/browser.ts'
-import { patience } from './testing/chromium.ts'
+import { pollOptions } from './testing/chromium.ts'
 
 const openText = reportBrowser()
 
@@ -57,9 +57,9 @@ describe('the report in a browser', () => {
     await page.keyboard.press('+')
     // The second chart's bands come after the first one's three.
     for (const band of [0, 3])
-      await expect.poll(() => width(band), patience).toBeGreaterThan(before * 1.5)
+      await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
     await page.keyboard.press('0')
-    for (const band of [0, 3]) await expect.poll(() => width(band), patience).toBe(before)
+    for (const band of [0, 3]) await expect.poll(() => width(band), pollOptions).toBe(before)
     expect(complaints).toEqual([])
     await page.close()
   })
@@ -93,7 +93,7 @@ describe('the report in a browser', () => {
     const { page, complaints } = await open(sampleRun('register'))
     await page.click('.command button')
     await expect
-      .poll(() => page.textContent('.command button'), patience)
+      .poll(() => page.textContent('.command button'), pollOptions)
       .toMatch(/^(Copied|Selected)$/)
     expect(complaints).toEqual([])
     await page.close()

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
 import { drawing } from './drawing.ts'
-import { embedded, htmlReport } from './html.ts'
+import { htmlReport, toScriptSafeJson } from './html.ts'
 import { type PageInput, pageData } from './page-data.ts'
 import { proof } from './proof.ts'
 import { readRunEvents } from './run-events.ts'
@@ -37,7 +37,7 @@ describe('the page', () => {
     expect(html.length).toBeLessThan(400_000)
     const data = /id="data">(.*)<\/script>/.exec(html)![1]!
     expect(JSON.parse(data)).toEqual(
-      JSON.parse(embedded(pageData({ run: set.run, verdict, history }))),
+      JSON.parse(toScriptSafeJson(pageData({ run: set.run, verdict, history }))),
     )
   })
 

@@ -28,7 +28,7 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
     [
       '<noscript>This report needs JavaScript; the same verdict is in verdict.json.</noscript>',
       '<div id="page"></div>',
-      `<script type="application/json" id="data">${embedded(pageData(input))}</script>`,
+      `<script type="application/json" id="data">${toScriptSafeJson(pageData(input))}</script>`,
       `<script type="text/plain" id="worker">${inline(files.worker)}</script>`,
       // The script precedes the blocks, so that the page renders while they load, and even if the file is truncated.
       `<script>${inline(files.script)}</script>`,
@@ -38,7 +38,7 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
 }
 
 /** Serializes to JSON that is safe inside `<script>`, by escaping `<` and the Unicode line separators. */
-export const embedded = (data: unknown): string =>
+export const toScriptSafeJson = (data: unknown): string =>
   JSON.stringify(data)
     .replaceAll('<', '\\u003c')
     .replaceAll('\u2028', '\\u2028')

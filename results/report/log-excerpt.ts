@@ -2,7 +2,7 @@
  * Selects the lines of a node's log that go into the report. A short log is kept in full. A long log keeps, in order of
  * priority: its start and end, errors and warnings, and the lines around faults, leader changes and proofs.
  */
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 export interface LogLine {
   readonly node: string
@@ -51,7 +51,7 @@ export const logExcerpt = (
   text: string,
   options: ExcerptOptions,
 ): Omit<NodeLog, 'unreadBytes'> => {
-  const node = line(name, 40)
+  const node = printableLine(name, 40)
   const all = text === '' ? [] : text.replace(/\n$/, '').split('\n')
   const times = all.map((one) => timeOf(one, Date.parse(options.origin)))
   const lines = chooseLines(all, times, options).map((place): LogLine => {
@@ -60,7 +60,7 @@ export const logExcerpt = (
     return {
       node,
       number: place + 1,
-      text: line(printed, WIDTH_MAX),
+      text: printableLine(printed, WIDTH_MAX),
       ...(at === undefined ? {} : { at }),
       ...(TROUBLE.test(printed.slice(0, WIDTH_MAX)) ? { trouble: true } : {}),
     }

@@ -14,7 +14,7 @@ import {
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
-import { count, duration, line } from './text.ts'
+import { duration, formatCount, printableLine } from './text.ts'
 
 export type Measures = ReturnType<typeof measure>
 
@@ -72,11 +72,11 @@ const quantiles = (latencies: readonly number[]) => {
 }
 
 /** The table of operations by kind, on the console and on the page. */
-export const kindHeads: readonly string[] = ['f', 'ok', 'fail', 'info', 'p50', 'p99', 'max']
+export const kindHeaders: readonly string[] = ['f', 'ok', 'fail', 'info', 'p50', 'p99', 'max']
 
 export const kindRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
   kinds.map(({ f, ok, fail, info, latency }) => [
-    ...[line(f, 60), count(ok), count(fail), count(info)],
+    ...[printableLine(f, 60), formatCount(ok), formatCount(fail), formatCount(info)],
     ...(latency === undefined
       ? ['', '', '']
       : [duration(latency.p50), duration(latency.p99), duration(latency.max)]),
@@ -101,8 +101,8 @@ export const performanceFacts = ({ checkers }: VerdictRecord) => {
       name.startsWith('refusals.')
         ? [
             {
-              name: line(name.replace('refusals.', 'answers with '), 60),
-              text: count(Number(times)),
+              name: printableLine(name.replace('refusals.', 'answers with '), 60),
+              text: formatCount(Number(times)),
             },
           ]
         : [],

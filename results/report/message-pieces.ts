@@ -1,7 +1,7 @@
 /** Splits the message log into pieces, so that the page inflates only the pieces that it shows. */
 import { join } from 'node:path'
 import { listRegular, readRegular } from '../regular-file.ts'
-import { attempt } from '../store.ts'
+import { withFileError } from '../store.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 
 export interface MessagePiece {
@@ -17,7 +17,7 @@ const PIECE_BYTES = 2 ** 20
 export const readMessagePieces = (folder: string): readonly MessagePiece[] => {
   const path = join(folder, MESSAGE_LOG)
   if (!listRegular(folder).includes(MESSAGE_LOG)) return []
-  return cutMessageLog(attempt(path, 'cannot be read', () => readRegular(path)))
+  return cutMessageLog(withFileError(path, 'cannot be read', () => readRegular(path)))
 }
 
 export const cutMessageLog = (log: Buffer): readonly MessagePiece[] => {

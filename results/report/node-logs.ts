@@ -2,10 +2,10 @@
 
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
-import { readEnd } from '../read-end.ts'
+import { readTail } from '../read-end.ts'
 import { listRegular } from '../regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
-import { attempt } from '../store.ts'
+import { withFileError } from '../store.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 import { readRunEvents } from './run-events.ts'
@@ -22,13 +22,15 @@ export const nodeLogs = (
   { clockOrigin, startedAt }: RunRecord,
   spans: readonly Span[],
 ): readonly NodeLog[] => {
-  const all = attempt(folder, 'cannot be read', () => listRegular(folder))
+  const all = withFileError(folder, 'cannot be read', () => listRegular(folder))
   const names = all.filter((name) => name.endsWith('.log') && name !== MESSAGE_LOG)
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }
   return names.map((name) => {
     const path = join(folder, name)
-    const { text, unreadBytes } = attempt(path, 'cannot be read', () => readEnd(path, READ_MAX))
+    const { text, unreadBytes } = withFileError(path, 'cannot be read', () =>
+      readTail(path, READ_MAX),
+    )
     return { unreadBytes, ...logExcerpt(basename(name, '.log'), text, options) }
   })
 }

@@ -5,9 +5,9 @@
 
 import { type History, NEMESIS, OK } from '../../checkers/core/history/history.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
-import { findRest } from '../../checkers/shared/quiescence.ts'
+import { findQuiescence } from '../../checkers/shared/quiescence.ts'
 import type { VerdictRecord } from '../run.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 export interface NodeSeries {
   /** s since the run began. */
@@ -39,7 +39,7 @@ export const clockOffsets = (history: History, limit: number): NodeSeries | unde
   return {
     x: groups.map(([first]) => toSeconds(first!.time)),
     nodes: names.slice(0, NODES_MAX).map((name) => ({
-      name: line(name, 40),
+      name: printableLine(name, 40),
       values: groups.map((group) => furthest(group.map(({ offsets }) => offsets.get(name)))),
     })),
   }
@@ -83,14 +83,14 @@ export const convergence = (
       values[number]!.push(known.length === 0 ? null : known.reduce((sum, one) => sum + one, 0))
     })
   })
-  const rest = findRest(history)
+  const rest = findQuiescence(history)
   const restS = rest < 0 ? undefined : toSeconds(history.columns.time[rest]!)
   const convergenceMs = checkers.eventual?.stats?.convergenceMs
   return {
     x,
     nodes: names
       .slice(0, NODES_MAX)
-      .map((name, number) => ({ name: line(name, 40), values: values[number]! })),
+      .map((name, number) => ({ name: printableLine(name, 40), values: values[number]! })),
     ...(restS === undefined ? {} : { restS }),
     ...(restS === undefined || typeof convergenceMs !== 'number'
       ? {}

@@ -8,16 +8,16 @@ import { type BranchesRecord, describeBranches } from '../machine.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { fatePlot } from './fates.ts'
-import { type Findings, findingsOf, knowsFaults, neverStarted } from './findings.ts'
+import { buildReportInput, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
 import { firstScreen } from './first-screen.ts'
 import type { NodeLog } from './log-excerpt.ts'
-import { kindHeads, kindRows, performanceFacts } from './measure.ts'
+import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
 import type { MessagePiece } from './message-pieces.ts'
 import { lastLines } from './node-logs.ts'
 import { clockOffsets, convergence } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
 import { environment, type Fact, planView, settings } from './plan-view.ts'
-import { count, duration, line } from './text.ts'
+import { duration, formatCount, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
 
@@ -49,13 +49,13 @@ const ERRORS_MAX = 100
 /** O(events). */
 export const pageData = (input: PageInput) => {
   const { run, verdict, history, logs = [], messages = [], replayCommand, branches } = input
-  const findings = findingsOf(run, verdict, history)
+  const findings = buildReportInput(run, verdict, history)
   const hasStarted = !neverStarted(findings)
   return {
     ...firstScreen(findings, lastLines(logs)),
     ...pageProofs(history, verdict, findings.events, replayCommand),
     branches: branches && {
-      says: line(describeBranches(branches), 400),
+      says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),
     },
     /** Whether the run failed before its first client operation, which leaves nothing to draw. */
@@ -68,7 +68,7 @@ export const pageData = (input: PageInput) => {
     replicas: convergence(history, verdict, POINTS_MAX),
     /** Undefined if the workload does not add elements. */
     fates: fatePlot(history, verdict),
-    kinds: { heads: kindHeads, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
+    kinds: { heads: kindHeaders, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
     errors: groupErrors(history).slice(0, ERRORS_MAX),
     /** Metadata of the node logs. The lines themselves are in the `logs` attachment. */
     logs: logs.map(({ lines, ...log }) => log),
@@ -83,14 +83,14 @@ export const pageData = (input: PageInput) => {
   }
 }
 
-const figures = (findings: Findings): readonly Fact[] => {
+const figures = (findings: ReportInput): readonly Fact[] => {
   const { measures, events } = findings
   const { faults, leaders, leaderChanges, recoveryMs } = events
   const installed = faults.filter((fault) => fault.installed).length
-  const changes = leaders.length > 0 ? count(leaderChanges.length) : 'unknown'
+  const changes = leaders.length > 0 ? formatCount(leaderChanges.length) : 'unknown'
   return [
-    { name: 'operations', text: count(measures.operations) },
-    { name: 'ok per second', text: count(Math.round(measures.okPerSecond)) },
+    { name: 'operations', text: formatCount(measures.operations) },
+    { name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) },
     ...(knowsFaults(findings)
       ? [
           {
@@ -105,12 +105,12 @@ const figures = (findings: Findings): readonly Fact[] => {
   ]
 }
 
-const timelineData = (history: History, { run, verdict, ...findings }: Findings) => {
+const timelineData = (history: History, { run, verdict, ...findings }: ReportInput) => {
   const { faults, skipped, leaders, leaderChanges, phases } = findings.events
   const { operations, endNs } = findings.measures
   const [first] = history.operations()
   const startNs = first?.invoke.time ?? 0
-  const members = run?.members.map(({ name }) => line(name, 40)) ?? []
+  const members = run?.members.map(({ name }) => printableLine(name, 40)) ?? []
   const others = [...faults.flatMap(({ nodes }) => nodes), ...leaders.flatMap((one) => one.leaders)]
   return {
     faults: faults.slice(0, FAULTS_MAX),
@@ -127,7 +127,7 @@ const timelineData = (history: History, { run, verdict, ...findings }: Findings)
     threads: run?.concurrency,
     /** Some operations of each violation, by the `index` of their invocations. */
     violations: verdict.anomalies.slice(0, VIOLATIONS_MAX).map(({ type, ops }) => ({
-      type: line(type, 60),
+      type: printableLine(type, 60),
       ops: ops.slice(0, VIOLATION_OPS_MAX),
     })),
     /** The model's state before and after each operation, where the checker recorded it. */
@@ -139,14 +139,14 @@ const timelineData = (history: History, { run, verdict, ...findings }: Findings)
 const knownStates = ({ ops, states }: LongestPrefix) =>
   ops.slice(ops.length - states.length).map((op, at) => ({
     op,
-    before: line(states[at - 1] ?? '', 500),
-    after: line(states[at]!, 500),
+    before: printableLine(states[at - 1] ?? '', 500),
+    after: printableLine(states[at]!, 500),
   }))
 
 const checkerStats = ({ checkers }: VerdictRecord): readonly Fact[] =>
   Object.entries(checkers).flatMap(([checker, { stats }]) =>
     Object.entries(stats ?? {}).map(([name, value]) => ({
-      name: `${line(checker, 60)}: ${line(name, 60)}`,
-      text: typeof value === 'number' ? count(value) : line(String(value), 200),
+      name: `${printableLine(checker, 60)}: ${printableLine(name, 60)}`,
+      text: typeof value === 'number' ? formatCount(value) : printableLine(String(value), 200),
     })),
   )

@@ -11,7 +11,7 @@ import { type Proof, proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { sessionViews } from './session-view.ts'
-import { count, indentOf, line } from './text.ts'
+import { formatCount, indentOf, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
 export type PageProofs = ReturnType<typeof pageProofs>
@@ -35,9 +35,9 @@ export const pageProofs = (
     partial: partial && partialView(history, partial),
     /** For a register history: the levels that it satisfies and violates, with proofs for the weakest violated ones. */
     placement: placement && {
-      strongest: line(placement.strongest),
-      weakestBroken: line(placement.weakestBroken),
-      undecided: line(placement.undecided ?? ''),
+      strongest: printableLine(placement.strongest),
+      weakestBroken: printableLine(placement.weakestBroken),
+      undecided: printableLine(placement.undecided ?? ''),
       proofs: placement.anomalies
         .slice(0, PROOFS_MAX)
         .map((anomaly) => view({ ...anomaly, checker: 'spectrum' })),
@@ -62,14 +62,14 @@ const pageProof = (
   const { edges = [], elements = [], reasoning = [] } = anomaly
   const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
   return {
-    title: line(anomaly.type, 60),
+    title: printableLine(anomaly.type, 60),
     /** The checker that found it. */
-    checker: line(anomaly.checker, 60),
-    summary: line(anomaly.summary, 2000),
+    checker: printableLine(anomaly.checker, 60),
+    summary: printableLine(anomaly.summary, 2000),
     /** A note on how many operations are shown; empty if all are. */
     more:
       total > operations.length
-        ? `${operations.length} of ${count(total)} operations are shown`
+        ? `${operations.length} of ${formatCount(total)} operations are shown`
         : '',
     operations,
     digits,
@@ -85,13 +85,15 @@ const pageProof = (
       cycle === undefined
         ? edges
             .slice(0, LINES_MAX)
-            .map(({ why, relation }) => `${line(why, 1000)} (${line(relation, 24)})`)
+            .map(
+              ({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`,
+            )
         : [],
     reasoning: reasoning
       .slice(0, ELEMENTS_MAX)
-      .map((step) => ({ text: line(step.trimStart(), 1000), indent: indentOf(step) })),
+      .map((step) => ({ text: printableLine(step.trimStart(), 1000), indent: indentOf(step) })),
     sessions: sessionViews(history, found),
-    elements: elements.slice(0, ELEMENTS_MAX).map((element) => line(String(element), 60)),
+    elements: elements.slice(0, ELEMENTS_MAX).map((element) => printableLine(String(element), 60)),
     /** The faults and leader changes during the proof, or a note that no fault was active. */
     context: {
       heading: quiet ?? (faults.length > 0 ? heading : ''),

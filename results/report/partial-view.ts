@@ -5,7 +5,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
 import { type OperationView, operationAt, operationView } from './proof.ts'
-import { line } from './text.ts'
+import { printableLine } from './text.ts'
 
 export type PartialView = NonNullable<ReturnType<typeof partialView>>
 
@@ -26,12 +26,12 @@ export const partialView = (history: History, partial: LongestPrefix) => {
   const others = partial.pending.filter((index) => index !== partial.stuck)
   return {
     /** Empty for an object without keys. */
-    key: partial.key === undefined ? '' : line(String(partial.key), 60),
+    key: partial.key === undefined ? '' : printableLine(String(partial.key), 60),
     /** How many operations of the prefix precede the ones shown. */
     before: (partial.before ?? 0) + ops.length - order.length,
     // `states` covers only the end of the prefix, so align the two lists at their ends.
     steps: order.flatMap((index, at) => {
-      const state = line(states[states.length - order.length + at] ?? '', WIDTH)
+      const state = printableLine(states[states.length - order.length + at] ?? '', WIDTH)
       return view(index).map((operation) => ({ operation, state }))
     }),
     stuck,

@@ -1,7 +1,7 @@
 /** Describes a run's configuration for the page: its fault schedule, settings and environment. */
 import type { RunRecord } from '../run.ts'
 import type { Trigger } from '../schedule.ts'
-import { count, counted, line, shown } from './text.ts'
+import { formatCount, formatValue, pluralize, printableLine } from './text.ts'
 
 export interface Fact {
   readonly name: string
@@ -20,25 +20,25 @@ export const planView = (run: RunRecord | undefined) => {
   const { episodes, quiet = [], calls = [] } = run.schedule
   const left = episodes.length - EPISODES_MAX
   return {
-    template: run.template && line(run.template, 200),
+    template: run.template && printableLine(run.template, 200),
     episodes: {
       heads: ['#', 'name', 'begins', 'lasts', 'fault', 'plan'],
       rows: episodes
         .slice(0, EPISODES_MAX)
         .map(({ name = '', at, when, for: lasts, until, fault, plan }, place) => [
           String(place + 1),
-          line(name, 60),
+          printableLine(name, 60),
           at === undefined ? (when ? `when ${describeTrigger(when)}` : '') : `${at} s`,
           until === undefined ? `${lasts} s` : `${lasts} s, or until ${describeTrigger(until)}`,
-          line(fault, 60),
-          shown(plan, 200),
+          printableLine(fault, 60),
+          formatValue(plan, 200),
         ]),
     },
     /** Quiet windows and planned calls. */
     more: [
-      ...(left > 0 ? [`and ${counted(left, 'more episode')}`] : []),
+      ...(left > 0 ? [`and ${pluralize(left, 'more episode')}`] : []),
       ...quiet.map((window) => `no faults for ${window.for} s from ${window.at} s on`),
-      ...(calls.length === 0 ? [] : [`clients make ${counted(calls.length, 'planned call')}`]),
+      ...(calls.length === 0 ? [] : [`clients make ${pluralize(calls.length, 'planned call')}`]),
     ],
   }
 }
@@ -51,16 +51,16 @@ const describeTrigger = (trigger: Trigger): string =>
   ].join(', ')
 
 const describeEvent = (trigger: Trigger): string => {
-  if (!('on' in trigger)) return `${count(trigger.after.ok)} operations are ok`
+  if (!('on' in trigger)) return `${formatCount(trigger.after.ok)} operations are ok`
   const nth = 'nth' in trigger && trigger.nth !== undefined ? ` (occurrence ${trigger.nth})` : ''
   switch (trigger.on) {
     case 'leader-change':
       return `the leader changes${nth}`
     case 'log':
-      return `${line(trigger.node ?? trigger.role ?? 'a node', 60)} prints /${line(trigger.pattern, 120)}/${nth}`
+      return `${printableLine(trigger.node ?? trigger.role ?? 'a node', 60)} prints /${printableLine(trigger.pattern, 120)}/${nth}`
     case 'installed':
     case 'healed':
-      return `${line(String(trigger.episode), 60)} is ${trigger.on}`
+      return `${printableLine(String(trigger.episode), 60)} is ${trigger.on}`
   }
 }
 
@@ -74,7 +74,7 @@ export const settings = (run: RunRecord | undefined): readonly Fact[] => {
     nodes: run.members.map(({ name, role }) => `${name} (${role})`).join(', '),
     faults: run.faults.join(', ') || 'none',
     seed: String(run.seed),
-    clients: `${counted(run.concurrency, 'thread')}, ${count(run.rate)} operations a second`,
+    clients: `${pluralize(run.concurrency, 'thread')}, ${formatCount(run.rate)} operations a second`,
     'time limit': `${run.timeLimitS} s`,
     'operation timeout': `${run.operationTimeoutMs} ms`,
     started: run.startedAt,
@@ -86,4 +86,7 @@ export const environment = (run: RunRecord | undefined): readonly Fact[] =>
   printable(run?.environment ?? {})
 
 const printable = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
-  Object.entries(facts).map(([name, text]) => ({ name: line(name, 120), text: line(text, 500) }))
+  Object.entries(facts).map(([name, text]) => ({
+    name: printableLine(name, 120),
+    text: printableLine(text, 500),
+  }))

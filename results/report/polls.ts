@@ -1,6 +1,6 @@
 /** Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `shown` would elide every message. */
 import type { Operation } from '../../checkers/core/history/history.ts'
-import { shown } from './text.ts'
+import { formatValue } from './text.ts'
 
 type Logs = Readonly<Record<string, readonly (readonly [offset: number, message: unknown])[]>>
 
@@ -38,8 +38,8 @@ const FEW = 6
 const formatRanges = (offsets: readonly number[]): string =>
   offsets
     .map((offset, at) => {
-      if (offsets[at - 1] !== offset - 1) return ` ${shown(offset, 20)}`
-      return offsets[at + 1] === offset + 1 ? '' : `-${shown(offset, 20)}`
+      if (offsets[at - 1] !== offset - 1) return ` ${formatValue(offset, 20)}`
+      return offsets[at + 1] === offset + 1 ? '' : `-${formatValue(offset, 20)}`
     })
     .join('')
 
@@ -50,7 +50,7 @@ export const formatPoll = (value: unknown): string | undefined => {
   const parts = Object.entries(logs).map(([key, messages]) =>
     messages.length > FEW
       ? `${key} offsets${formatRanges(messages.map(([offset]) => offset))}`
-      : `${key} ${messages.map((one) => shown(one, 48)).join(' ') || '[]'}`,
+      : `${key} ${messages.map((one) => formatValue(one, 48)).join(' ') || '[]'}`,
   )
   return `poll ${parts.join(' · ') || 'nothing'}`
 }

@@ -3,7 +3,7 @@ import { type EventInput, History } from '../../checkers/core/history/history.ts
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import { pageProofs } from './page-proofs.ts'
-import { briefly } from './proof-context.ts'
+import { summarizeVerdict } from './proof-context.ts'
 import { readRunEvents } from './run-events.ts'
 
 const at = (s: number, event: EventInput): EventInput => ({ ...event, time: s * 1e9 })
@@ -47,7 +47,7 @@ const told = (history: History, ops = indexesOf(history)): readonly string[] => 
   return [
     consoleReport({ verdict, history, folder: 'x' }).replaceAll(/\n */g, ' '),
     [heading, ...texts].join(' '),
-    briefly(undefined, verdict, history).proofFaults ?? '',
+    summarizeVerdict(undefined, verdict, history).proofFaults ?? '',
   ]
 }
 

@@ -4,11 +4,11 @@
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
-import { findingsOf } from './findings.ts'
+import { buildReportInput } from './findings.ts'
 import { headline } from './headline.ts'
 import { type Proof, proof } from './proof.ts'
 import { describeFault, describeLeaderChange } from './run-events.ts'
-import { counted, seconds } from './text.ts'
+import { pluralize, seconds } from './text.ts'
 
 /** @param isRecorded whether the history records faults; if not, the absence of a fault means nothing */
 export const proofContext = (
@@ -32,18 +32,18 @@ export const proofContext = (
 }
 
 /** A one- or two-line summary of a verdict, for JUnit, CI annotations and the Markdown summary. */
-export interface Briefly {
+export interface VerdictSummary {
   readonly says: string
   /** The faults during the first proof, or a note that none was active. */
   readonly proofFaults?: string
 }
 
-export const briefly = (
+export const summarizeVerdict = (
   run: RunRecord | undefined,
   verdict: VerdictRecord,
   history: History,
-): Briefly => {
-  const findings = findingsOf(run, verdict, history)
+): VerdictSummary => {
+  const findings = buildReportInput(run, verdict, history)
   const says = headline(findings).sentence
   const [anomaly] = verdict.anomalies
   if (anomaly === undefined) return { says }
@@ -53,7 +53,7 @@ export const briefly = (
   if (faults.length === 0) return quiet === undefined ? { says } : { says, proofFaults: quiet }
   const names = faults.slice(0, FAULTS_MAX).map((fault) => fault.says)
   const left = faults.length - names.length
-  if (left > 0) names.push(`and ${counted(left, 'more fault')}`)
+  if (left > 0) names.push(`and ${pluralize(left, 'more fault')}`)
   return { says, proofFaults: `${heading}: ${names.join('; ')}` }
 }
 

@@ -7,7 +7,7 @@ import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
-import { duration, line, seconds, shown } from './text.ts'
+import { duration, formatValue, printableLine, seconds } from './text.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = ReturnType<typeof operationView>
@@ -85,20 +85,20 @@ export const operationAt = (history: History, index: number): Operation | undefi
 export const operationView = ({ invoke, completion, outcome }: Operation, width: number) => ({
   index: invoke.index,
   process: invoke.process as number,
-  f: line(invoke.f, 24),
-  key: invoke.key === undefined ? '' : line(String(invoke.key), 24),
+  f: printableLine(invoke.f, 24),
+  key: invoke.key === undefined ? '' : printableLine(String(invoke.key), 24),
   // A read is invoked with null; a write may complete without a value.
   value: valueText(completion?.value ?? invoke.value, width),
   outcome,
-  error: line(completion?.error ?? '', 80),
-  node: line(invoke.node ?? completion?.node ?? '', 24),
+  error: printableLine(completion?.error ?? '', 80),
+  node: printableLine(invoke.node ?? completion?.node ?? '', 24),
   fromNs: invoke.time,
   /** Undefined: it never completed. */
   toNs: completion?.time,
 })
 
 /** The columns of a table of operations, on the console and on the page. */
-export const operationHeads: readonly string[] = [
+export const operationHeaders: readonly string[] = [
   ...['time s', 'process', 'f', 'key', 'value', 'outcome', 'node', 'took'],
 ]
 
@@ -115,16 +115,16 @@ export const operationCells = (
 /** Formats a value. A transaction is shown as its micro-operations: `append x 1 · r y [1]`. */
 const valueText = (value: unknown, width: number): string => {
   const poll = formatPoll(value)
-  if (poll !== undefined) return line(poll, width)
+  if (poll !== undefined) return printableLine(poll, width)
   if (!Array.isArray(value) || value.length === 0 || !value.every(isMicroOperation))
-    return shown(value, width)
+    return formatValue(value, width)
   const each = Math.max(12, Math.floor(width / value.length))
   const steps = value.map(([f, key, argument]) => {
-    const target = `${line(f, 12)} ${typeof key === 'object' ? shown(key, 24) : line(String(key), 24)}`
+    const target = `${printableLine(f, 12)} ${typeof key === 'object' ? formatValue(key, 24) : printableLine(String(key), 24)}`
     if (f === 'w' && argument === null) return `${target} nil`
-    return argument == null ? target : `${target} ${shown(argument, each)}`
+    return argument == null ? target : `${target} ${formatValue(argument, each)}`
   })
-  return line(steps.join(' · '), width)
+  return printableLine(steps.join(' · '), width)
 }
 
 /** Accepts `[f, key, value]`, and also Elle's `["delete", key]` and `["rp", predicate, rows]`. */

@@ -10,7 +10,7 @@ import {
   readObservations,
   readSkippedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
-import { counted, line, seconds, shown } from './text.ts'
+import { formatValue, pluralize, printableLine, seconds } from './text.ts'
 
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
 export type FaultView = ReturnType<typeof faultView>
@@ -46,11 +46,16 @@ export const readRunEvents = (history: History): RunEvents => {
   const seen = readObservations(history)
   const skipped = readSkippedEpisodes(history).map(({ fault, episode, reason }) => ({
     name: faultName(fault, episode),
-    reason: line(reason),
+    reason: printableLine(reason),
   }))
   const leaders = seen.flatMap((one) =>
     one.kind === 'primaries' && Array.isArray(one.primaries)
-      ? [{ timeNs: one.time, leaders: one.primaries.map((node) => line(String(node), 40)) }]
+      ? [
+          {
+            timeNs: one.time,
+            leaders: one.primaries.map((node) => printableLine(String(node), 40)),
+          },
+        ]
       : [],
   )
   const recoveries = seen.flatMap((one) =>
@@ -63,18 +68,22 @@ export const readRunEvents = (history: History): RunEvents => {
     leaders,
     leaderChanges: leaderChanges(leaders, faults),
     phases: seen.flatMap((one) =>
-      one.kind === 'phase' ? [{ timeNs: one.time, phase: line(String(one.phase), 20) }] : [],
+      one.kind === 'phase'
+        ? [{ timeNs: one.time, phase: printableLine(String(one.phase), 20) }]
+        : [],
     ),
     recoveryMs: recoveries.at(-1),
     warnings: seen.flatMap((one) =>
-      one.kind === 'warning' ? [`${seconds(one.time, 1)} s: ${line(String(one.message))}`] : [],
+      one.kind === 'warning'
+        ? [`${seconds(one.time, 1)} s: ${printableLine(String(one.message))}`]
+        : [],
     ),
   }
 }
 
 /** `2 leader changes`, or that their number is unknown. */
 export const countLeaderChanges = ({ leaders, leaderChanges }: RunEvents): string =>
-  leaders.length > 0 ? counted(leaderChanges.length, 'leader change') : 'leader changes unknown'
+  leaders.length > 0 ? pluralize(leaderChanges.length, 'leader change') : 'leader changes unknown'
 
 /** `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
 export const describeLeaderChange = ({ timeNs, from, to, during }: LeaderChange): string =>
@@ -90,10 +99,12 @@ export const describeFault = ({ name, targets, planned, fromNs, healedNs }: Faul
 
 /** `partition #2`. Reports number episodes from 1; the history numbers them from 0. */
 const faultName = (fault: string, episode: number): string =>
-  `${line(fault, 40)} #${Number(episode) + 1}`
+  `${printableLine(fault, 40)} #${Number(episode) + 1}`
 
 const faultView = (episode: Episode, endNs: number) => {
-  const nodes = Array.isArray(episode.targets) ? episode.targets.map((t) => line(String(t))) : []
+  const nodes = Array.isArray(episode.targets)
+    ? episode.targets.map((t) => printableLine(String(t)))
+    : []
   const { installedAt, installMs, error } = episode
   return {
     name: faultName(episode.fault, episode.episode),
@@ -113,29 +124,29 @@ const faultView = (episode: Episode, endNs: number) => {
     toNs: episode.healedAt ?? endNs,
     evidence:
       describeEvidence(episode.evidence) ??
-      (error === undefined ? 'no evidence recorded' : `not installed: ${line(error)}`),
+      (error === undefined ? 'no evidence recorded' : `not installed: ${printableLine(error)}`),
     healEvidence: describeEvidence(episode.healEvidence) ?? '',
   }
 }
 
 const describeEvidence = (evidence: Episode['evidence']): string | undefined => {
   if (typeof evidence?.summary !== 'string') return undefined
-  return `${evidence.held ? '' : 'NOT SHOWN: '}${line(evidence.summary)}`
+  return `${evidence.held ? '' : 'NOT SHOWN: '}${printableLine(evidence.summary)}`
 }
 
 /** `isolate primary`; `halves, left n1 n2, right n3`: text fields first, the others with their names. */
 const describePlan = (plan: Json): string => {
   if (typeof plan !== 'object' || plan === null || Array.isArray(plan))
-    return typeof plan === 'string' ? line(plan, 80) : shown(plan, 80)
+    return typeof plan === 'string' ? printableLine(plan, 80) : formatValue(plan, 80)
   const texts: string[] = []
   const others: string[] = []
   for (const [name, value] of Object.entries(plan)) {
-    if (typeof value === 'string') texts.push(line(value, 40))
+    if (typeof value === 'string') texts.push(printableLine(value, 40))
     else if (Array.isArray(value) && value.every((item) => typeof item === 'string'))
-      others.push(`${line(name, 24)} ${line(value.join(' '), 60)}`)
-    else others.push(`${line(name, 24)} ${shown(value, 60)}`)
+      others.push(`${printableLine(name, 24)} ${printableLine(value.join(' '), 60)}`)
+    else others.push(`${printableLine(name, 24)} ${formatValue(value, 60)}`)
   }
-  return line([texts.join(' '), ...others].filter((part) => part !== '').join(', '), 120)
+  return printableLine([texts.join(' '), ...others].filter((part) => part !== '').join(', '), 120)
 }
 
 /** Ignores periods without a leader, so re-electing the same leader is not a change. */

@@ -2,17 +2,17 @@
 import chalk from 'chalk'
 import type { RunRow } from '../archive/row.ts'
 import { textTable } from './terminal.ts'
-import { count, duration, line } from './text.ts'
+import { duration, formatCount, printableLine } from './text.ts'
 
 /** The newest run first. @param width in columns */
 export const runsText = (rows: readonly RunRow[], width: number): readonly string[] => {
   const cells = rows.map(({ id, outcome, faults, counts, says }) => [
-    line(id, 128),
+    printableLine(id, 128),
     verdicts[outcome][0],
-    line(faults.join(', '), 200),
-    counts === undefined ? '' : count(counts.ok),
+    printableLine(faults.join(', '), 200),
+    counts === undefined ? '' : formatCount(counts.ok),
     counts?.p99Ms === undefined ? '' : duration(counts.p99Ms),
-    line(says, 200),
+    printableLine(says, 200),
   ])
   const heads = ['run', 'verdict', 'faults', 'ok', 'p99', 'found']
   const [head, ...lines] = textTable(heads, cells, { width, whole: 2 })

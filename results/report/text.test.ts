@@ -1,7 +1,7 @@
 import stringWidth from 'string-width'
 import { describe, expect, test } from 'vitest'
 import { textTable, wrap } from './terminal.ts'
-import { duration, line, shown } from './text.ts'
+import { duration, formatValue, printableLine } from './text.ts'
 
 /** No controls, no direction changes, no lone surrogates. */
 const SAFE = /^[^\p{C}\p{Zl}\p{Zp}]*$/u
@@ -30,29 +30,25 @@ describe('a value from a tested system', () => {
   test.each(hostile.map((value, at) => [at, value] as const))(
     'becomes one short printable line (%i)',
     (_, value) => {
-      const text = shown(value, 60)
+      const text = formatValue(value, 60)
       expect(text).toMatch(SAFE)
       expect(stringWidth(text)).toBeLessThan(180)
     },
   )
 
   test('reads as JSON when it is small', () => {
-    expect([[0, 1], 'a"b', null, { from: 1, to: [2] }, true].map((value) => shown(value))).toEqual([
-      '[0, 1]',
-      '"a\\"b"',
-      'null',
-      '{from: 1, to: [2]}',
-      'true',
-    ])
+    expect(
+      [[0, 1], 'a"b', null, { from: 1, to: [2] }, true].map((value) => formatValue(value)),
+    ).toEqual(['[0, 1]', '"a\\"b"', 'null', '{from: 1, to: [2]}', 'true'])
   })
 
   test('shows its full size when it is truncated', () => {
-    expect(shown('x'.repeat(1_000_000), 40)).toMatch(/^"x+…"… 1,000,000 characters$/)
-    expect(shown([...Array(4021).keys()], 34)).toBe('[0, 1, 2, 3, 4, 5, …] 4,021 items')
+    expect(formatValue('x'.repeat(1_000_000), 40)).toMatch(/^"x+…"… 1,000,000 characters$/)
+    expect(formatValue([...Array(4021).keys()], 34)).toBe('[0, 1, 2, 3, 4, 5, …] 4,021 items')
   })
 
   test('shows control characters as escapes', () => {
-    expect(line('a\u001b[31m\nb\u202e')).toBe('a\\u001b[31m\\nb\\u202e')
+    expect(printableLine('a\u001b[31m\nb\u202e')).toBe('a\\u001b[31m\\nb\\u202e')
   })
 })
 

@@ -5,7 +5,7 @@
  */
 
 /** Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size. */
-export const shown = (value: unknown, max = 60): string => {
+export const formatValue = (value: unknown, max = 60): string => {
   if (typeof value === 'string') return quoted(value, max)
   if (Array.isArray(value)) return list(value, max)
   if (typeof value === 'object' && value !== null) return record(value, max)
@@ -13,17 +13,18 @@ export const shown = (value: unknown, max = 60): string => {
 }
 
 /** Turns untrusted text (an error, a summary, a name) into one printable line of at most `max` characters. */
-export const line = (text: string, max = 500): string => clip(printable(cut(text, max)), max)
+export const printableLine = (text: string, max = 500): string =>
+  clip(printable(cut(text, max)), max)
 
 /** How many spaces a line of a proof begins with. */
 export const indentOf = (text: string): number => /^ {0,40}/.exec(text)![0].length
 
 /** 4021 → `4,021`. */
-export const count = (n: number): string => n.toLocaleString('en-US')
+export const formatCount = (n: number): string => n.toLocaleString('en-US')
 
 /** `1 fault`, `6 faults`, `no faults`. */
-export const counted = (n: number, noun: string, plural = `${noun}s`): string =>
-  `${n === 0 ? 'no' : count(n)} ${n === 1 ? noun : plural}`
+export const pluralize = (n: number, noun: string, plural = `${noun}s`): string =>
+  `${n === 0 ? 'no' : formatCount(n)} ${n === 1 ? noun : plural}`
 
 /** Nanoseconds since the run began as seconds: `14.203`. */
 export const seconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
@@ -36,7 +37,7 @@ export const duration = (ms: number): string => {
 }
 
 /** `a`, `a and b`, `a, b and c`. */
-export const listed = (items: readonly string[]): string =>
+export const formatList = (items: readonly string[]): string =>
   new Intl.ListFormat('en-GB').format(items)
 
 /** Control, invisible and bidirectional characters, lone surrogates, and line separators. */
@@ -63,7 +64,7 @@ const clip = (text: string, max: number): string => {
 }
 
 const quoted = (text: string, max: number): string => {
-  const size = text.length > max ? `… ${count(text.length)} characters` : ''
+  const size = text.length > max ? `… ${formatCount(text.length)} characters` : ''
   const room = Math.max(8, max - size.length - 2)
   const part = printable(cut(text, room).replaceAll(/["\\]/g, '\\$&'))
   return `"${clip(part, room)}"${size}`
@@ -80,14 +81,14 @@ const list = (items: readonly unknown[], max: number): string => {
     room -= part.length + 2
   }
   if (parts.length === items.length) return `[${parts.join(', ')}]`
-  return `[${[...parts, '…'].join(', ')}] ${count(items.length)} items`
+  return `[${[...parts, '…'].join(', ')}] ${formatCount(items.length)} items`
 }
 
 /** Formats a nested value in at most half the width. At the minimum width objects become `…`, which bounds the recursion. */
 const inner = (item: unknown, room: number, max: number): string =>
   max <= NARROWEST && typeof item === 'object' && item !== null
     ? '…'
-    : shown(item, Math.max(NARROWEST, Math.min(room, max >> 1)))
+    : formatValue(item, Math.max(NARROWEST, Math.min(room, max >> 1)))
 
 const NARROWEST = 8
 
@@ -95,7 +96,7 @@ const record = (value: object, max: number): string => {
   const parts: string[] = []
   let room = max - 2
   for (const [name, item] of Object.entries(value)) {
-    const part = `${line(name, 24)}: ${inner(item, room, max)}`
+    const part = `${printableLine(name, 24)}: ${inner(item, room, max)}`
     if (part.length + 2 > room) return `{${[...parts, '…'].join(', ')}}`
     parts.push(part)
     room -= part.length + 2

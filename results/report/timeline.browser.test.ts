@@ -4,14 +4,14 @@ import { type EventInput, History, HistoryBuilder } from '../../checkers/core/hi
 import { htmlReport } from './html.ts'
 import { sampleRun } from './sample.test-helper.ts'
 import { reportBrowser } from './testing/browser.ts'
-import { patience } from './testing/chromium.ts'
+import { pollOptions } from './testing/chromium.ts'
 import { recordedRun } from './testing/recorded-runs.ts'
 
 const open = reportBrowser()
 
 /** Waits until the timeline is drawn. */
 const drawn = (page: Page) =>
-  page.waitForSelector('.timeline-frame canvas[style*="height"]', patience)
+  page.waitForSelector('.timeline-frame canvas[style*="height"]', pollOptions)
 
 const details = (page: Page) => page.locator('.timeline .selected')
 const status = (page: Page) => page.textContent('.timeline-tools [role=status]')
@@ -45,8 +45,8 @@ describe('the timeline of a violating run of Redis', () => {
     const { page, complaints } = await open(html)
     await drawn(page)
     await page.click('.to-violation')
-    await expect.poll(() => details(page).textContent(), patience).toContain('proves')
-    await expect.poll(() => fragment(page), patience).toMatch(/op=\d+/)
+    await expect.poll(() => details(page).textContent(), pollOptions).toContain('proves')
+    await expect.poll(() => fragment(page), pollOptions).toMatch(/op=\d+/)
     const op = Number(/op=(\d+)/.exec(fragment(page))![1])
     expect(violating.verdict.anomalies.some(({ ops }) => ops.includes(op))).toBe(true)
     const { invoke, completion } = [...violating.history.operations()].find(
@@ -87,24 +87,24 @@ describe('the timeline of a violating run of Redis', () => {
       return [Number(fields.get('from')), Number(fields.get('to'))] as const
     }
     for (const key of ['+', '+', 'ArrowRight']) await page.keyboard.press(key)
-    await expect.poll(() => window()[0], patience).toBeGreaterThan(0)
+    await expect.poll(() => window()[0], pollOptions).toBeGreaterThan(0)
     const [from, to] = window()
     await page.keyboard.press('-')
-    await expect.poll(() => window()[1] - window()[0], patience).toBeCloseTo(2 * (to - from), 3)
+    await expect.poll(() => window()[1] - window()[0], pollOptions).toBeCloseTo(2 * (to - from), 3)
     await page.keyboard.press('Enter')
-    await expect.poll(() => details(page).count(), patience).toBe(1)
+    await expect.poll(() => details(page).count(), pollOptions).toBe(1)
     const chosen = () => details(page).locator('h3').innerText()
     const first = await chosen()
     await page.keyboard.press('N')
-    await expect.poll(chosen, patience).not.toBe(first)
+    await expect.poll(chosen, pollOptions).not.toBe(first)
     const live = page.locator('.timeline [aria-live=polite]')
     expect(await live.textContent()).toContain((await chosen()).split(' ')[0])
     await page.keyboard.press('P')
-    await expect.poll(chosen, patience).toBe(first)
+    await expect.poll(chosen, pollOptions).toBe(first)
     await page.keyboard.press('Escape')
-    await expect.poll(() => details(page).count(), patience).toBe(0)
+    await expect.poll(() => details(page).count(), pollOptions).toBe(0)
     await page.keyboard.press('0')
-    await expect.poll(() => fragment(page), patience).toBe('')
+    await expect.poll(() => fragment(page), pollOptions).toBe('')
     expect(complaints).toEqual([])
     await page.close()
   })
@@ -115,22 +115,28 @@ describe('the timeline of a violating run of Redis', () => {
     const all = [...violating.history.operations()]
     const failed = all.filter(({ outcome }) => outcome === 'fail').length
     const of = ` of ${all.length.toLocaleString('en-US')} operations`
-    await expect.poll(() => status(page), patience).toBe(`${failed.toLocaleString('en-US')}${of}`)
-    await expect.poll(() => inked(page, 'ok'), patience).toBe(0)
+    await expect
+      .poll(() => status(page), pollOptions)
+      .toBe(`${failed.toLocaleString('en-US')}${of}`)
+    await expect.poll(() => inked(page, 'ok'), pollOptions).toBe(0)
     await page.click('text=Show all')
     const error = all.find(({ completion }) => completion?.error !== undefined)!.completion!.error!
     await page.fill('.timeline-tools .search', error.slice(0, 12).toUpperCase())
     const having = all.filter(({ completion }) =>
       completion?.error?.toLowerCase().includes(error.slice(0, 12).toLowerCase()),
     ).length
-    await expect.poll(() => status(page), patience).toBe(`${having.toLocaleString('en-US')}${of}`)
+    await expect
+      .poll(() => status(page), pollOptions)
+      .toBe(`${having.toLocaleString('en-US')}${of}`)
     const { index } = all[0]!.invoke
     await page.fill('.timeline-tools .search', `#${index}`)
-    await expect.poll(() => status(page), patience).toBe(`1${of}`)
+    await expect.poll(() => status(page), pollOptions).toBe(`1${of}`)
     await page.click('.visible-operations summary')
-    await expect.poll(() => page.locator('.visible-operations tbody tr').count(), patience).toBe(1)
+    await expect
+      .poll(() => page.locator('.visible-operations tbody tr').count(), pollOptions)
+      .toBe(1)
     await page.click('.visible-operations tbody button')
-    await expect.poll(() => details(page).innerText(), patience).toContain(`#${index} `)
+    await expect.poll(() => details(page).innerText(), pollOptions).toContain(`#${index} `)
     expect(complaints).toEqual([])
     await page.close()
   })
@@ -142,7 +148,7 @@ describe('the timeline of a violating run of Redis', () => {
     const [from, to] = [invoke.time / 1e9 - 0.05, invoke.time / 1e9 + 0.05]
     const { page, complaints } = await open(html, { address: `#process=0&from=${from}&to=${to}` })
     await drawn(page)
-    await expect.poll(() => status(page), patience).toContain(' of ')
+    await expect.poll(() => status(page), pollOptions).toContain(' of ')
     const canvas = page.locator('.timeline-frame canvas')
     await canvas.scrollIntoViewIfNeeded()
     const box = (await canvas.boundingBox())!
@@ -151,10 +157,10 @@ describe('the timeline of a violating run of Redis', () => {
     const middle = box.x + 104 + (box.width - 104) / 2 + 1
     await page.mouse.move(middle, row)
     await expect
-      .poll(() => page.locator('.tip').innerText(), patience)
+      .poll(() => page.locator('.tip').innerText(), pollOptions)
       .toContain(`#${invoke.index}, process 0`)
     await page.mouse.click(middle, row)
-    await expect.poll(() => details(page).innerText(), patience).toContain(`#${invoke.index} `)
+    await expect.poll(() => details(page).innerText(), pollOptions).toContain(`#${invoke.index} `)
     const window = () => {
       const fields = new URLSearchParams(fragment(page).slice(1))
       return Number(fields.get('to')) - Number(fields.get('from'))
@@ -164,10 +170,10 @@ describe('the timeline of a violating run of Redis', () => {
     await page.mouse.down()
     await page.mouse.move(middle - 200, row, { steps: 3 })
     await page.mouse.up()
-    await expect.poll(begins, patience).toBeGreaterThan(from + 0.02)
+    await expect.poll(begins, pollOptions).toBeGreaterThan(from + 0.02)
     expect(window()).toBeCloseTo(0.1, 6)
     await page.mouse.wheel(0, -300)
-    await expect.poll(window, patience).toBeLessThan(0.09)
+    await expect.poll(window, pollOptions).toBeLessThan(0.09)
     const map = (await page.locator('.minimap').boundingBox())!
     await page.mouse.move(map.x + map.width / 4, map.y + 10)
     await page.mouse.down()
@@ -176,7 +182,7 @@ describe('the timeline of a violating run of Redis', () => {
     // The minimap starts at the first operation.
     const [first] = violating.history.operations()
     const lastNs = violating.history.columns.time.at(-1)!
-    await expect.poll(window, patience).toBeCloseTo((lastNs - first!.invoke.time) / 4e9, 1)
+    await expect.poll(window, pollOptions).toBeCloseTo((lastNs - first!.invoke.time) / 4e9, 1)
     expect(complaints).toEqual([])
     await page.close()
   })
@@ -195,7 +201,7 @@ describe('the timeline of a violating run of Redis', () => {
     expect(tip).toMatch(/a probe was dropped on 10 of 10 cut links/)
     await page.mouse.down()
     await page.mouse.up()
-    await expect.poll(() => details(page).innerText(), patience).toContain('evidence of healing')
+    await expect.poll(() => details(page).innerText(), pollOptions).toContain('evidence of healing')
     expect(complaints).toEqual([])
     await page.close()
   })
@@ -209,7 +215,7 @@ test.each(['light', 'dark'] as const)(
     })
     await drawn(page)
     for (const colour of ['ok', 'fail', 'info', 'leader', 'bad'])
-      await expect.poll(() => inked(page, colour), patience).toBeGreaterThan(20)
+      await expect.poll(() => inked(page, colour), pollOptions).toBeGreaterThan(20)
     expect(complaints).toEqual([])
     await page.close()
   },
@@ -238,7 +244,7 @@ test('hostile values are rendered as text, truncated if large, and still searcha
   expect(told).toContain('1,000,006 characters')
   expect(told).toContain('\\u202eRTL שלום 😀 \\u0000 \\ud83d')
   await page.fill('.timeline-tools .search', 'NEEDLE')
-  await expect.poll(() => status(page), patience).toBe('1 of 3 operations')
+  await expect.poll(() => status(page), pollOptions).toBe('1 of 3 operations')
   expect(await page.locator('img').count()).toBe(0)
   expect(await page.title()).not.toBe('owned')
   expect(complaints).toEqual([])
@@ -256,7 +262,7 @@ test('a truncated report draws the readable operations and says how many are mis
   expect(await page.title()).toMatch(/^VALID/)
   const missing = await page.textContent('#timeline .damage')
   expect(missing).toMatch(/^[\d,]+ of [\d,]+ operations cannot be read: /)
-  await expect.poll(() => inked(page, 'ok'), patience).toBeGreaterThan(1000)
+  await expect.poll(() => inked(page, 'ok'), pollOptions).toBeGreaterThan(1000)
   await page.close()
 })
 
@@ -278,12 +284,12 @@ test('the report of a million operations is under 40 MB and can be searched and 
   const { page, complaints } = await open(html)
   await drawn(page)
   expect(await status(page)).toBe('1,000,000 operations')
-  await expect.poll(() => inked(page, 'ok'), patience).toBeGreaterThan(1000)
+  await expect.poll(() => inked(page, 'ok'), pollOptions).toBeGreaterThan(1000)
   await page.fill('.timeline-tools .search', '777777')
-  await expect.poll(() => status(page), patience).toBe('1 of 1,000,000 operations')
+  await expect.poll(() => status(page), pollOptions).toBe('1 of 1,000,000 operations')
   await page.focus('.timeline-frame')
   await page.keyboard.press('n')
-  await expect.poll(() => details(page).innerText(), patience).toMatch(/input\s+777777/)
+  await expect.poll(() => details(page).innerText(), pollOptions).toMatch(/input\s+777777/)
   expect(complaints).toEqual([])
   await page.close()
 })

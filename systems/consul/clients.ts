@@ -9,7 +9,7 @@ import {
   type RegisterCall,
   type SetCall,
 } from '../../harness/index.ts'
-import { clientOn, onRegisters, onSet, parseWhole, readFirst } from '../shared/clients.ts'
+import { clientOn, onRegisters, onSet, parseInteger, readFirst } from '../shared/clients.ts'
 import { Api, decode, type Entry } from './api.ts'
 import { classifyError } from './errors.ts'
 
@@ -41,7 +41,7 @@ export const openSet = async ({ node, options }: ClientContext): Promise<Client<
   const elements = onSet({
     read: async (signal) => {
       const { found } = await api.read<string>('set/?keys', signal)
-      return found.map((key) => parseWhole(key.slice('set/'.length)))
+      return found.map((key) => parseInteger(key.slice('set/'.length)))
     },
     add: (element, signal) => api.put(`/v1/kv/set/${element}`, undefined, signal),
   })
@@ -50,4 +50,4 @@ export const openSet = async ({ node, options }: ClientContext): Promise<Client<
 
 /** Returns null for a register that was never written. */
 const valueIn = (entry: Entry | undefined): number | null =>
-  entry === undefined ? null : parseWhole(decode(entry.Value))
+  entry === undefined ? null : parseInteger(decode(entry.Value))

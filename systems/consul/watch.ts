@@ -10,7 +10,7 @@ import {
   type WatchCall,
 } from '../../harness/index.ts'
 import { clientOn } from '../shared/clients.ts'
-import { changesIn, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
+import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
 import { Api } from './api.ts'
 import { classifyError } from './errors.ts'
 
@@ -53,7 +53,7 @@ const follow = async (api: Api, watch: Watch, start: number): Promise<void> => {
       const { found, index } = await api.read(`${PREFIX}?recurse&index=${last}`, never)
       const changed = found.filter(({ ModifyIndex }) => ModifyIndex > last)
       for (const { Key, ModifyIndex } of changed.toSorted((a, b) => a.ModifyIndex - b.ModifyIndex))
-        watch.report(ModifyIndex, changesIn(Key.slice(PREFIX.length)))
+        watch.report(ModifyIndex, decodeChanges(Key.slice(PREFIX.length)))
       last = index
       await setTimeout(PAUSE_MS)
     }

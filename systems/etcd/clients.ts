@@ -3,7 +3,7 @@
  * fails. A set has one key for each element, and one range request reads all of them.
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
-import { clientOn, onRegisters, onSet, parseWhole, wholeOrNull } from '../shared/clients.ts'
+import { clientOn, integerOrNull, onRegisters, onSet, parseInteger } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { decode, encode, Gateway, type RangeReply, type TxnReply } from './gateway.ts'
 
@@ -84,9 +84,9 @@ const compareAndSet = (key: string, from: number, to: number): object => ({
 export const registerValue = (reply: RangeReply | undefined): number | null => {
   if (reply === undefined) throw new Error('the answer lacks the range that was asked for')
   const value = reply.kvs?.[0]?.value
-  return wholeOrNull(value && decode(value))
+  return integerOrNull(value && decode(value))
 }
 
 /** Extracts the set's elements from a range response. */
 export const elementsOf = (reply: RangeReply): readonly number[] =>
-  (reply.kvs ?? []).map(({ key }) => parseWhole(decode(key).split(SET_PREFIX)[1]))
+  (reply.kvs ?? []).map(({ key }) => parseInteger(decode(key).split(SET_PREFIX)[1]))

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Peer } from '../../harness/index.ts'
 import { elementsOf, registerValue } from './clients.ts'
 import { encode } from './gateway.ts'
-import { saysItLeads, unready } from './health.ts'
+import { claimsLeadership, unready } from './health.ts'
 import system from './index.ts'
 import { memberList } from './membership.ts'
 
@@ -122,10 +122,10 @@ describe('an etcd member', () => {
   const three = ['1', '2', '3'].map((ID) => ({ ID, clientURLs: [`http://n${ID}`] }))
 
   it('is the leader when it reports its own ID as the leader', () => {
-    expect(saysItLeads({ header, leader: '1' })).toBe(true)
-    expect(saysItLeads({ header, leader: '2' })).toBe(false)
+    expect(claimsLeadership({ header, leader: '1' })).toBe(true)
+    expect(claimsLeadership({ header, leader: '2' })).toBe(false)
     // Fields that are zero are absent: a member without a leader must not match a missing id.
-    expect(saysItLeads({ header: {} })).toBe(false)
+    expect(claimsLeadership({ header: {} })).toBe(false)
   })
 
   it('is ready when it knows a leader and all members', () => {

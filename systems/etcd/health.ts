@@ -20,14 +20,14 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
   findPrimaries(nodes, async (node) =>
-    saysItLeads(await ask(node, { limitMs: STATUS_LIMIT_MS, signal }, status)),
+    claimsLeadership(await ask(node, { limitMs: STATUS_LIMIT_MS, signal }, status)),
   )
 
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(CLIENT_PORT), '/version', signal)
 
 /** Whether a member reports itself as the leader. */
-export const saysItLeads = ({ leader, header }: StatusReply): boolean =>
+export const claimsLeadership = ({ leader, header }: StatusReply): boolean =>
   leader !== undefined && leader === header.member_id
 
 /** Why a member is not ready; undefined if it is. */

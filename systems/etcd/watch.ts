@@ -3,7 +3,7 @@
  * for each message of the watch.
  */
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
-import { clientOn, parseWhole } from '../shared/clients.ts'
+import { clientOn, parseInteger } from '../shared/clients.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
 import { HttpConnection } from '../shared/http.ts'
 import { onWatchedKeys, Watch } from '../shared/watches.ts'
@@ -48,7 +48,7 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
     write: (changes, signal) => write(session, changes, signal),
     read: async (signal) => {
       const reply = await session.range({ ...range, count_only: true }, signal)
-      return parseWhole((reply as unknown as Header).header.revision)
+      return parseInteger((reply as unknown as Header).header.revision)
     },
     open: async (from, progress, signal) => {
       const watch = await startWatch(context, { from, progress }, signal)
@@ -81,7 +81,7 @@ const write = async (
   )
   return made.length === 0
     ? { changes: made }
-    : { changes: made, revision: parseWhole(header.revision) }
+    : { changes: made, revision: parseInteger(header.revision) }
 }
 
 /** Returns when the server has created the watch. */
@@ -104,7 +104,7 @@ const startWatch = async (
       message = (await messages.next()).value
     }
     // Without a start revision, the watch begins after the revision of this message.
-    const watch = new Watch(from ?? parseWhole(message.header.revision) + 1, close)
+    const watch = new Watch(from ?? parseInteger(message.header.revision) + 1, close)
     void follow(watch, messages).finally(close)
     return watch
   } catch (error) {
@@ -134,7 +134,7 @@ const follow = async (watch: Watch, messages: AsyncIterable<Message>): Promise<v
   try {
     for await (const message of messages) {
       if (message.compact_revision !== undefined)
-        watch.endCompacted(parseWhole(message.compact_revision))
+        watch.endCompacted(parseInteger(message.compact_revision))
       else if (message.canceled) throw new EtcdError(message.cancel_reason ?? 'watch canceled')
       else report(watch, message)
     }
@@ -146,13 +146,13 @@ const follow = async (watch: Watch, messages: AsyncIterable<Message>): Promise<v
 
 /** Groups events by revision, because one message may contain several transactions. */
 const report = (watch: Watch, { header, events = [] }: Message): void => {
-  if (events.length === 0) watch.report(parseWhole(header.revision))
+  if (events.length === 0) watch.report(parseInteger(header.revision))
   let changes: WatchedChange[] = []
   events.forEach(({ type, kv }, at) => {
     const name = decode(kv.key).slice(PREFIX.length)
-    changes.push([name, type === 'DELETE' ? null : parseWhole(decode(kv.value ?? ''))])
+    changes.push([name, type === 'DELETE' ? null : parseInteger(decode(kv.value ?? ''))])
     if (events[at + 1]?.kv.mod_revision === kv.mod_revision) return
-    watch.report(parseWhole(kv.mod_revision), changes)
+    watch.report(parseInteger(kv.mod_revision), changes)
     changes = []
   })
 }

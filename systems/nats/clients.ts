@@ -6,11 +6,11 @@
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
 import {
   clientOn,
+  integerOrNull,
   onRegisters,
   onSet,
-  parseWhole,
+  parseInteger,
   readFirst,
-  wholeOrNull,
 } from '../shared/clients.ts'
 import { Connection } from './connection.ts'
 import { classifyError } from './errors.ts'
@@ -31,11 +31,11 @@ export const openRegister = async (context: ClientContext): Promise<Client<Regis
       ? lastAnywhere(connection, subject)
       : (await lastAtLeader(connection, subject))?.text
   const registers = onRegisters({
-    read: async (key) => wholeOrNull(await readText(subjectOf(key))),
+    read: async (key) => integerOrNull(await readText(subjectOf(key))),
     write: (key, value) => publish(connection, subjectOf(key), String(value)),
     compareAndSet: async (key, from, to) => {
       const last = await readFirst(lastAtLeader(connection, subjectOf(key)))
-      const saw = wholeOrNull(last?.text)
+      const saw = integerOrNull(last?.text)
       if (saw === from) await publish(connection, subjectOf(key), String(to), last!.sequence)
       return saw
     },
@@ -46,7 +46,7 @@ export const openRegister = async (context: ClientContext): Promise<Client<Regis
 export const openSet = async ({ node }: ClientContext): Promise<Client<SetCall>> => {
   const connection = await Connection.open(node)
   const elements = onSet({
-    read: async () => (await consumeAll(connection, SET_SUBJECT)).map(parseWhole),
+    read: async () => (await consumeAll(connection, SET_SUBJECT)).map(parseInteger),
     add: (element) => publish(connection, SET_SUBJECT, String(element)),
   })
   return clientOn(connection, elements, classifyError)

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { clusterUnready, type Said, streamUnready } from './health.ts'
+import { clusterUnready, type ServerReport, streamUnready } from './health.ts'
 
 /** Builds a server's report about the cluster and, optionally, the stream. */
 const said = (
   name: string,
   meta: string | undefined,
   stream?: { readonly leader?: string; readonly current?: readonly string[] },
-): Said => {
+): ServerReport => {
   const others = ['n1', 'n2', 'n3'].filter((other) => other !== name)
   const replicas = others.map((other) => ({
     name: other,
@@ -42,7 +42,7 @@ describe('a NATS cluster', () => {
 })
 
 describe('a stream', () => {
-  const views = (...leaders: readonly (string | undefined)[]): Said[] =>
+  const views = (...leaders: readonly (string | undefined)[]): ServerReport[] =>
     leaders.map((leader, n) => said(`n${n + 1}`, 'n1', leader === undefined ? {} : { leader }))
 
   it('is ready when a majority agrees on a leader whose replicas are up to date', () => {

@@ -63,13 +63,13 @@ interface StreamState {
 }
 
 /** A server's name and reported state. */
-export interface Said {
+export interface ServerReport {
   readonly name: string
   readonly state: ServerState
 }
 
 /** Why the cluster is not ready; undefined if it is. */
-export const clusterUnready = (states: readonly Said[]): string | undefined => {
+export const clusterUnready = (states: readonly ServerReport[]): string | undefined => {
   const [first] = states
   // The size matters only for placing a new stream. After a full restart, 2.9 may report a wrong size forever.
   const isNew = states.every(({ state }) => streamOf(state) === undefined)
@@ -84,7 +84,7 @@ export const clusterUnready = (states: readonly Said[]): string | undefined => {
 }
 
 /** Why the stream is not ready; undefined if it is. */
-export const streamUnready = (states: readonly Said[]): string | undefined => {
+export const streamUnready = (states: readonly ServerReport[]): string | undefined => {
   const views = states.flatMap(({ name, state }) => {
     const stream = streamOf(state)
     return stream === undefined ? [] : [{ ...stream.cluster, name }]

@@ -10,7 +10,7 @@ import {
   type LogCall,
   type LogPoll,
 } from '../../harness/index.ts'
-import { clientOn, parseWhole } from '../shared/clients.ts'
+import { clientOn, parseInteger } from '../shared/clients.ts'
 import { Connection } from './connection.ts'
 import { classifyError } from './errors.ts'
 import { createConsumer, createGroup, LOG_SUBJECT, nextMessages, publish } from './stream.ts'
@@ -29,7 +29,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
       if (messages.length > 0) replies.set(partition, messages.at(-1)!.reply)
       return [
         partition,
-        messages.map(({ number, text }) => [number, parseWhole(text)] as const),
+        messages.map(({ number, text }) => [number, parseInteger(text)] as const),
       ] as const
     })
     return Object.fromEntries(await Promise.all(polled))

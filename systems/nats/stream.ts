@@ -259,7 +259,7 @@ export const countUnacknowledged = async (connection: Connection): Promise<numbe
 }
 
 /** The sequence number of the last message, according to the stream's leader. */
-export const lastNumber = async (connection: Connection): Promise<number> => {
+export const lastSequence = async (connection: Connection): Promise<number> => {
   const { state } = await ask<{ readonly state: { readonly last_seq: number } }>(
     connection,
     `$JS.API.STREAM.INFO.${STREAM}`,

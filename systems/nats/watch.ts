@@ -10,7 +10,7 @@ import { clientOn } from '../shared/clients.ts'
 import { onWatchedKeys, Watch } from '../shared/watches.ts'
 import { Connection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { LOAD_SUBJECT, lastNumber, publish, pushFrom, WATCH_SUBJECT } from './stream.ts'
+import { LOAD_SUBJECT, lastSequence, publish, pushFrom, WATCH_SUBJECT } from './stream.ts'
 
 /** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
@@ -22,8 +22,8 @@ export const openWatch = async ({ node }: ClientContext): Promise<Client<WatchCa
       const revision = await publish(connection, WATCH_SUBJECT, JSON.stringify(changes))
       return { changes, revision }
     },
-    read: () => lastNumber(connection),
-    open: async (from) => startWatch(connection, from ?? (await lastNumber(connection)) + 1),
+    read: () => lastSequence(connection),
+    open: async (from) => startWatch(connection, from ?? (await lastSequence(connection)) + 1),
     load: () => publish(connection, LOAD_SUBJECT, ''),
   })
   return clientOn(connection, perform, classifyError)

@@ -5,7 +5,7 @@
 import type { OpenTarget, Protocol, ReadWriteCall, Target } from '../../harness/index.ts'
 import { openRegister, openSet } from '../etcd/clients.ts'
 import { encode, type RangeReply, type StatusReply } from '../etcd/gateway.ts'
-import { ask, saysItLeads, wallTime } from '../etcd/health.ts'
+import { ask, claimsLeadership, wallTime } from '../etcd/health.ts'
 import { openListAppend } from '../etcd/list-append.ts'
 
 const ASK_MS = 500
@@ -38,7 +38,7 @@ export default {
   },
   isPrimary: ({ node }, signal) =>
     ask(node, { limitMs: ASK_MS, signal }, async (gateway, limit) =>
-      saysItLeads(await gateway.call<StatusReply>('/v3/maintenance/status', {}, limit)),
+      claimsLeadership(await gateway.call<StatusReply>('/v3/maintenance/status', {}, limit)),
     ),
   wallTime: ({ node, cluster }, signal) => wallTime(node, cluster, signal),
 } satisfies Protocol

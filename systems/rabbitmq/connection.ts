@@ -1,7 +1,7 @@
 /** A connection to one node. The driver never retries or reconnects. */
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
-import { inTime } from '../shared/health.ts'
+import { withTimeout } from '../shared/health.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
 /** Shorter than the time limit of operations, so that a failure to connect is recognized as one. */
@@ -17,7 +17,7 @@ export class Connection {
   static async open(node: ClusterNode): Promise<Connection> {
     const socket = new AbortController()
     try {
-      return await inTime(
+      return await withTimeout(
         { limitMs: OPEN_LIMIT_MS },
         () => socket.abort(),
         async () => {

@@ -11,7 +11,7 @@ import {
   type LogCall,
   type LogPoll,
 } from '../../harness/index.ts'
-import { clientOn, messageOf, type Perform, parseWhole } from '../shared/clients.ts'
+import { clientOn, messageOf, type Perform, parseInteger } from '../shared/clients.ts'
 import { Connection } from './connection.ts'
 import { classifyError } from './errors.ts'
 
@@ -105,9 +105,9 @@ class Consumer {
     if (this.isCancelled) throw new Error('the broker cancelled the consumer')
     const messages: Record<string, (readonly [number, number])[]> = {}
     for (const [partition, message] of this.received) {
-      const offset = parseWhole(message.properties.headers?.['x-stream-offset'])
+      const offset = parseInteger(message.properties.headers?.['x-stream-offset'])
       messages[partition] ??= []
-      messages[partition].push([offset, parseWhole(message.content.toString())])
+      messages[partition].push([offset, parseInteger(message.content.toString())])
       // Each acknowledgement lets the broker send one more message.
       this.channel.ack(message)
     }

@@ -5,7 +5,7 @@ import { fileContentsWith } from '../../checkers/data-types/file-contents.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
 import readYourWrites from '../../checkers/weak-consistency/read-your-writes.ts'
 import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
-import { complaints, drawRun, playRun, targetsOf } from '../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../harness/testing/trials.ts'
 
 test.each([
   'zookeeper-like',
@@ -17,7 +17,7 @@ test.each([
   'outbox',
   'saga',
 ])('the correct build of %s keeps its promises', async (system) => {
-  expect(await complaints(targetsOf(system, 4)({}), 6)).toEqual([])
+  expect(await listInvalidRuns(huntFactory(system, 4)({}), 6)).toEqual([])
 })
 
 const play = (
@@ -26,8 +26,8 @@ const play = (
   options: OptionTexts,
   ...episodes: PlannedEpisode[]
 ) =>
-  playRun({
-    ...drawRun(targetsOf(system, 2)(options, { workload }), 1),
+  simulateRun({
+    ...drawRun(huntFactory(system, 2)(options, { workload }), 1),
     rate: 100,
     concurrency: workload === 'sessions' ? 3 : 10,
     placement: 'spread',

@@ -92,12 +92,12 @@ export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
   }
 }
 
-/** The number in a register; null when there is none. @throws as `parseWhole` */
-export const wholeOrNull = (found: unknown): number | null =>
-  found === undefined || found === null ? null : parseWhole(found)
+/** The number in a register; null when there is none. @throws as `parseInteger` */
+export const integerOrNull = (found: unknown): number | null =>
+  found === undefined || found === null ? null : parseInteger(found)
 
 /** Parses an integer that a system returned, possibly as text. @throws MalformedAnswer for any other value */
-export const parseWhole = (found: unknown): number => {
+export const parseInteger = (found: unknown): number => {
   // `Number` would also accept blanks and "0x1f". A numeric column of SQL may add zeros.
   const value = typeof found === 'string' && /^-?\d+(\.0+)?$/.test(found) ? Number(found) : found
   if (!Number.isSafeInteger(value)) throw new MalformedAnswer(found, 'an integer')

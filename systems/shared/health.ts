@@ -8,7 +8,7 @@ export interface Limits {
 }
 
 /** Runs `work` with a timeout. On timeout it calls `stop` and throws, even if the driver ignores the signal. */
-export const inTime = async <T>(
+export const withTimeout = async <T>(
   { limitMs, signal }: Limits,
   stop: () => void,
   work: (signal: AbortSignal) => Promise<T>,
@@ -45,7 +45,7 @@ export const withConnection = async <C extends { close(): unknown }, T>(
     )
   }
   try {
-    return await inTime(limits, close, async (signal) => work(await opened, signal))
+    return await withTimeout(limits, close, async (signal) => work(await opened, signal))
   } finally {
     close()
   }

@@ -1,6 +1,6 @@
 /** What the clients of all queues share. */
 import { type Cluster, monotonicMs, type QueueCall } from '../../harness/index.ts'
-import { type Perform, parseWhole } from './clients.ts'
+import { type Perform, parseInteger } from './clients.ts'
 
 /** The operations that a queue offers. */
 export interface Queue {
@@ -21,7 +21,7 @@ export const onQueue =
     const message = await queue.receive()
     if (message === undefined) return confirmEmpty(cluster, await queue.count(signal))
     heldSince.delete(cluster)
-    const element = parseWhole(message.text)
+    const element = parseInteger(message.text)
     // Return right after acknowledging: a message that is acknowledged but not returned would look lost.
     message.acknowledge()
     return element

@@ -11,7 +11,7 @@ import {
   type WatchNotice,
   type WatchValue,
 } from '../../harness/index.ts'
-import { type Perform, parseWhole } from './clients.ts'
+import { type Perform, parseInteger } from './clients.ts'
 
 /** An open watch, with the notifications that it received since the last call. */
 export class Watch {
@@ -121,11 +121,11 @@ export const nameOf = (changes: readonly WatchedChange[]): string =>
   changes.map(([key, value]) => `${key}=${value ?? ''},`).join('')
 
 /** The inverse of `nameOf`. Ignores any suffix after the last comma. */
-export const changesIn = (name: string): readonly WatchedChange[] =>
+export const decodeChanges = (name: string): readonly WatchedChange[] =>
   name
     .split(',')
     .slice(0, -1)
     .map((change) => {
       const [key = '', value] = change.split('=')
-      return [key, value === '' ? null : parseWhole(value)]
+      return [key, value === '' ? null : parseInteger(value)]
     })

@@ -15,13 +15,13 @@ import {
 } from '../../harness/index.ts'
 import {
   clientOn,
+  integerOrNull,
   messageOf,
   onRegisters,
   onSet,
   type Perform,
-  parseWhole,
+  parseInteger,
   readFirst,
-  wholeOrNull,
 } from './clients.ts'
 
 export interface CreateMode {
@@ -126,11 +126,11 @@ const registers = (session: ZnodeSession, { options }: ClientContext) => {
     return session.getData(`${REGISTERS}/${key}`)
   }
   return onRegisters({
-    read: async (key) => wholeOrNull((await read(key))?.text),
+    read: async (key) => integerOrNull((await read(key))?.text),
     write: (key, value) => write(session, key, value),
     compareAndSet: async (key, from, to) => {
       const znode = await readFirst(read(key))
-      const saw = wholeOrNull(znode?.text)
+      const saw = integerOrNull(znode?.text)
       if (
         saw === from &&
         !(await session.setData(`${REGISTERS}/${key}`, String(to), znode!.version))
@@ -145,7 +145,7 @@ const elements = (session: ZnodeSession, { options }: ClientContext) =>
   onSet({
     read: async () => {
       if (options.reads !== 'plain') await session.sync(SET)
-      return (await session.getChildren(SET)).map(parseWhole)
+      return (await session.getChildren(SET)).map(parseInteger)
     },
     add: (element) => session.create(`${SET}/${element}`, ''),
   })
@@ -156,7 +156,7 @@ const plainRegisters =
   async ({ f, key, value }) =>
     f === 'write'
       ? write(session, key, value)
-      : wholeOrNull((await session.getData(`${REGISTERS}/${key}`))?.text)
+      : integerOrNull((await session.getData(`${REGISTERS}/${key}`))?.text)
 
 const watchedRegisters = (session: ZnodeSession): Perform<WatchedRegisterCall> => {
   const counts = new Map<string, number>()
@@ -168,7 +168,7 @@ const watchedRegisters = (session: ZnodeSession): Perform<WatchedRegisterCall> =
     // No watch is set on a znode that does not exist.
     if (znode === undefined) throw new Refused(null)
     return {
-      value: parseWhole(znode.text),
+      value: parseInteger(znode.text),
       session: session.name,
       notifications: counts.get(path) ?? 0,
     }

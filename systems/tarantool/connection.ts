@@ -1,7 +1,7 @@
 /** A connection to one instance, without retries and queues. */
 import Driver from 'tarantool-driver'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
-import { inTime, type Limits } from '../shared/health.ts'
+import { type Limits, withTimeout } from '../shared/health.ts'
 import { PORT } from './nodes.ts'
 
 /** One operation of a transaction: its name and arguments. */
@@ -19,7 +19,7 @@ export class Connection {
     })
     driver.on('error', () => {})
     const connection = new Connection(driver)
-    await inTime(
+    await withTimeout(
       limits,
       () => connection.close(),
       () => driver.connect(),

@@ -28,7 +28,7 @@ const EPHEMERAL = 1
 const SEQUENTIAL = 2
 
 /** Creates a sequential znode. @returns the zxid of its creation */
-export const createNumbered = async (session: Session, path: string): Promise<number> => {
+export const createSequential = async (session: Session, path: string): Promise<number> => {
   const answer = await session.call(operations.create2, (request) =>
     newZnode(request, path, '').int(SEQUENTIAL),
   )
@@ -43,7 +43,7 @@ const newZnode = (request: Writer, path: string, text: string): Writer =>
  * Returns the zxids of a znode's creation and of the last change to its children.
  * @param watches whether to set a one-time watch
  */
-export const getTransactions = async (
+export const getZxids = async (
   session: Session,
   path: string,
   watches = false,

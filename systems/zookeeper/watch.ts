@@ -6,10 +6,10 @@
  */
 import type { Client, ClientContext, WatchCall } from '../../harness/index.ts'
 import { clientOn } from '../shared/clients.ts'
-import { changesIn, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
+import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
 import { classifyError } from './errors.ts'
 import { Session } from './session.ts'
-import { addWatch, createNumbered, getTransactions, setData, sync } from './tree.ts'
+import { addWatch, createSequential, getZxids, setData, sync } from './tree.ts'
 
 export const WATCHED = '/watch'
 export const LOADED = '/load'
@@ -24,12 +24,12 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
   const perform = onWatchedKeys({
     write: async (changes) => ({
       changes,
-      revision: await createNumbered(session, `${WATCHED}/${nameOf(changes)}`),
+      revision: await createSequential(session, `${WATCHED}/${nameOf(changes)}`),
     }),
     read: async () => {
       const [, { children }] = await Promise.all([
         sync(session, WATCHED),
-        getTransactions(session, WATCHED),
+        getZxids(session, WATCHED),
       ])
       return children
     },
@@ -57,13 +57,13 @@ const startWatch = async (session: Session, isMixed: boolean): Promise<Watch> =>
   session.onChange = (path) => {
     // A one-time watch reports the parent.
     if (path === WATCHED) return
-    getTransactions(session, path).then(async ({ created }) => {
+    getZxids(session, path).then(async ({ created }) => {
       const { watch, from } = await begun
-      if (created >= from) watch.report(created, changesIn(path.slice(WATCHED.length + 1)))
+      if (created >= from) watch.report(created, decodeChanges(path.slice(WATCHED.length + 1)))
     }, fail)
   }
   await addWatch(session, WATCHED)
-  const from = (await getTransactions(session, WATCHED, isMixed)).children + 1
+  const from = (await getZxids(session, WATCHED, isMixed)).children + 1
   const watch = new Watch(from, () => session.close())
   begin({ watch, from })
   return watch

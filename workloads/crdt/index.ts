@@ -21,7 +21,7 @@ import {
 import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { countMissing } from '../shared/sets.ts'
-import { onType } from './on-type.ts'
+import { restrictToType } from './on-type.ts'
 import { drawUpdate } from './updates.ts'
 
 const names = crdts.map(({ name }) => name)
@@ -70,7 +70,7 @@ export default defineWorkload({
     const settleNs = milliseconds(options['settle-ms'])
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [
       `strong-eventual ${crdt.name}`,
-      onType(crdt.name, strongEventualWith({ crdt })),
+      restrictToType(crdt.name, strongEventualWith({ crdt })),
     ])
     const acknowledged = new Map<unknown, number[]>()
     return {

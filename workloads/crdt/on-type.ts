@@ -3,7 +3,7 @@
 import { type Call, History } from '../../checkers/core/history/history.ts'
 import type { Checker } from '../../harness/index.ts'
 
-export const onType =
+export const restrictToType =
   <C extends Call>(type: string, check: Checker<C>): Checker<C> =>
   (history, limits) => {
     const all = [...history]

@@ -4,7 +4,7 @@ import { stats } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
-import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'
+import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
 
 const answer = z.object({ echo: anyValue })
 
@@ -22,7 +22,7 @@ const echo = defineChecker('echo', (history) => {
 
 export default defineProgramWorkload({
   summary: 'does a node answer with what it was sent?',
-  claim: promise('linearizable', 'the answer has the payload of the request'),
+  claim: maelstromClaim('linearizable', 'the answer has the payload of the request'),
   safe: ['echo'],
   promises: promiseTable.invariant,
   options: {},
@@ -30,7 +30,7 @@ export default defineProgramWorkload({
     generator: iterate(0, (nth) => [{ f: 'echo', value: `Please echo ${nth}` }, nth + 1]),
     checkers: { echo, stats: stats() },
   }),
-  open: openWith(
+  open: defineProgramClient(
     () =>
       async ({ value }, ask) =>
         (await ask({ type: 'echo', echo: value }, answer)).echo,

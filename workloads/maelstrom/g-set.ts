@@ -12,14 +12,14 @@ import type { OpenClient, SetCall } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { checkSet, planFinalReads } from '../shared/sets.ts'
 import {
-  afterFinalReads,
+  defineProgramClient,
   defineProgramWorkload,
+  FINAL_READ_RETRY_NS,
   findWaitNs,
-  LAST_ROUND_NS,
   listOf,
-  openWith,
-  promise,
+  maelstromClaim,
   settleOptions,
+  unknownUnlessSettled,
 } from './shared.ts'
 
 const read: SetCall = { f: 'read', value: null }
@@ -31,7 +31,7 @@ const read: SetCall = { f: 'read', value: null }
  */
 export const openSet = (type: string, one: string, all: string): OpenClient => {
   const answer = z.object({ [all]: listOf(z.number()) })
-  return openWith(() => async ({ f, value }, ask) => {
+  return defineProgramClient(() => async ({ f, value }, ask) => {
     // Maelstrom treats the list as a set, so ignore duplicates.
     if (f === 'read') return [...new Set((await ask({ type: 'read' }, answer))[all])]
     await ask({ type, [one]: value })
@@ -41,7 +41,7 @@ export const openSet = (type: string, one: string, all: string): OpenClient => {
 
 export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof promiseTable.set>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
-  claim: promise('eventual', 'every acknowledged element reaches every node'),
+  claim: maelstromClaim('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
   promises: promiseTable.set,
   options: settleOptions,
@@ -54,8 +54,14 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
         draws.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,
-      final: later(findWaitNs(options), timeLimit(milliseconds(withinMs) + LAST_ROUND_NS, final)),
-      checkers: { set: afterFinalReads(checkSet(level)), stats: stats({ needs: ['add', 'read'] }) },
+      final: later(
+        findWaitNs(options),
+        timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final),
+      ),
+      checkers: {
+        set: unknownUnlessSettled(checkSet(level)),
+        stats: stats({ needs: ['add', 'read'] }),
+      },
     }
   },
   open: openSet('add', 'element', 'value'),

@@ -17,17 +17,17 @@ import {
   transactions,
 } from '../../harness/generators/index.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
-import { type Draw, exchange, findEnd, readLogs } from '../shared/keyed-logs.ts'
+import { type Draw, findEnd, readLogs, sendsAndPolls } from '../shared/keyed-logs.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import {
-  type Ask,
-  afterFinalReads,
+  defineProgramClient,
   defineProgramWorkload,
   findWaitNs,
   listOf,
-  openWith,
-  promise,
+  maelstromClaim,
+  type SendRequest,
   settleOptions,
+  unknownUnlessSettled,
 } from './shared.ts'
 
 const sent = z.object({ offset: z.int() })
@@ -40,7 +40,7 @@ const committed = z.object({ offsets: z.record(z.string(), z.int()).nullable() }
 const LONGEST_READ_NS = milliseconds(120_000)
 
 /** Polls, commits, and advances `offsets` past the returned messages. */
-const poll = async (offsets: Record<string, number>, ask: Ask) => {
+const poll = async (offsets: Record<string, number>, ask: SendRequest) => {
   const { msgs } = await ask({ type: 'poll', offsets: { ...offsets } }, polled)
   // Drop empty lists: the checker would take one for the end of the log, but the node may just be lagging.
   const found = Object.entries(msgs ?? {}).filter(
@@ -123,7 +123,7 @@ const options = {
 
 export default defineProgramWorkload<LogCall, typeof options>({
   summary: 'logs by key: are messages lost, repeated, skipped or out of order?',
-  claim: promise('sequential', 'each offset has one message, and polls skip none'),
+  claim: maelstromClaim('sequential', 'each offset has one message, and polls skip none'),
   safe: ['assign', 'poll'],
   promises: promiseTable.once,
   options,
@@ -143,7 +143,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
     const waitNs = findWaitNs(options)
     const patienceNs = milliseconds(options['read-ms'])
     return {
-      generator: exchange({ draws, chance, positions: new Map(), unread: new Map() }),
+      generator: sendsAndPolls({ draws, chance, positions: new Map(), unread: new Map() }),
       observe: (event) => {
         if (event.type !== 'ok' || event.f !== 'send') return
         const [key, end] = findEnd(event.value)
@@ -157,11 +157,11 @@ export default defineProgramWorkload<LogCall, typeof options>({
       checkers: {
         log: checkLogs,
         stats: stats({ needs: ['send', 'poll'] }),
-        delivery: afterFinalReads(findUnseen),
+        delivery: unknownUnlessSettled(findUnseen),
       },
     }
   },
-  open: openWith<LogCall>(() => {
+  open: defineProgramClient<LogCall>(() => {
     let offsets: Record<string, number> = {}
     return async (call, ask) => {
       const { f, value } = call

@@ -6,7 +6,13 @@ import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
 import register, { planRegisters, registerOptions } from '../register.ts'
 import { promiseTable } from '../shared/promise-table.ts'
-import { anyValue, defineProgramWorkload, openWith, promise, Refusal } from './shared.ts'
+import {
+  anyValue,
+  defineProgramClient,
+  defineProgramWorkload,
+  maelstromClaim,
+  Refusal,
+} from './shared.ts'
 
 const answer = z.object({ value: anyValue })
 
@@ -17,8 +23,8 @@ export default defineProgramWorkload({
   options: registerOptions,
   // Start with one operation of each kind. At Maelstrom's 5 operations per second, a short run would often miss one.
   plan: (context) => planRegisters(context, ['write', 'cas', 'read']),
-  claim: promise('linearizable', 'a linearizable key-value store'),
-  open: openWith<RegisterCall>(() => async ({ f, key, value }, ask) => {
+  claim: maelstromClaim('linearizable', 'a linearizable key-value store'),
+  open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {
       if (f === 'read') return (await ask({ type: f, key }, answer)).value
       await ask(

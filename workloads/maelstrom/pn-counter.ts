@@ -16,12 +16,12 @@ import {
 import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import {
-  afterFinalReads,
+  defineProgramClient,
   defineProgramWorkload,
-  LAST_ROUND_NS,
-  openWith,
-  promise,
+  FINAL_READ_RETRY_NS,
+  maelstromClaim,
   settleOptions,
+  unknownUnlessSettled,
   withHints,
 } from './shared.ts'
 
@@ -61,7 +61,7 @@ const mentionStaleRead = (verdict: Verdict, history: History): readonly string[]
 export const defineCounter = (summary: string, leastDelta: number): ProgramWorkload =>
   defineProgramWorkload<Call, typeof options>({
     summary,
-    claim: promise('eventual', 'in the end, every node reads the sum of all deltas'),
+    claim: maelstromClaim('eventual', 'in the end, every node reads the sum of all deltas'),
     safe: ['read'],
     promises: promiseTable.counter,
     options,
@@ -77,18 +77,18 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
         // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
         final: later(
           milliseconds(options['settle-ms']),
-          timeLimit(LAST_ROUND_NS, readByAll([read])),
+          timeLimit(FINAL_READ_RETRY_NS, readByAll([read])),
         ),
         checkers: {
           counter: withHints(
-            afterFinalReads(checkCounter(level === 'linearizable' ? 'all' : 'final')),
+            unknownUnlessSettled(checkCounter(level === 'linearizable' ? 'all' : 'final')),
             mentionStaleRead,
           ),
           stats: stats({ needs: ['add', 'read'] }),
         },
       }
     },
-    open: openWith(() => async ({ f, value }, ask) => {
+    open: defineProgramClient(() => async ({ f, value }, ask) => {
       if (f === 'read') return (await ask({ type: 'read' }, answer)).value
       await ask({ type: 'add', delta: value })
       return value

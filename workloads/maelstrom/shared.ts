@@ -36,7 +36,7 @@ export class Refusal extends DefiniteError {
  * @throws Refusal on a definite error; MalformedAnswer if the reply does not match the schema; Error if the outcome is
  * unknown
  */
-export type Ask = <Answer>(body: Body, answer?: z.ZodType<Answer>) => Promise<Answer>
+export type SendRequest = <Answer>(body: Body, answer?: z.ZodType<Answer>) => Promise<Answer>
 
 /** Accepts null as an empty list, because Go encodes a nil slice as null. */
 export const listOf = <T>(item: z.ZodType<T>) =>
@@ -49,8 +49,10 @@ export const listOf = <T>(item: z.ZodType<T>) =>
 export const anyValue = z.unknown().refine((value) => value !== undefined, 'expected a value')
 
 /** @param createClient returns the function with which one client performs its calls */
-export const openWith =
-  <C extends Call>(createClient: () => (call: C, ask: Ask) => Promise<unknown>): OpenClient =>
+export const defineProgramClient =
+  <C extends Call>(
+    createClient: () => (call: C, ask: SendRequest) => Promise<unknown>,
+  ): OpenClient =>
   async ({ cluster, node, timeoutMs = 5000 }): Promise<Client> => {
     const conversation = await cluster.messages!.open(node.name)
     const perform = createClient()
@@ -82,7 +84,7 @@ const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answe
   throw new MalformedAnswer(answer, expected)
 }
 
-export const promise = (model: Claim['model'], says: string): Claim => ({
+export const maelstromClaim = (model: Claim['model'], says: string): Claim => ({
   model,
   says: `${says} (Maelstrom)`,
 })
@@ -109,7 +111,7 @@ export const defineProgramWorkload = <
   ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long failed final reads are retried. */
-export const LAST_ROUND_NS = 4e9
+export const FINAL_READ_RETRY_NS = 4e9
 
 export const settleOptions = {
   'settle-ms': {
@@ -137,7 +139,7 @@ export const findWaitNs = (options: OptionValues<typeof settleOptions>): number 
  * Wraps a convergence checker. If the run ended early or the host was too slow, the nodes had no time to converge, so
  * missing data proves nothing and the verdict is unknown. An `unexpected` value is still a violation.
  */
-export const afterFinalReads =
+export const unknownUnlessSettled =
   (check: Checker): Checker =>
   (history, limits) => {
     const verdict = check(history, limits)

@@ -13,7 +13,13 @@ import {
   type Workload,
 } from '../../harness/index.ts'
 import listAppend from '../list-append.ts'
-import { defineProgramWorkload, listOf, openWith, promise, withHints } from './shared.ts'
+import {
+  defineProgramClient,
+  defineProgramWorkload,
+  listOf,
+  maelstromClaim,
+  withHints,
+} from './shared.ts'
 
 const also = {
   type: 'text',
@@ -75,8 +81,11 @@ export const defineTransactions = (workload: Workload, read: z.ZodType): Program
     ...workload,
     options: { ...workload.options, also },
     plan: (context) => planLevels(workload, context),
-    claim: promise('strict-serializable', 'the default; choose another level with --promise'),
-    open: openWith<ListAppendCall>(() => async ({ value }, ask) => {
+    claim: maelstromClaim(
+      'strict-serializable',
+      'the default; choose another level with --promise',
+    ),
+    open: defineProgramClient<ListAppendCall>(() => async ({ value }, ask) => {
       const fitting = answer.refine(({ txn }) => outline(txn) === outline(value), {
         path: ['txn'],
         message: `expected the operations ${outline(value)}`,

@@ -4,13 +4,13 @@ import { uniqueIds } from '../../checkers/data-types/unique-ids.ts'
 import { stats } from '../../checkers/run/stats.ts'
 import { repeat } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
-import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'
+import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
 
 const answer = z.object({ id: anyValue.refine((id) => id !== null, 'expected an id') })
 
 export default defineProgramWorkload({
   summary: 'are all generated ids different?',
-  claim: promise('linearizable', 'ids are globally unique'),
+  claim: maelstromClaim('linearizable', 'ids are globally unique'),
   safe: [],
   promises: promiseTable.invariant,
   options: {},
@@ -18,5 +18,5 @@ export default defineProgramWorkload({
     generator: repeat({ f: 'generate', value: null }),
     checkers: { 'unique-ids': uniqueIds, stats: stats() },
   }),
-  open: openWith(() => async (_, ask) => (await ask({ type: 'generate' }, answer)).id),
+  open: defineProgramClient(() => async (_, ask) => (await ask({ type: 'generate' }, answer)).id),
 })

@@ -36,7 +36,7 @@ export const findEnd = ([[, key, placed]]: readonly [LogSend]): readonly [number
   (placed as readonly [number, number])[0] + 1,
 ]
 
-export interface Exchange {
+export interface SendPollState {
   readonly draws: Generator<{ readonly f: 'txn'; readonly value: readonly Draw[] }>
   readonly chance: Draws['stream']
   /** By thread: where its client polls next. A client has no assignment at first, nor after an error. */
@@ -46,7 +46,7 @@ export interface Exchange {
 }
 
 /** Generates sends and polls forever. Sends need no assignment, so a failed assignment does not block them. */
-export const exchange = (state: Exchange): Generator<LogCall> => ({
+export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
   step(context) {
     const step = state.draws.step(context)
     if (step.kind !== 'call') return { kind: 'pending', next: this }
@@ -59,11 +59,15 @@ export const exchange = (state: Exchange): Generator<LogCall> => ({
       const value = [...keys].map((one) => [one, own?.get(one) ?? 0] as const)
       // Keep a drawn send for the next step, so that a key's messages have no gaps.
       const draws = message === undefined ? step.next : state.draws
-      return { ...step, call: { f: 'assign', value }, next: exchange({ ...state, chance, draws }) }
+      return {
+        ...step,
+        call: { f: 'assign', value },
+        next: sendsAndPolls({ ...state, chance, draws }),
+      }
     }
     const call: LogCall =
       message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
-    return { ...step, call, next: exchange({ ...state, chance, draws: step.next }) }
+    return { ...step, call, next: sendsAndPolls({ ...state, chance, draws: step.next }) }
   },
   update(context, event) {
     if (event.process === 'nemesis' || event.type === 'invoke') return this
@@ -80,7 +84,7 @@ export const exchange = (state: Exchange): Generator<LogCall> => ({
       positions.set(thread, new Map([...(positions.get(thread) ?? []), ...next]))
       for (const [key, offset] of next) if (offset >= (unread.get(key) ?? 0)) unread.delete(key)
     }
-    return exchange({ ...state, positions, unread })
+    return sendsAndPolls({ ...state, positions, unread })
   },
 })
 

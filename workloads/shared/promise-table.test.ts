@@ -7,7 +7,7 @@ import {
   consistencyModels,
   implies,
 } from '../../checkers/shared/promises.ts'
-import { runsOf } from '../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../harness/catalog.ts'
 import { defaultsOf } from '../../harness/define.ts'
 import {
@@ -186,7 +186,9 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
           expect(isViolation(all), about).toBe(false)
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
-            expect(findStops(history, checkers, runsOf(8)), `prefixes of ${about}`).toEqual([])
+            expect(findStops(history, checkers, propertyRuns(8)), `prefixes of ${about}`).toEqual(
+              [],
+            )
           }
           // A weaker promise may need later final reads.
           const own = all.every(isValid)

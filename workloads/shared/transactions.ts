@@ -6,7 +6,7 @@ import type { Checker } from '../../harness/index.ts'
 
 const generalCheckers = { 'list-append': listAppend, 'rw-register': rwRegister }
 
-export interface Provoked {
+export interface TargetAnomaly {
   /** The checker of the workload's own anomaly, and its name. */
   readonly name: string
   readonly check: Checker
@@ -20,8 +20,8 @@ export interface Provoked {
  * are easier to read.
  * @param level `read-committed` if the promise allows the anomaly
  */
-export const checkProvoked = (
-  { name, check, type }: Provoked,
+export const anomalyCheckers = (
+  { name, check, type }: TargetAnomaly,
   { level, claimed }: { readonly level: string; readonly claimed: string },
 ): Readonly<Record<string, Checker>> => {
   const general = generalCheckers[type](findIsolationLevel(claimed)!)

@@ -2,7 +2,7 @@
 import type { Mutation } from '../../checkers/data-types/file-contents.ts'
 import { DefiniteError } from '../../harness/index.ts'
 import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
-import { type Mistake, WatchServer } from './watch-server.ts'
+import { type WatchBug, WatchServer } from './watch-server.ts'
 
 interface Behaviour {
   /** How long a message takes, ms. */
@@ -73,7 +73,7 @@ export const fileStores = defineStores((behaviour) => {
   })
 })
 
-const serveWatches = (mistake?: Mistake) => () => new WatchServer(mistake).invoke as Store
+const serveWatches = (mistake?: WatchBug) => () => new WatchServer(mistake).invoke as Store
 
 export const watchStores: Stores = {
   linearizable: serveWatches(),

@@ -2,7 +2,7 @@
 import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.ts'
 import type { Reaction } from '../../harness/run/simulate-calls.ts'
 
-export type Mistake =
+export type WatchBug =
   | 'rewinds'
   | 'ignores-future'
   | 'forgets-deletes'
@@ -19,7 +19,7 @@ export class WatchServer {
   /** The open watch of each client. `next` is the next revision to report. */
   private readonly watches = new Map<number, { start: number; next: number; calls: number }>()
 
-  constructor(private readonly mistake?: Mistake) {}
+  constructor(private readonly mistake?: WatchBug) {}
 
   readonly invoke = (call: WatchCall, client: number): Reaction<WatchCall> => {
     switch (call.f) {

@@ -4,9 +4,9 @@
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
-import { openWatch, PAUSE_NS, positionAfter, type WatchHabits } from './watcher.ts'
+import { openWatch, PAUSE_NS, positionAfter, type WatchOptions } from './watcher.ts'
 
-interface Habits extends WatchHabits {
+interface Habits extends WatchOptions {
   /** The time limit of the whole phase. */
   readonly withinNs: number
 }

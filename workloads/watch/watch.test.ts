@@ -8,12 +8,12 @@ import type { OptionValues } from '../../harness/index.ts'
 import { random, type WatchCall } from '../../harness/index.ts'
 import type { Generator } from '../../harness/plugin/generator.ts'
 import { simulate } from '../../harness/run/simulate-calls.ts'
-import { type Mistake, WatchServer } from '../testing/watch-server.ts'
+import { type WatchBug, WatchServer } from '../testing/watch-server.ts'
 import workload from './index.ts'
 
 const THREADS = 5
 
-const run = async (options: OptionValues, mistake?: Mistake): Promise<Verdict> => {
+const run = async (options: OptionValues, mistake?: WatchBug): Promise<Verdict> => {
   const defaults = Object.entries(workload.options).map(([name, option]) => [name, option.default])
   const plan = workload.plan({
     random: random(1),

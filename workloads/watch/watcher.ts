@@ -7,7 +7,7 @@ import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Draws, milliseconds, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchValue } from '../../harness/index.ts'
 
-export interface WatchHabits {
+export interface WatchOptions {
   /** Duration of a call, ms. */
   readonly forMs: number
   /** Whether new watches ask for a progress notice. */
@@ -40,11 +40,11 @@ export const PAUSE_NS = milliseconds(200)
 
 export class Watcher implements Generator<WatchCall> {
   private constructor(
-    private readonly habits: WatchHabits,
+    private readonly habits: WatchOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, habits: WatchHabits): Watcher {
+  static start(stream: Stream, habits: WatchOptions): Watcher {
     const draws = new Draws(stream)
     const next = { from: drawStart(draws, 0) }
     const left = draws.int(CALLS.least, CALLS.most)
@@ -113,7 +113,7 @@ export class Watcher implements Generator<WatchCall> {
 }
 
 /** @param from the first revision to report; null means the current one */
-export const openWatch = (from: number | null, { forMs, progress }: WatchHabits): WatchCall => ({
+export const openWatch = (from: number | null, { forMs, progress }: WatchOptions): WatchCall => ({
   f: 'watch',
   value: { from, forMs, ...(progress ? { progress } : {}) },
 })

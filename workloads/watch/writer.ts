@@ -6,7 +6,7 @@ import type { Context, Generator, Step, WatchCall, WatchedChange } from '../../h
 /** The maximum number of keys in one transaction. */
 const WIDTH = 3
 
-export interface WriterHabits {
+export interface WriterOptions {
   /** Number of keys. */
   readonly keys: number
   /** One in this many changes is a delete; 0 disables deletes. */
@@ -30,11 +30,11 @@ interface State {
 
 export class Writer implements Generator<WatchCall> {
   private constructor(
-    private readonly habits: WriterHabits,
+    private readonly habits: WriterOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, habits: WriterHabits): Writer {
+  static start(stream: Stream, habits: WriterOptions): Writer {
     const none = { count: 0, value: 0, target: 0, compacted: 0 }
     return new Writer(habits, { stream, next: 'write', ...none })
   }
@@ -83,7 +83,7 @@ const nameKey = (nth: number): string => (nth + 10).toString(36)
 const drawChanges = (
   draws: Draws,
   value: number,
-  { keys, deleteEvery }: WriterHabits,
+  { keys, deleteEvery }: WriterOptions,
 ): readonly WatchedChange[] => {
   const first = draws.int(0, keys - 1)
   return Array.from({ length: draws.int(1, Math.min(WIDTH, keys)) }, (_, nth) => [

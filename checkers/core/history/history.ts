@@ -9,7 +9,7 @@
 
 import { numberFor } from '../maps.ts'
 import type { Key } from './micro-operations.ts'
-import { doubled, NONE } from './typed-arrays.ts'
+import { growArray, NONE } from './typed-arrays.ts'
 import { Values } from './values.ts'
 
 export type OpType = 'invoke' | 'ok' | 'fail' | 'info'
@@ -376,14 +376,14 @@ export class HistoryBuilder<C extends Call = Call> {
 
   private grow(): void {
     this.capacity *= 2
-    this.index = doubled(this.index, Float64Array)
-    this.time = doubled(this.time, Float64Array)
-    this.type = doubled(this.type, Uint8Array)
-    this.process = doubled(this.process, Int32Array)
-    this.f = doubled(this.f, Uint16Array)
-    this.key = doubled(this.key, Int32Array)
-    this.partner = doubled(this.partner, Int32Array)
-    this.node = doubled(this.node, Int32Array)
+    this.index = growArray(this.index, Float64Array)
+    this.time = growArray(this.time, Float64Array)
+    this.type = growArray(this.type, Uint8Array)
+    this.process = growArray(this.process, Int32Array)
+    this.f = growArray(this.f, Uint16Array)
+    this.key = growArray(this.key, Int32Array)
+    this.partner = growArray(this.partner, Int32Array)
+    this.node = growArray(this.node, Int32Array)
   }
 }
 

@@ -6,7 +6,7 @@
  * so it starts a second spine.
  */
 import { Elements } from './elements.ts'
-import { doubled, Ints, NONE } from './typed-arrays.ts'
+import { growArray, Ints, NONE } from './typed-arrays.ts'
 
 /** A list is compared with this many of its key's newest spines before it starts a new one. */
 const TRIES = 4
@@ -105,7 +105,7 @@ export class Lists {
   private reserve(length: number): number {
     const place = this.used
     this.used += length
-    if (this.used > this.items.length) this.items = doubled(this.items, Int32Array, this.used)
+    if (this.used > this.items.length) this.items = growArray(this.items, Int32Array, this.used)
     return place
   }
 }

@@ -6,7 +6,7 @@
 import { numberFor } from '../maps.ts'
 import { Elements } from './elements.ts'
 import { Lists } from './lists.ts'
-import { doubled, Ints, NONE } from './typed-arrays.ts'
+import { growArray, Ints, NONE } from './typed-arrays.ts'
 
 /** The name of a register, a list or a queue. */
 export type Key = string | number
@@ -102,10 +102,10 @@ export class MicroOperations {
   }
 
   private grow(): void {
-    this.f = doubled(this.f, Uint8Array)
-    this.key = doubled(this.key, Int32Array)
-    this.value = doubled(this.value, Int32Array)
-    this.length = doubled(this.length, Int32Array)
+    this.f = growArray(this.f, Uint8Array)
+    this.key = growArray(this.key, Int32Array)
+    this.value = growArray(this.value, Int32Array)
+    this.length = growArray(this.length, Int32Array)
   }
 }
 

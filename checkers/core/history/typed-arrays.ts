@@ -4,7 +4,7 @@
 export const NONE = -1
 
 /** Copies an array into one of twice the length, or of length `enough` if that is more. The new entries are zero. */
-export const doubled = <A extends { readonly length: number; set(from: A): void }>(
+export const growArray = <A extends { readonly length: number; set(from: A): void }>(
   from: A,
   make: new (length: number) => A,
   enough = 0,
@@ -25,7 +25,7 @@ export class Ints {
 
   /** Amortised O(1). @returns the index of the item */
   push(item: number): number {
-    if (this.length === this.items.length) this.items = doubled(this.items, Int32Array, 16)
+    if (this.length === this.items.length) this.items = growArray(this.items, Int32Array, 16)
     this.items[this.length] = item
     return this.length++
   }

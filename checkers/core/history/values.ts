@@ -3,7 +3,7 @@
  * arrays, because allocating a million small arrays takes longer than checking the history.
  */
 import { MicroOperations } from './micro-operations.ts'
-import { doubled, NONE } from './typed-arrays.ts'
+import { growArray, NONE } from './typed-arrays.ts'
 
 /** Kinds of value in `Values.kind`. */
 export const ABSENT = 0
@@ -47,8 +47,8 @@ export class Values {
   push(value: unknown): void {
     const position = this.length++
     if (position === this.kind.length) {
-      this.kind = doubled(this.kind, Uint8Array)
-      this.code = doubled(this.code, Int32Array)
+      this.kind = growArray(this.kind, Uint8Array)
+      this.code = growArray(this.code, Int32Array)
     }
     if (isSmall(value)) {
       this.set(position, NUMBER, value)
@@ -156,7 +156,7 @@ export class Values {
   private store(tuple: readonly (number | null)[]): number {
     const place = this.used
     if (place + tuple.length > this.elements.length)
-      this.elements = doubled(this.elements, Int32Array)
+      this.elements = growArray(this.elements, Int32Array)
     for (const element of tuple) {
       this.elements[this.used++] = element ?? NULL_ELEMENT
       if (element !== null) this.meet(element)

@@ -15,7 +15,7 @@
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
-import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
 import { isCutOff } from '../../shared/quiescence.ts'
@@ -47,7 +47,7 @@ export interface Allowed {
 }
 
 export const bankWith = (
-  { negative, total }: Chosen<typeof options>,
+  { negative, total }: PartialOptions<typeof options>,
   allowed: Allowed = {},
 ): Checker =>
   definePerKeyChecker('bank', (history, meter) => {

@@ -4,13 +4,13 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import { type Doubt, notReadInTheEnd } from '../../shared/define-checker.ts'
+import { missingFinalReads, type UnknownReason } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { findFinalReads, listNodes, type ReplicaReads } from '../../shared/quiescence.ts'
 import type { Channel, Log } from './channel.ts'
 
-export interface Settled {
+export interface Quiescence {
   /** The position after which the history is quiescent. */
   readonly rest: number
   readonly graceMs: number
@@ -26,14 +26,14 @@ export interface Missing {
 
 export const checkAgreement = (
   channel: Channel,
-  settled: Settled,
+  settled: Quiescence,
   meter: Meter,
 ): {
   /** Acknowledged messages that no node shows in the end. */
   readonly lost: readonly Missing[]
   /** Messages that some nodes show and others lack. */
   readonly differing: readonly Missing[]
-  readonly reasons: readonly (Doubt | undefined)[]
+  readonly reasons: readonly (UnknownReason | undefined)[]
 } => {
   const { history, reads, messages } = channel
   const isFinal = (start: number): boolean => start > settled.rest
@@ -59,7 +59,7 @@ export const checkAgreement = (
     lost,
     differing,
     reasons: [
-      notReadInTheEnd(unread),
+      missingFinalReads(unread),
       ...(names.length === 0 ? [] : [`shown too late to be judged: ${abbreviateList(names)}`]),
     ],
   }
@@ -71,7 +71,7 @@ const isLate = (
   message: number,
   holding: Log | undefined,
   lacking: Log,
-  { graceMs }: Settled,
+  { graceMs }: Quiescence,
 ): boolean => {
   const { time } = history.columns
   const isDueAt = (position: number): boolean =>

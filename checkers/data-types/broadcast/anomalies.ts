@@ -5,12 +5,12 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import type { Missing } from './agreement.ts'
 import type { Channel, Log } from './channel.ts'
 import type { OutOfOrder } from './order.ts'
-import type { Shown } from './reads.ts'
+import type { MessageInRead } from './reads.ts'
 
 export class AnomalyFormatter {
   constructor(private readonly channel: Channel) {}
 
-  formatDuplicated(found: readonly Shown[]): Anomaly | undefined {
+  formatDuplicated(found: readonly MessageInRead[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { message, read } = example
@@ -20,7 +20,7 @@ export class AnomalyFormatter {
     return this.anomaly('duplicated', summary, found, [this.sent(message), read.start])
   }
 
-  formatPhantom(found: readonly Shown[]): Anomaly | undefined {
+  formatPhantom(found: readonly MessageInRead[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { message, read } = example

@@ -4,10 +4,10 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { broadcastViolations } from '../../testing/broadcast-oracle.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { type BroadcastPromise, broadcastWith, promises } from './index.ts'
 
-const numRuns = runsOf(600)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []

@@ -24,10 +24,10 @@
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import type { Key } from '../../core/history/history.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
-import { type Doubt, defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { summarizeQuantiles } from '../../shared/quantiles.ts'
-import { explainUnrest, findRest } from '../../shared/quiescence.ts'
+import { explainUnhealedFault, findQuiescence } from '../../shared/quiescence.ts'
 import { checkAgreement } from './agreement.ts'
 import { AnomalyFormatter } from './anomalies.ts'
 import { type Channel, readChannels } from './channel.ts'
@@ -50,8 +50,8 @@ export interface BroadcastOptions {
 export const broadcastWith = (options: BroadcastOptions): Checker =>
   defineChecker('broadcast', (history, meter) => {
     const { promise = 'reliable', channel: only, graceMs = 0 } = options
-    const rest = findRest(history)
-    const open = promise === 'best-effort' ? undefined : explainUnrest(history)
+    const rest = findQuiescence(history)
+    const open = promise === 'best-effort' ? undefined : explainUnhealedFault(history)
     const counts: Record<string, number> = {}
     const stableMs: number[] = []
     const judgments = readChannels(history, meter)
@@ -95,7 +95,7 @@ export const broadcast: Checker = broadcastWith({})
 
 interface Judgment {
   readonly anomalies: readonly (Anomaly | undefined)[]
-  readonly reasons: readonly (Doubt | undefined)[]
+  readonly reasons: readonly (UnknownReason | undefined)[]
 }
 
 const findReadAnomalies = (

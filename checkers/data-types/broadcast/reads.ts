@@ -3,13 +3,13 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import type { Channel, Log } from './channel.ts'
 
-export interface Shown {
+export interface MessageInRead {
   readonly message: number
   readonly read: Log
 }
 
 /** Messages that a read shows more than once, each with the first such read. */
-export const findDuplicates = (channel: Channel, meter: Meter): readonly Shown[] =>
+export const findDuplicates = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
   findMessages(
     channel,
     meter,
@@ -17,14 +17,14 @@ export const findDuplicates = (channel: Channel, meter: Meter): readonly Shown[]
   )
 
 /** Messages that a read shows before they were broadcast, each with the first such read. */
-export const findPhantoms = (channel: Channel, meter: Meter): readonly Shown[] =>
+export const findPhantoms = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
   findMessages(channel, meter, (message, { end }) => !channel.isSentBy(message, end))
 
 const findMessages = (
   channel: Channel,
   meter: Meter,
   isWanted: (message: number, read: Log, isRepeated: boolean) => boolean,
-): readonly Shown[] => {
+): readonly MessageInRead[] => {
   const found = new Map<number, Log>()
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
   channel.reads.forEach((read, place) => {

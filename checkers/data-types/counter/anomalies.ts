@@ -5,12 +5,12 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'
 import { makeAnomaly, pluralize } from '../../shared/format.ts'
-import type { Misread } from './bounds.ts'
+import type { OutOfBoundsRead } from './bounds.ts'
 
 export const formatOutOfBounds = (
   history: History,
   type: 'too-low' | 'too-high',
-  misreads: readonly Misread[],
+  misreads: readonly OutOfBoundsRead[],
   initial: number,
 ): Anomaly | undefined => {
   const [example] = misreads
@@ -44,7 +44,7 @@ const hasNegativeAdds = ({ columns: { f, value }, fs, length }: History): boolea
 /** The fewest adds acknowledged before a read that alone contradict it. */
 const findProof = (
   history: History,
-  { start, value, lower }: Misread,
+  { start, value, lower }: OutOfBoundsRead,
   initial: number,
 ): readonly number[] => {
   const sign = value < lower ? 1 : -1

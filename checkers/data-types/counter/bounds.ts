@@ -12,7 +12,7 @@ import { requireAcknowledgements } from '../../core/results.ts'
 import { unexpectedOperation } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
-export interface Misread {
+export interface OutOfBoundsRead {
   /** Positions of its invocation and completion. */
   readonly start: number
   readonly end: number
@@ -27,8 +27,8 @@ export class Bounds {
   adds = 0
   acknowledged = 0
   reads = 0
-  readonly low: Misread[] = []
-  readonly high: Misread[] = []
+  readonly low: OutOfBoundsRead[] = []
+  readonly high: OutOfBoundsRead[] = []
   private readonly sums: { ackedUp: number; ackedDown: number; triedUp: number; triedDown: number }
   /** By invocation of a pending read: the acknowledged sums at that moment. */
   private readonly begun = new Map<number, readonly [up: number, down: number]>()

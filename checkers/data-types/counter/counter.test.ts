@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import { readsOutOfBounds } from '../../testing/basics.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { counter, counterWith } from './index.ts'
 
@@ -161,7 +161,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
       expect(verdict.valid === false).toBe(expected.tooLow + expected.tooHigh > 0)
       for (const { type, ops } of verdict.valid === false ? verdict.anomalies : []) {
         const wrong = (some: readonly number[]): number => {
-          const { tooLow, tooHigh } = readsOutOfBounds(only(history, some), initial)
+          const { tooLow, tooHigh } = readsOutOfBounds(restrictToOperations(history, some), initial)
           return type === 'too-low' ? tooLow : tooHigh
         }
         expect(wrong(ops)).toBe(1)

@@ -14,7 +14,7 @@ import { type History, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
 import { defineOptions, findInitialValue } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
-import { explainUnrest, findNodeName, findRest } from '../../shared/quiescence.ts'
+import { explainUnhealedFault, findNodeName, findQuiescence } from '../../shared/quiescence.ts'
 import { formatOutOfBounds } from './anomalies.ts'
 import { Bounds } from './bounds.ts'
 
@@ -45,7 +45,7 @@ export const counterWith = (options: CounterOptions): Checker =>
         formatOutOfBounds(history, 'too-low', low, initial),
         formatOutOfBounds(history, 'too-high', high, initial),
       ],
-      [final === undefined ? undefined : explainUnrest(history)],
+      [final === undefined ? undefined : explainUnhealedFault(history)],
       stats,
       reads > 0
         ? undefined
@@ -61,7 +61,7 @@ export const counter: Checker = counterWith({})
  */
 const findFinalReadStarts = (history: History): ReadonlySet<number> => {
   const { type, process, partner, f } = history.columns
-  const rest = findRest(history)
+  const rest = findQuiescence(history)
   const latest = new Map<string | undefined, number>()
   const final = new Set<number>()
   for (let end = history.length - 1; end > rest; end--) {

@@ -23,7 +23,7 @@ import {
 } from '../../strong-consistency/linearizable/problem.ts'
 import { describeOperation } from './describe.ts'
 import { etcdModel } from './model.ts'
-import { type Contradiction, findDisorder, findObservers, type Observer } from './observers.ts'
+import { type Contradiction, findObservers, findWatchAnomaly, type Observer } from './observers.ts'
 import type { EtcdOperation } from './requests.ts'
 import { EMPTY, type Store } from './store.ts'
 
@@ -66,7 +66,7 @@ const showsEmptyStart = (op: EtcdOperation): boolean => {
 const findDisorders = ({ ops }: Operations): Finding[] => {
   const found = new Map<string, Finding>()
   for (const [number, op] of ops.entries()) {
-    const disorder = op.f === 'watch' ? findDisorder(op.watch) : undefined
+    const disorder = op.f === 'watch' ? findWatchAnomaly(op.watch) : undefined
     if (disorder !== undefined && !found.has(disorder.type))
       found.set(disorder.type, { ...disorder, ops: [number] })
   }

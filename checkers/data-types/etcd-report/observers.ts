@@ -108,7 +108,7 @@ const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare']
 }
 
 /** Finds the first anomaly that a watch shows on its own, such as a duplicate or an out-of-order event. */
-export const findDisorder = (watch: Watch): { type: string; summary: string } | undefined => {
+export const findWatchAnomaly = (watch: Watch): { type: string; summary: string } | undefined => {
   const found = (type: string, what: string) => ({
     type,
     summary: `${describeWatch(watch)} reported ${what}`,

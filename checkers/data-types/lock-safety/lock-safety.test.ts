@@ -4,8 +4,8 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import mutex from '../../models/mutex.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
-import { fencedInDisorder, heldByTwo } from '../../testing/basics.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { hasFencingViolation, heldByTwo } from '../../testing/basics.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { lockSafety, lockSafetyWith } from './index.ts'
 
@@ -202,19 +202,19 @@ test('on random histories the checker agrees with the oracle, and every proof is
     fc.property(histories, fc.constantFrom(undefined, 2, 5), (history, leaseMs) => {
       const options = leaseMs === undefined ? {} : { leaseMs }
       const departs = (type: string, some: History): boolean =>
-        type === 'two-holders' ? heldByTwo(some, leaseMs) : fencedInDisorder(some)
+        type === 'two-holders' ? heldByTwo(some, leaseMs) : hasFencingViolation(some)
       const verdict = lockSafetyWith(options)(history, unlimited)
       // Leases cannot be checked without timestamps. The timed histories cover them.
       if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
       for (const type of ['two-holders', 'fencing-order'])
         expect(found(verdict).some((one) => one.type === type)).toBe(departs(type, history))
       for (const { type, ops } of found(verdict)) {
-        expect(departs(type, only(history, ops))).toBe(true)
+        expect(departs(type, restrictToOperations(history, ops))).toBe(true)
         for (const op of ops)
           expect(
             departs(
               type,
-              only(
+              restrictToOperations(
                 history,
                 ops.filter((o) => o !== op),
               ),

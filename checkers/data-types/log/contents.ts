@@ -167,7 +167,7 @@ const findUnseen = (message: Message, { ended, began }: Session): Finding | unde
  * Checks the order of sends. `disorder` has messages that are not in the log in the order in which their process sent them.
  * `mixed` has transactions whose messages are interleaved with other messages.
  */
-export const findDisorder = (
+export const checkSendOrder = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
 ): { readonly disorder: readonly Finding[]; readonly mixed: readonly Finding[] } => {

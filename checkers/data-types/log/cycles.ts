@@ -7,7 +7,7 @@
  * `ww` edges are added only if isolation is promised. G1c-realtime is a cycle of `wr` and real-time edges.
  */
 import { FAIL, OK } from '../../core/history/history.ts'
-import { cyclesOf } from '../../shared/cycles.ts'
+import { findShortCycles } from '../../shared/cycles.ts'
 import { digraph, Edges } from '../../shared/graph.ts'
 import type { Finding } from './findings.ts'
 import type { Message, Partition } from './partitions.ts'
@@ -63,7 +63,7 @@ export const findCycles = (
       add(sent[at]!.message.sender!, message.sender!, message, WW)
     })
   }
-  const { cycles } = cyclesOf(digraph(edges), MOST)
+  const { cycles } = findShortCycles(digraph(edges), MOST)
   if (cycles.length === 0) return findRealTimeCycles(operations, partitions)
   return cycles.map((cycle) => {
     const links = cycle.map((from, at) => proofs.get(`${from} ${cycle[(at + 1) % cycle.length]}`)!)
@@ -107,7 +107,7 @@ const findRealTimeCycles = (
     edges.add(from, to, WR)
     reads.set(`${from} ${to}`, message)
   })
-  return cyclesOf(digraph(edges), MOST).cycles.map((vertices) => {
+  return findShortCycles(digraph(edges), MOST).cycles.map((vertices) => {
     const cycle = vertices.filter((vertex) => vertex < length)
     const links = cycle.map((from, at) => reads.get(`${from} ${cycle[(at + 1) % cycle.length]}`))
     const steps = links.map((message) =>

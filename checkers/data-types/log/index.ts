@@ -20,12 +20,12 @@
  * have gaps. O(n log n), plus a scan of the sessions for each message and of the commits for each poll of a group member.
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
-import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { findLostCommits } from './commits.ts'
 import {
+  checkSendOrder,
   findContradictions,
-  findDisorder,
   findMissing,
   findOwnReads,
   findVanished,
@@ -35,7 +35,7 @@ import { findCycles } from './cycles.ts'
 import { toAnomalies } from './findings.ts'
 import { collectPartitions, isAcknowledged } from './partitions.ts'
 import { readOperations } from './records.ts'
-import { followSessions } from './sessions.ts'
+import { trackConsumers } from './sessions.ts'
 
 const options = {
   transactions: {
@@ -55,15 +55,15 @@ const options = {
 export const logWith = ({
   transactions = 'interleaved',
   unseen = 'unknown',
-}: Chosen<typeof options>): Checker =>
+}: PartialOptions<typeof options>): Checker =>
   defineChecker('log', (history, meter) => {
     const step = (): void => meter.step()
     const operations = readOperations(history, meter)
     const partitions = collectPartitions(operations, step)
     const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
     meter.hold(messages.length * 300)
-    const { sessions, findings } = followSessions(operations, partitions)
-    const { disorder, mixed } = findDisorder(operations, partitions)
+    const { sessions, findings } = trackConsumers(operations, partitions)
+    const { disorder, mixed } = checkSendOrder(operations, partitions)
     const missing = [...partitions.values()].flatMap((partition) =>
       findMissing(partition, sessions.get(partition.name) ?? [], step),
     )

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History, type OpType } from '../../core/history/history.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { logWith } from './index.ts'
 
 type Call = readonly unknown[]
@@ -439,6 +439,6 @@ test('a correct Kafka with aborts, crashes, lag and a consumer group is never a 
       const kafka = new Kafka()
       expect(judge(steps.map((one) => kafka.perform(one)))).toMatch(/^(valid|unknown)$/)
     }),
-    { numRuns: runsOf(400), seed: 20261226 },
+    { numRuns: propertyRuns(400), seed: 20261226 },
   )
 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { correctLogs, logAnomalies, logHistories } from '../../testing/log.ts'
 import { log, logWith } from './index.ts'
 
@@ -231,7 +231,7 @@ test('the operations of a proof show the anomaly on their own', () => {
       // Skip conflicting offsets: without the other operations, such a message could get a different offset.
       fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
       for (const { type, ops } of anomalies)
-        expect(Object.keys(logAnomalies(only(history, ops)))).toContain(
+        expect(Object.keys(logAnomalies(restrictToOperations(history, ops)))).toContain(
           type.startsWith('G1c') ? 'cycle' : type,
         )
     }),

@@ -4,7 +4,7 @@ import { NotInModel, type Primitive } from '../../core/model.ts'
 import type { LogOperation } from './records.ts'
 
 /** An observation of a message at an offset. */
-export interface Sight {
+export interface Observation {
   readonly offset: number
   readonly message: Message
   readonly operation: LogOperation
@@ -21,7 +21,7 @@ export class Message {
   /** The operation that proves it committed: its acknowledged send, or the first poll of any message of its transaction. */
   confirmation: LogOperation | undefined
   /** The first observation at each of its offsets. In a correct log, a message has one offset. */
-  readonly sights: Sight[] = []
+  readonly sights: Observation[] = []
 
   constructor(
     readonly partition: Partition,
@@ -36,9 +36,9 @@ export class Message {
 export class Partition {
   readonly messages = new Map<Primitive, Message>()
   /** The first message seen at each offset. */
-  readonly first = new Map<number, Sight>()
+  readonly first = new Map<number, Observation>()
   /** Pairs of observations of different messages at the same offset. */
-  readonly conflicts: (readonly [Sight, Sight])[] = []
+  readonly conflicts: (readonly [Observation, Observation])[] = []
   private all: Float64Array | undefined
 
   constructor(readonly name: string) {}
@@ -61,7 +61,7 @@ export class Partition {
   }
 
   /** The observation with the lowest offset in the range [from, to), if any. */
-  firstBetween(from: number, to: number): Sight | undefined {
+  firstBetween(from: number, to: number): Observation | undefined {
     this.all ??= Float64Array.from(this.first.keys()).sort()
     const offsets = this.all
     let low = 0
@@ -139,7 +139,7 @@ const confirmMessages = (
 }
 
 /** The operations that prove an observation. An indeterminate send also needs the poll that confirms it. */
-export const proofOf = ({ operation, message }: Sight): readonly LogOperation[] =>
+export const proofOf = ({ operation, message }: Observation): readonly LogOperation[] =>
   operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 
 export const isAcknowledged = ({ confirmation }: Message): boolean => confirmation !== undefined

@@ -36,7 +36,7 @@ export interface Followed {
   readonly findings: readonly Finding[]
 }
 
-export const followSessions = (
+export const trackConsumers = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
 ): Followed => {

@@ -7,10 +7,10 @@ import type { History } from '../../core/history/history.ts'
 import { readObservations } from '../../shared/fault-events.ts'
 import type { Meter } from '../../shared/limits.ts'
 import {
-  explainUnrest,
+  explainUnhealedFault,
   findFinalReads,
   findNodeName,
-  findRest,
+  findQuiescence,
   isCutOff,
   listNodes,
   type ReplicaReads,
@@ -32,8 +32,8 @@ export interface FinalGaps {
 }
 
 export const findFinalGaps = (history: History, fates: ElementFates, meter: Meter): FinalGaps => {
-  if (explainUnrest(history) !== undefined) return { gaps: [], unread: [] }
-  const rest = findRest(history)
+  if (explainUnhealedFault(history) !== undefined) return { gaps: [], unread: [] }
+  const rest = findQuiescence(history)
   const sites = [
     ...findFinalReads(history, fates.reads, ({ start }) => start > rest).values(),
   ].flat()

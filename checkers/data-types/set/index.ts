@@ -31,7 +31,7 @@ import { isCutOff } from '../../shared/quiescence.ts'
 import { AnomalyFormatter, type Groups, listElements } from './anomalies.ts'
 import { type ElementFates, isLost, NEVER, traceElements } from './element-fates.ts'
 import { type FinalGaps, findFinalGaps } from './final-gaps.ts'
-import { findDisorder, type OrderRule } from './order.ts'
+import { findOrderViolation, type OrderRule } from './order.ts'
 
 export interface SetOptions {
   /** Whether every read must contain all elements that were acknowledged or read before it began; false by default. */
@@ -73,7 +73,7 @@ export const setWith = ({
     ].filter((anomaly) => anomaly !== undefined)
     return makeVerdict(
       // A lost element also violates the order rules, so check those only if there is no other anomaly.
-      anomalies.length > 0 ? anomalies : [findDisorder(history, fates, order, meter)],
+      anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
       [unjudged.length + ending.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
       stats,
       fates.reads.length === 0 ? 'the set was never read' : vacuous,

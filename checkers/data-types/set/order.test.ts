@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
 import { setWith } from './index.ts'
 import { type OrderRule, orderRules } from './order.ts'
@@ -78,7 +78,7 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
       outcomes.add(isSequential(steps))
       expect(check(History.from(events), unlimited).valid).toBe(isSequential(steps))
     }),
-    { numRuns: runsOf(2000) },
+    { numRuns: propertyRuns(2000) },
   )
   expect(outcomes.size).toBe(2)
 })

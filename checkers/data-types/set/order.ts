@@ -34,7 +34,7 @@ export const orderRules = [
 export type OrderRule = (typeof orderRules)[number]
 
 /** The first violation of one of the rules. */
-export const findDisorder = (
+export const findOrderViolation = (
   history: History,
   fates: ElementFates,
   rules: readonly OrderRule[],

@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History, type Operation } from '../../core/history/history.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { setWith } from './index.ts'
 
-const numRuns = runsOf(2500)
+const numRuns = propertyRuns(2500)
 const seed = 20261121
 const set = setWith({})
 
@@ -212,7 +212,8 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
           if (type !== 'lost' && type !== 'divergence') continue
           const departs = (some: readonly number[]): boolean =>
             [0, 1, 2].some(
-              (element) => fateOf(only(history, some), element, linearizable) === 'lost',
+              (element) =>
+                fateOf(restrictToOperations(history, some), element, linearizable) === 'lost',
             )
           expect(departs(ops)).toBe(true)
         }

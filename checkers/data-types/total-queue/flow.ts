@@ -3,7 +3,7 @@
  * apart. O(n).
  */
 import { FAIL, type History, INFO, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { doubled } from '../../core/history/typed-arrays.ts'
+import { growArray } from '../../core/history/typed-arrays.ts'
 import type { Primitive } from '../../core/model.ts'
 import { requireAcknowledgements } from '../../core/results.ts'
 import { readList, unexpectedOperation } from '../../shared/define-checker.ts'
@@ -190,8 +190,8 @@ class PositionsByElement {
 
   add(element: number, position: number): void {
     if (this.size === this.elements.length) {
-      this.elements = doubled(this.elements, Int32Array)
-      this.positions = doubled(this.positions, Int32Array)
+      this.elements = growArray(this.elements, Int32Array)
+      this.positions = growArray(this.positions, Int32Array)
     }
     this.elements[this.size] = element
     this.positions[this.size++] = position

@@ -16,7 +16,7 @@
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
 import { formatDuplicated, formatLost, formatUnexpected } from './anomalies.ts'
@@ -48,7 +48,7 @@ export const totalQueueWith = ({
   delivery = 'at-least-once',
   drained = 'shown',
   indeterminate = 'may-take',
-}: Chosen<typeof options>): Checker =>
+}: PartialOptions<typeof options>): Checker =>
   definePerKeyChecker('total-queue', (history, meter) => {
     const flow = new QueueFlow(history, meter)
     const empty = drained === 'assumed' ? history.length : flow.emptyFrom()

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { queueFates } from '../../testing/basics.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { totalQueue, totalQueueWith } from './index.ts'
 
@@ -173,11 +173,11 @@ describe('on random histories', () => {
         const check = totalQueueWith({ delivery: 'exactly-once' })
         for (const { type, ops } of found(check(history, unlimited))) {
           const departs = (some: readonly number[]): boolean => {
-            const fates = queueFates(only(history, some))
+            const fates = queueFates(restrictToOperations(history, some))
             if (type === 'lost') return fates.lost > 0
             return fates[type as 'unexpected' | 'duplicated'].length > 0
           }
-          const enqueues = [...only(history, ops).operations()].filter(
+          const enqueues = [...restrictToOperations(history, ops).operations()].filter(
             ({ invoke: { f } }) => f === 'enqueue',
           )
           expect(departs(ops)).toBe(true)

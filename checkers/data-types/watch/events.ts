@@ -32,7 +32,7 @@ export interface WatchCall {
 }
 
 /** A transaction that is known to have committed, because it was acknowledged or a watch reported it. */
-export interface Source {
+export interface KnownTransaction {
   readonly revision: number
   readonly changes: readonly Change[]
   /** Position of the invocation that proves it. */
@@ -45,13 +45,13 @@ export interface Events {
   readonly watches: readonly WatchCall[]
   readonly reads: readonly { readonly start: number; readonly revision: number }[]
   /** Acknowledged writes that changed something. */
-  readonly writes: readonly Source[]
+  readonly writes: readonly KnownTransaction[]
   /** By change: the writes that may have made it, in the order of their invocations. */
   readonly attempts: ReadonlyMap<string, readonly Attempt[]>
 }
 
 /** A write that did not fail, with the changes that it asked for. */
-export interface Attempt extends Pick<Source, 'start' | 'changes'> {
+export interface Attempt extends Pick<KnownTransaction, 'start' | 'changes'> {
   /** Undefined unless an acknowledgement reported it. */
   readonly revision: number | undefined
 }
@@ -62,7 +62,7 @@ export const readEvents = (history: History, meter: Meter): Events => {
   const { type, process, f, partner, value } = history.columns
   const watches: WatchCall[] = []
   const reads: { readonly start: number; readonly revision: number }[] = []
-  const writes: Source[] = []
+  const writes: KnownTransaction[] = []
   const attempts = new Map<string, Attempt[]>()
   /** By process: the first revision of its watch. */
   const firsts = new Map<number, number>()

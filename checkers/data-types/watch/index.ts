@@ -19,7 +19,7 @@
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
-import { explainUnrest, findLastFault } from '../../shared/quiescence.ts'
+import { explainUnhealedFault, findLastFault } from '../../shared/quiescence.ts'
 import { findAltered } from './altered.ts'
 import { type Phantom, WatchFormatter } from './anomalies.ts'
 import { type Events, nameOf, readEvents } from './events.ts'
@@ -53,7 +53,7 @@ export const watchWith = ({ promise = 'complete', graceMs = 10_000 }: WatchOptio
     ]
     const reasons: (string | undefined)[] = []
     if (promise !== 'ordered') {
-      const open = explainUnrest(history)
+      const open = explainUnhealedFault(history)
       const undelivered =
         open === undefined
           ? findUndelivered(history, events, { quiet: findLastFault(history), graceMs })

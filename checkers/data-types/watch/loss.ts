@@ -1,11 +1,17 @@
 /** Changes that a watch should have reported: other operations of the history prove that they happened. */
 import { type History, NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { type Change, type Events, nameOf, type Source, type WatchCall } from './events.ts'
+import {
+  type Change,
+  type Events,
+  type KnownTransaction,
+  nameOf,
+  type WatchCall,
+} from './events.ts'
 
 export interface Missing {
   readonly change: Change
-  readonly source: Source
+  readonly source: KnownTransaction
   readonly call: WatchCall
 }
 
@@ -35,13 +41,13 @@ export const findMissing = ({ watches, writes }: Events, meter: Meter): readonly
   })
 }
 
-const reportedBy = ({ notices, start }: WatchCall): readonly Source[] =>
+const reportedBy = ({ notices, start }: WatchCall): readonly KnownTransaction[] =>
   notices.flatMap(({ revision, changes }) =>
     changes === undefined ? [] : [{ revision, changes, start, acked: NONE }],
   )
 
 /** The index of the first source with at least this revision. */
-const firstFrom = (sources: readonly Source[], revision: number): number => {
+const firstFrom = (sources: readonly KnownTransaction[], revision: number): number => {
   let [low, high] = [0, sources.length]
   while (low < high) {
     const middle = (low + high) >> 1
@@ -53,7 +59,7 @@ const firstFrom = (sources: readonly Source[], revision: number): number => {
 
 /** An acknowledged write that an open watch has not reported for a long time. */
 export interface Undelivered {
-  readonly source: Source
+  readonly source: KnownTransaction
   /** The first and the last call of the watch. */
   readonly first: WatchCall
   readonly last: WatchCall

@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { watchViolations } from '../../testing/watch-oracle.ts'
 import type { Change } from './events.ts'
 import { type WatchOptions, watchWith } from './index.ts'
 
-const numRuns = runsOf(2000)
+const numRuns = propertyRuns(2000)
 const seed = 20261223
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []

@@ -33,7 +33,7 @@ interface Branch {
   readonly one: CanonicalMap
 }
 
-export const empty: CanonicalMap = { id: 0, least: Number.POSITIVE_INFINITY }
+export const EMPTY_MAP: CanonicalMap = { id: 0, least: Number.POSITIVE_INFINITY }
 
 /** Packs two ids into one safe integer. Ids stay below 2^26, because that many nodes would not fit in memory. */
 const pair = (high: number, low: number): number => high * 2 ** 26 + low
@@ -67,7 +67,7 @@ export class CanonicalMaps {
 
   /** Returns a map with this entry added or replaced. */
   set(map: CanonicalMap, key: number, value: number, level = 0): CanonicalMap {
-    if (map === empty) return this.leaf(key, value)
+    if (map === EMPTY_MAP) return this.leaf(key, value)
     if ('zero' in map)
       return ((key >>> level) & 1) === 0
         ? this.branch(this.set(map.zero, key, value, level + 1), map.one)
@@ -78,7 +78,7 @@ export class CanonicalMaps {
   }
 
   delete(map: CanonicalMap, key: number, level = 0): CanonicalMap {
-    if ('key' in map) return map.key === key ? empty : map
+    if ('key' in map) return map.key === key ? EMPTY_MAP : map
     if (!('zero' in map)) return map
     return ((key >>> level) & 1) === 0
       ? this.branch(this.delete(map.zero, key, level + 1), map.one)
@@ -89,7 +89,7 @@ export class CanonicalMaps {
     const bit = (one.key >>> level) & 1
     if (bit === ((other.key >>> level) & 1)) {
       const below = this.fork(one, other, level + 1)
-      return bit === 0 ? this.branch(below, empty) : this.branch(empty, below)
+      return bit === 0 ? this.branch(below, EMPTY_MAP) : this.branch(EMPTY_MAP, below)
     }
     return bit === 0 ? this.branch(one, other) : this.branch(other, one)
   }
@@ -105,8 +105,8 @@ export class CanonicalMaps {
 
   /** Returns the interned parent of two nodes. A branch that would hold only one leaf collapses to that leaf. */
   private branch(zero: CanonicalMap, one: CanonicalMap): CanonicalMap {
-    if (one === empty && !('zero' in zero)) return zero
-    if (zero === empty && !('zero' in one)) return one
+    if (one === EMPTY_MAP && !('zero' in zero)) return zero
+    if (zero === EMPTY_MAP && !('zero' in one)) return one
     const name = pair(zero.id, one.id)
     const known = this.branches.get(name)
     if (known !== undefined) return known

@@ -29,7 +29,7 @@ export interface Vocabulary {
   readonly element: (value: unknown) => Primitive
 }
 
-export interface Kind<S>
+export interface CollectionDefinition<S>
   extends Vocabulary,
     Pick<Model<S, CollectionOp>, 'summary' | 'step' | 'stateKey'> {
   readonly name: Exclude<NonNullable<Model['collection']>, 'set'>
@@ -37,7 +37,7 @@ export interface Kind<S>
 }
 
 /** Returns a model's `configure` function. The `initial` setting lists elements in insertion order. */
-export const createCollectionModel = <S>(kind: Kind<S>) => {
+export const createCollectionModel = <S>(kind: CollectionDefinition<S>) => {
   const { name, summary, empty, step, stateKey, element } = kind
   const configure = (settings: Settings = {}): Model<S, CollectionOp> => {
     const initial = readInitialElements(settings.initial).map(element)

@@ -5,7 +5,7 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { findWitness } from '../../strong-consistency/linearizable/witness.ts'
 import { bruteForce } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import queue from '../queue.ts'
 
 interface Shape {
@@ -101,7 +101,7 @@ describe('a queue history with a few repeated elements', () => {
         expect(linearizable(queue)(history, few()).valid).toBe(linear)
         expect(findWitness(history, queue, few()).valid).toBe(linear)
       }),
-      { seed: 20261121, numRuns: runsOf(2000) },
+      { seed: 20261121, numRuns: propertyRuns(2000) },
     )
     expect(Math.min(seen.true, seen.false)).toBeGreaterThan(20)
   })

@@ -15,7 +15,7 @@ import type { Model, Part, Primitive, Reduced } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 import { indicesWhere } from '../../shared/sorting.ts'
 import type { CollectionOp } from './collection-op.ts'
-import { type Matched, Removals } from './removals.ts'
+import { type RemovalMatching, Removals } from './removals.ts'
 
 interface Numbered {
   readonly op: CollectionOp
@@ -25,7 +25,7 @@ interface Numbered {
 export const reduceToRemovals = (
   part: Part<CollectionOp>,
   initial: readonly Primitive[],
-): Reduced<Matched, Numbered> | undefined => {
+): Reduced<RemovalMatching, Numbered> | undefined => {
   const { ops, start, end } = part
   // A peek needs the contents of the queue, which this search does not keep.
   if (ops.some(({ f }) => f === 'peek')) return undefined
@@ -33,7 +33,7 @@ export const reduceToRemovals = (
   const isLate = ({ f }: CollectionOp, number: number): boolean =>
     f === 'empty' && end[number]! > begun
   const removals = new Removals(part, ops.some(isLate) ? begun : NEVER)
-  const init = initial.reduce<Matched | undefined>(
+  const init = initial.reduce<RemovalMatching | undefined>(
     (matched, value) => matched && removals.withOne(matched, value, NEVER),
     removals.none,
   )
@@ -51,8 +51,8 @@ export const reduceToRemovals = (
 const createRemovalModel = (
   { end }: Part<CollectionOp>,
   removals: Removals,
-  init: Matched,
-): Model<Matched, Numbered> => ({
+  init: RemovalMatching,
+): Model<RemovalMatching, Numbered> => ({
   name: 'queue',
   summary: 'the removals of a queue in the order of its inserts',
   init,

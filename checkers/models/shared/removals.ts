@@ -4,7 +4,7 @@ import type { Part, Primitive } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CollectionOp } from './collection-op.ts'
 
-export interface Matched {
+export interface RemovalMatching {
   readonly id: number
   /** The first unmatched removal, in completion order. */
   readonly first: number
@@ -19,7 +19,7 @@ export interface Matched {
 }
 
 export class Removals {
-  readonly none: Matched
+  readonly none: RemovalMatching
   /** Removals of unknown outcome, in the order of their invocations. */
   readonly takes: readonly number[]
   /** The completed removals that returned an element, in completion order. */
@@ -29,7 +29,7 @@ export class Removals {
   private readonly next: readonly (readonly number[])[]
   /** `latest[n]` is the latest invocation among the first n removals. */
   private readonly latest: readonly number[]
-  private readonly known = new Map<string, Matched>()
+  private readonly known = new Map<string, RemovalMatching>()
   private readonly names = new Map<Primitive, number>()
 
   /** @param begun when the first insertion began, if an empty removal completed after that; otherwise NEVER */
@@ -65,13 +65,13 @@ export class Removals {
     return this.begun === NEVER ? `${name}` : `${name}<${end}`
   }
 
-  has({ first, others }: Matched, op: number): boolean {
+  has({ first, others }: RemovalMatching, op: number): boolean {
     const removal = this.place.get(op)
     return removal !== undefined && (removal < first || others.includes(removal))
   }
 
   /** Returns the removal that would take `value` if it were inserted next, if any. */
-  nextOf(matched: Matched, value: Primitive): number | undefined {
+  nextOf(matched: RemovalMatching, value: Primitive): number | undefined {
     const own = this.own(matched, value)
     if (own !== undefined) return this.removes[own]
     const { first, taken } = matched
@@ -81,7 +81,7 @@ export class Removals {
   }
 
   /** The state after an insertion that completes at `end`; undefined if no order of the removals allows it. */
-  withOne(matched: Matched, value: Primitive, end: number): Matched | undefined {
+  withOne(matched: RemovalMatching, value: Primitive, end: number): RemovalMatching | undefined {
     const { first, others, taken, left, floor } = matched
     if (end <= floor) return undefined
     if (first === this.removes.length)
@@ -101,12 +101,12 @@ export class Removals {
   }
 
   /** Returns the removals of unknown outcome that must take the leftover elements for the queue to be empty. */
-  takesOfLeft({ taken, left }: Matched): readonly number[] {
+  takesOfLeft({ taken, left }: RemovalMatching): readonly number[] {
     return this.takes.slice(taken, taken + left)
   }
 
   /** The state after a removal that found nothing. */
-  withNone(matched: Matched, op: number): Matched | undefined {
+  withNone(matched: RemovalMatching, op: number): RemovalMatching | undefined {
     const { start, end } = this.part
     const { first, others, taken, left } = matched
     if (taken + left > this.takes.length) return undefined
@@ -123,14 +123,14 @@ export class Removals {
       : this.matched({ ...matched, taken: taken + left, left: 0, floor })
   }
 
-  private own({ first, others }: Matched, value: Primitive): number | undefined {
+  private own({ first, others }: RemovalMatching, value: Primitive): number | undefined {
     return this.next[first]?.find((removal) => {
       const op = this.part.ops[this.removes[removal]!]!
       return 'value' in op && op.value === value && !others.includes(removal)
     })
   }
 
-  private matched(state: Omit<Matched, 'id'>): Matched {
+  private matched(state: Omit<RemovalMatching, 'id'>): RemovalMatching {
     const { first, others, taken, left, floor } = state
     const key = `${first} ${taken} ${left} ${floor} ${others.join()}`
     const known = this.known.get(key) ?? { ...state, id: this.known.size }

@@ -2,7 +2,7 @@
  * Interns (key, value) pairs as version numbers. Integers in a narrow range are looked up in a direct table, and other
  * values in an open-addressing hash table on typed arrays. A `Map` keyed by pairs costs ten times as much.
  */
-import { doubled } from '../../core/history/typed-arrays.ts'
+import { growArray } from '../../core/history/typed-arrays.ts'
 import {
   NULL_ELEMENT,
   NUMBER,
@@ -149,7 +149,7 @@ export class Versions {
   }
 
   private grow(): void {
-    this.entries = doubled(this.entries, Int32Array, this.size * 2 + 32)
+    this.entries = growArray(this.entries, Int32Array, this.size * 2 + 32)
   }
 
   private rehash(): void {

@@ -6,8 +6,8 @@ import type { RegisterSettings } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { registers } from '../../shared/registers/registers.ts'
-import { bruteForce, only } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { bruteForce, restrictToOperations } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { type Odds, uniqueHistories } from '../../testing/unique.ts'
 import { Blocks } from './blocks.ts'
 import { decideFailedCas } from './failed-cas.ts'
@@ -15,7 +15,7 @@ import { linearizable } from './index.ts'
 import { createProblem, createSearch } from './problem.ts'
 import { VersionChains } from './version-chains.ts'
 
-const numRuns = runsOf(2500)
+const numRuns = propertyRuns(2500)
 
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 const check = linearizable(casRegister)
@@ -58,7 +58,7 @@ describe('the block algorithm agrees with the search and with brute force', () =
           if (history.length < 14) expect(bruteForce(history, casRegister)).toBe(linear)
           if (verdict.valid !== false) return
           for (const { ops } of verdict.anomalies)
-            expect(bruteForce(only(history, ops), casRegister)).toBe(false)
+            expect(bruteForce(restrictToOperations(history, ops), casRegister)).toBe(false)
         }),
         { numRuns, seed: 20261121 },
       )

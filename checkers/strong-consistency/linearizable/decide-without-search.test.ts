@@ -5,14 +5,19 @@ import type { History } from '../../core/history/history.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { registers } from '../../shared/registers/registers.ts'
-import { bruteForce, lines, only, randomHistories } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import {
+  bruteForce,
+  lines,
+  randomHistories,
+  restrictToOperations,
+} from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueHistories } from '../../testing/unique.ts'
 import { findStaleReads } from './find-stale-reads.ts'
 import { linearizable } from './index.ts'
 
-const numRuns = runsOf(3000)
+const numRuns = propertyRuns(3000)
 const check = linearizable(casRegister)
 
 const anomalies = (history: History) => {
@@ -49,14 +54,14 @@ describe('a proof for registers with unique values', () => {
         if (verdict.valid !== false) return
         for (const { ops } of verdict.anomalies) {
           proofs++
-          expect(bruteForce(only(history, ops), casRegister)).toBe(false)
-          const [part] = splitIntoParts(only(history, ops), casRegister)
+          expect(bruteForce(restrictToOperations(history, ops), casRegister)).toBe(false)
+          const [part] = splitIntoParts(restrictToOperations(history, ops), casRegister)
           for (const [gone, op] of part!.ops.entries()) {
             // Dropping the cause of a kept operation would create a false violation, so skip those.
             if (part!.ops.some((other, kept) => kept !== gone && casRegister.explains!(op, other)))
               continue
             const rest = ops.filter((_, number) => number !== gone)
-            expect(bruteForce(only(history, rest), casRegister)).toBe(true)
+            expect(bruteForce(restrictToOperations(history, rest), casRegister)).toBe(true)
           }
         }
       }),

@@ -2,7 +2,7 @@
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { findLongestOrder } from './longest-prefix.ts'
-import { MOST_SHOWN, OperationFormatter } from './operation-formatter.ts'
+import { MAX_SHOWN, OperationFormatter } from './operation-formatter.ts'
 import type { Problem } from './problem.ts'
 
 type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
@@ -25,16 +25,16 @@ class StepExplainer<S, O> extends OperationFormatter<S, O> {
     const key = proof.key === undefined ? '' : `key ${proof.key}: `
     const summary = `${key}${this.doesDuring(stuck)}, but ${expected}`
     if (proof.ops.length === 1) return { summary }
-    const hidden = order.length - MOST_SHOWN
+    const hidden = order.length - MAX_SHOWN
     const others = [...proof.ops.keys()].filter((op) => op !== stuck && !order.includes(op))
     const list = (title: string, ops: readonly number[]): string[] =>
       ops.length === 0 ? [] : [title, ...ops.map((op) => `  ${this.doesDuring(op)}`)]
     const reasoning = [
       ...list(
         `this order leads to that state${hidden > 0 ? `, after ${hidden} earlier operations` : ''}:`,
-        order.slice(-MOST_SHOWN),
+        order.slice(-MAX_SHOWN),
       ),
-      ...list('these operations do not help:', others.slice(0, MOST_SHOWN)),
+      ...list('these operations do not help:', others.slice(0, MAX_SHOWN)),
       `no other order of the ${proof.ops.length} operations is legal either`,
     ]
     return { summary, reasoning }

@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { bruteForce, lines, randomHistories } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
 
-const numRuns = runsOf(15_000)
+const numRuns = propertyRuns(15_000)
 
 describe('the explanation of a violation', () => {
   test('never claims a stale read or an unwritten value in a linearizable history', () => {

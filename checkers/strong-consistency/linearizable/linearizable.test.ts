@@ -4,8 +4,14 @@ import { type Limits, unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { bruteForce, lines, only, randomHistories, type Subject } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import {
+  bruteForce,
+  lines,
+  randomHistories,
+  restrictToOperations,
+  type Subject,
+} from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { longHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
@@ -186,7 +192,7 @@ describe('a register is not linearizable when', () => {
       const [anomaly] = verdict.anomalies
       expect(anomaly.summary).toMatch(says)
       expect(anomaly.type).toBe(type)
-      expect(check(only(history, anomaly.ops), unlimited).valid).toBe(false)
+      expect(check(restrictToOperations(history, anomaly.ops), unlimited).valid).toBe(false)
     })
 
   test('a compare-and-set fails wrongly, unless failedCas is set to drop', () => {
@@ -203,7 +209,7 @@ describe('a register is not linearizable when', () => {
 })
 
 describe('the checker agrees with brute force', () => {
-  const numRuns = runsOf(15_000)
+  const numRuns = propertyRuns(15_000)
   const subjects = { register: registerSubject, 'cas-register': casSubject, kv: kvSubject }
   for (const [name, subject] of Object.entries(subjects))
     test(`on random histories of a ${name}`, () => {
@@ -217,7 +223,7 @@ describe('the checker agrees with brute force', () => {
           expect(verdict.valid).toBe(linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForce(only(history, ops), subject.model)).toBe(false)
+          expect(bruteForce(restrictToOperations(history, ops), subject.model)).toBe(false)
         }),
         { numRuns, seed },
       )
@@ -255,7 +261,7 @@ describe('a proof', () => {
           if (verdict.valid !== false) return
           proofs++
           const { ops } = verdict.anomalies[0]
-          const [part] = splitIntoParts(only(history, ops), model)
+          const [part] = splitIntoParts(restrictToOperations(history, ops), model)
           for (const [gone, op] of part!.ops.entries()) {
             // Dropping a possible cause of a kept operation would create a false violation, so skip those.
             const explains = part!.ops.some(
@@ -267,7 +273,7 @@ describe('a proof', () => {
             )
             if (explains) continue
             const rest = ops.filter((_, number) => number !== gone)
-            expect(bruteForce(only(history, rest), model)).toBe(true)
+            expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
         { numRuns: 5000, seed },

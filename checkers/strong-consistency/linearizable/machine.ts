@@ -8,11 +8,11 @@ import type { Model, Primitive } from '../../core/model.ts'
 /** What `step` returns for an operation that is not possible in a state. */
 export const IMPOSSIBLE = -1
 /** What `stepToward` returns if the state after the operation cannot lead to the next read. */
-export const ASTRAY = -2
+export const CANNOT_REACH_READ = -2
 
 const largestCache = 2 ** 18
 
-export class Machine<S, O> {
+export class InternedModel<S, O> {
   readonly initial = 0
   bytes: number
   private readonly states: S[] = []
@@ -51,7 +51,8 @@ export class Machine<S, O> {
     const { cache, ops, model } = this
     if (cache[line] === state + 1 && cache[line + 1] === cls) return cache[line + 2]!
     const after = model.step(this.states[state]!, ops[cls]!)
-    if (after !== undefined && model.growing?.leadsTo(after, ops[read]!) === false) return ASTRAY
+    if (after !== undefined && model.growing?.leadsTo(after, ops[read]!) === false)
+      return CANNOT_REACH_READ
     return this.learn(state, cls, line, after)
   }
 

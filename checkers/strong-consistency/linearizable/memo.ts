@@ -3,7 +3,7 @@
  * configuration is dead (not worth exploring) if a visited configuration has the same k, state and mask and used a subset of
  * its indeterminate operations.
  */
-export class Memo {
+export class VisitedConfigurations {
   private table: Int32Array
   private capacity = 64
   private size = 0

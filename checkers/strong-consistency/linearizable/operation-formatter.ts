@@ -3,7 +3,7 @@ import { FAIL, type History, NEMESIS, NONE } from '../../core/history/history.ts
 import type { Model, Part } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 
-export const MOST_SHOWN = 8
+export const MAX_SHOWN = 8
 
 export class OperationFormatter<S, O> {
   /** Decimal places for times in seconds: 3, or 6 if milliseconds do not tell the events apart. */
@@ -24,8 +24,8 @@ export class OperationFormatter<S, O> {
   describeAll(): string {
     const { length } = this.proof.ops
     // Show the last operations, because the offending operation is at the end of a proof.
-    const shown = [...this.proof.ops.keys()].slice(-MOST_SHOWN).map((op) => this.doesDuring(op))
-    const more = length > MOST_SHOWN ? `${length - MOST_SHOWN} earlier ones; ` : ''
+    const shown = [...this.proof.ops.keys()].slice(-MAX_SHOWN).map((op) => this.doesDuring(op))
+    const more = length > MAX_SHOWN ? `${length - MAX_SHOWN} earlier ones; ` : ''
     return length === 1
       ? `${shown[0]}, which is not possible in any order`
       : `no order of these ${length} operations explains them all: ${more}${shown.join('; ')}`

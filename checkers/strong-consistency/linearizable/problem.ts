@@ -7,9 +7,9 @@ import { getObjectModel, type Model, type Part } from '../../core/model.ts'
 import { checkLimits } from '../../shared/limits.ts'
 import { classifyOperations, type OperationClasses, restrictPart } from '../../shared/part.ts'
 import { Effects } from './effects.ts'
-import { Machine } from './machine.ts'
+import { InternedModel } from './machine.ts'
 import { RegisterValues } from './register-values.ts'
-import { type Outcome, type Rules, Search } from './search.ts'
+import { type Outcome, type PruningRules, Search } from './search.ts'
 import { planSearch } from './search-plan.ts'
 
 export interface Problem<S, O> {
@@ -17,7 +17,7 @@ export interface Problem<S, O> {
   readonly model: Model<S, O>
   readonly classes: OperationClasses<O>
   readonly effects: Effects<S, O>
-  readonly machine: Machine<S, O>
+  readonly machine: InternedModel<S, O>
 }
 
 export type Classified<O> = Pick<Problem<never, O>, 'part' | 'classes'>
@@ -35,7 +35,7 @@ export const createClassifiedProblem = <S, O>(
     model,
     classes,
     effects: new Effects(classes, model),
-    machine: new Machine(model, classes.ops),
+    machine: new InternedModel(model, classes.ops),
   }
 }
 
@@ -48,7 +48,7 @@ export const restrictProblem = <S, O>(
   return { ...whole, part: restrictPart(whole.part, keep), classes: { ...whole.classes, of } }
 }
 
-export const createSearch = <S, O>(of: Problem<S, O>, rules?: Rules): Search => {
+export const createSearch = <S, O>(of: Problem<S, O>, rules?: PruningRules): Search => {
   const { part, classes, effects, machine, model } = of
   const reduced = model.reduced?.(part)
   if (reduced !== undefined && reduced.certain === undefined)

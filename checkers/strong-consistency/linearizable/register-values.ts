@@ -10,7 +10,7 @@ import { numberFor } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 import type { OperationClasses } from '../../shared/part.ts'
 import { type Buckets, binarySearch, bucketSort } from '../../shared/sorting.ts'
-import type { Machine } from './machine.ts'
+import type { InternedModel } from './machine.ts'
 import type { SearchPlan } from './search-plan.ts'
 
 const NO_VALUE = -1
@@ -55,7 +55,7 @@ export class RegisterValues {
   }
 
   /** The number of the value of a state, or NO_VALUE if no operation sees or installs it. */
-  of(machine: Machine<unknown, unknown>, state: number): number {
+  of(machine: InternedModel<unknown, unknown>, state: number): number {
     const known = this.ofStates[state]
     if (known !== undefined) return known
     const value = this.numbers.get(machine.key(state)) ?? NO_VALUE

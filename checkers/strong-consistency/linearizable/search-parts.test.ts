@@ -5,13 +5,13 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import kv from '../../models/kv.ts'
-import { only, randomHistories, type Subject } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { randomHistories, restrictToOperations, type Subject } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
 
 const seed = 20261121
-const runs = runsOf(2000)
+const runs = propertyRuns(2000)
 
 /**
  * Concurrent indeterminate compare-and-sets and writes over a few values, followed by reads. One compare-and-set goes from 5
@@ -107,7 +107,7 @@ describe('keys that are searched in turns', () => {
           seen[`${verdict.valid as boolean}`]++
           if (verdict.valid !== false) return
           for (const { ops } of verdict.anomalies)
-            expect(check(only(history, ops), unlimited).valid).toBe(false)
+            expect(check(restrictToOperations(history, ops), unlimited).valid).toBe(false)
         }),
         { numRuns: runs, seed },
       )

@@ -5,18 +5,18 @@ import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { bruteForce, lines, randomHistories, type Subject } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { longHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueHistories } from '../../testing/unique.ts'
 import { createProblem, createSearch } from './problem.ts'
-import { allRules, type Rules } from './search.ts'
+import { allRules, type PruningRules } from './search.ts'
 import { findOrderError } from './verify-order.ts'
 
-const numRuns = runsOf(1500)
+const numRuns = propertyRuns(1500)
 
-const atOnce: Rules = { ...allRules, valuesAfter: 0 }
-const none: Rules = {
+const atOnce: PruningRules = { ...allRules, valuesAfter: 0 }
+const none: PruningRules = {
   pureFirst: false,
   twins: false,
   needed: false,
@@ -25,7 +25,7 @@ const none: Rules = {
 }
 
 /** Returns a linearization of each key, or undefined if a key has none. */
-const search = <S, O>(history: History, model: Model<S, O>, rules: Rules) => {
+const search = <S, O>(history: History, model: Model<S, O>, rules: PruningRules) => {
   const orders = []
   for (const part of splitIntoParts(history, model)) {
     const one = createSearch(createProblem(part, model), rules)

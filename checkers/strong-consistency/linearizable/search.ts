@@ -19,16 +19,16 @@
  * searches cannot overflow. Source: Wing and Gong (1993) with the memoization of Lowe ("Testing for linearizability", 2017),
  * as in Porcupine.
  */
-import { doubled } from '../../core/history/typed-arrays.ts'
-import { ASTRAY, IMPOSSIBLE, type Machine } from './machine.ts'
-import { Memo } from './memo.ts'
+import { growArray } from '../../core/history/typed-arrays.ts'
+import { CANNOT_REACH_READ, IMPOSSIBLE, type InternedModel } from './machine.ts'
+import { VisitedConfigurations } from './memo.ts'
 import type { RanksByValue, RegisterValues } from './register-values.ts'
 import type { SearchPlan } from './search-plan.ts'
 
 export type Outcome = 'linearizable' | 'violation' | 'undecided'
 
 /** Which pruning rules are enabled. Benchmarks and tests turn some off. */
-export interface Rules {
+export interface PruningRules {
   readonly pureFirst: boolean
   readonly twins: boolean
   readonly needed: boolean
@@ -36,7 +36,7 @@ export interface Rules {
   /** R7 and R8 start after this many configurations. */
   readonly valuesAfter: number
 }
-export const allRules: Rules = {
+export const allRules: PruningRules = {
   pureFirst: true,
   twins: true,
   needed: true,
@@ -58,7 +58,7 @@ export class Search {
   deepest = 0
   private readonly used: number
   private readonly stride: number
-  private readonly memo: Memo
+  private readonly memo: VisitedConfigurations
   private stack: Int32Array
   private depth = -1
   private outcome: Outcome = 'undecided'
@@ -68,7 +68,7 @@ export class Search {
   /** @param lookUp creates the tables for R7 and R8; only for registers */
   constructor(
     private readonly plan: SearchPlan,
-    private readonly machine: Machine<unknown, unknown>,
+    private readonly machine: InternedModel<unknown, unknown>,
     private readonly rules = allRules,
     private readonly lookUp?: () => RegisterValues,
   ) {
@@ -76,7 +76,7 @@ export class Search {
     const usedWords = (plan.optional + 31) >>> 5
     this.used = MASK + maskWords
     this.stride = this.used + usedWords
-    this.memo = new Memo(maskWords, usedWords)
+    this.memo = new VisitedConfigurations(maskWords, usedWords)
     this.stack = new Int32Array(this.stride * 64)
     this.stack[STATE] = machine.initial
     this.arrive(0, -1)
@@ -150,7 +150,7 @@ export class Search {
   private descend(): boolean {
     const { plan, machine, stride } = this
     const base = this.depth * stride
-    if (base + 2 * stride > this.stack.length) this.stack = doubled(this.stack, Int32Array)
+    if (base + 2 * stride > this.stack.length) this.stack = growArray(this.stack, Int32Array)
     const { stack } = this
     const k = stack[base + K]!
     const state = stack[base + STATE]!
@@ -167,8 +167,8 @@ export class Search {
       const cls = plan.cls[op]!
       const next =
         aim < 0 ? machine.step(state, cls) : machine.stepToward(state, cls, plan.cls[aim]!)
-      if (next === ASTRAY && aim > this.deepest) this.deepest = aim
-      if (next === IMPOSSIBLE || next === ASTRAY) continue
+      if (next === CANNOT_REACH_READ && aim > this.deepest) this.deepest = aim
+      if (next === IMPOSSIBLE || next === CANNOT_REACH_READ) continue
       if (optional < 0) {
         if (!this.isItsTurn(base, from + cursor)) continue
       } else if (next === state || !this.mayUse(base, optional, k)) continue

@@ -4,7 +4,7 @@ import { unlimited } from '../../core/checker.ts'
 import { History, type Key } from '../../core/history/history.ts'
 import casRegister from '../../models/cas-register.ts'
 import { bruteForce, lines, randomHistories, type Subject } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { longHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueHistories } from '../../testing/unique.ts'
@@ -12,7 +12,7 @@ import { linearizable } from './index.ts'
 import { findOrderError } from './verify-order.ts'
 import { findWitness } from './witness.ts'
 
-const numRuns = runsOf(1200)
+const numRuns = propertyRuns(1200)
 const unique = uniqueHistories(8, { unknown: 15, wrong: 8, tells: true })
 const subjects: Record<
   string,

@@ -4,7 +4,7 @@
  * from A's close to B's head (its write). These edges are added during the search and removed in reverse order.
  */
 import { NONE } from '../../core/history/history.ts'
-import { doubled } from '../../core/history/typed-arrays.ts'
+import { growArray } from '../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import type { RegisterBlocks } from './blocks.ts'
 
@@ -150,11 +150,11 @@ export class BlockGraph {
   }
 
   private grow(): void {
-    this.before = doubled(this.before, Int32Array)
-    this.after = doubled(this.after, Int32Array)
-    this.stamp = doubled(this.stamp, Int32Array)
-    this.previousOut = doubled(this.previousOut, Int32Array)
-    this.previousIn = doubled(this.previousIn, Int32Array)
+    this.before = growArray(this.before, Int32Array)
+    this.after = growArray(this.after, Int32Array)
+    this.stamp = growArray(this.stamp, Int32Array)
+    this.previousOut = growArray(this.previousOut, Int32Array)
+    this.previousIn = growArray(this.previousIn, Int32Array)
   }
 }
 

@@ -95,7 +95,7 @@ export const decideSequential = <S, O>(
   }
   const real = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
   if (real.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
-  return new SearchTurns(createProgram(history, model), limits, why).run()
+  return new AlternatingSearch(createProgram(history, model), limits, why).run()
 }
 
 /** Budget for the linearizability shortcut, counted in limit checks: about ten seconds. */
@@ -113,7 +113,7 @@ export const limitPolls = (limits: Limits, polls: number): Limits => {
  * Alternates between searching each object alone and all objects together, with growing budgets. A search of one object can
  * find a violation cheaply, but only the joint search can show that the history is valid.
  */
-export class SearchTurns<S, O> {
+export class AlternatingSearch<S, O> {
   private readonly whole: SequentialSearch<S, O>
   private alone: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
 

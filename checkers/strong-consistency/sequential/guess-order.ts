@@ -12,7 +12,7 @@ import type { RegisterBlocks } from './blocks.ts'
  */
 export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
   const { registers, block, counts, size, keys, key } = blocks
-  const first = getLatestMoments(blocks)
+  const first = getLatestWriteTimes(blocks)
   const last = new Float64Array(size).fill(NONE)
   for (let op = 0; op < block.length; op++) {
     const own = block[op]!
@@ -39,7 +39,7 @@ export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
 }
 
 /** By block: the latest moment at which its write can have taken effect in real time. */
-export const getLatestMoments = ({
+export const getLatestWriteTimes = ({
   registers,
   block,
   counts,

@@ -8,7 +8,7 @@ import type { Model } from '../../core/model.ts'
 import { checkLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { minimize, restrictHistory } from '../../shared/minimize.ts'
 import { registers } from '../../shared/registers/registers.ts'
-import { decideByBlocks, limitPolls, SearchTurns } from './decide-sequential.ts'
+import { AlternatingSearch, decideByBlocks, limitPolls } from './decide-sequential.ts'
 import { createProgram, Dependents } from './program.ts'
 
 /** Budget for checking one candidate, counted in limit checks. */
@@ -46,7 +46,7 @@ const contradicts = <S, O>(history: History, model: Model<S, O>, limits: Limits)
         const outcome = decideByBlocks(registers(history, model.registers), limits)
         if (typeof outcome !== 'string') return !outcome.valid
       }
-      return !new SearchTurns(createProgram(history, model), limits, '').run().valid
+      return !new AlternatingSearch(createProgram(history, model), limits, '').run().valid
     },
     () => false,
   )

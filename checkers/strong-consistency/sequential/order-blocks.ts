@@ -18,7 +18,12 @@ import { checkLimits } from '../../shared/limits.ts'
 import { type Buckets, bucketSort } from '../../shared/sorting.ts'
 import { BlockGraph } from './block-graph.ts'
 import type { RegisterBlocks } from './blocks.ts'
-import { addBlockOrder, getBlockOrder, getLatestMoments, orderByRealTime } from './guess-order.ts'
+import {
+  addBlockOrder,
+  getBlockOrder,
+  getLatestWriteTimes,
+  orderByRealTime,
+} from './guess-order.ts'
 import { Saturation } from './saturate.ts'
 import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 
@@ -66,7 +71,7 @@ export class BlockOrdering {
     private readonly limits: Limits,
   ) {
     this.order = new BlockGraph(blocks)
-    this.moments = getLatestMoments(blocks)
+    this.moments = getLatestWriteTimes(blocks)
     this.saturation = new Saturation(this.order, this.moments, limits)
   }
 

@@ -7,7 +7,7 @@ import { appendTo, numberFor } from '../../core/maps.ts'
 import { getObjectModel, type Model } from '../../core/model.ts'
 import { classifyOperations, type OperationClasses, readOperations } from '../../shared/part.ts'
 import { Effects } from '../linearizable/effects.ts'
-import { Machine } from '../linearizable/machine.ts'
+import { InternedModel } from '../linearizable/machine.ts'
 
 /** The operations that count, numbered in the order of their invocations. */
 export interface Program<S, O> {
@@ -21,7 +21,7 @@ export interface Program<S, O> {
   /** By object. */
   readonly keys: readonly (Key | undefined)[]
   readonly classes: OperationClasses<O>
-  readonly machines: readonly Machine<S, O>[]
+  readonly machines: readonly InternedModel<S, O>[]
   /** By operation: the number of its process; `chains` lists the operations of each process. */
   readonly chain: Int32Array
   readonly chains: readonly (readonly number[])[]
@@ -41,9 +41,9 @@ export const createProgram = <S, O>(history: History, model: Model<S, O>): Progr
     return number
   })
   // One machine serves all objects, unless their initial states differ.
-  const shared = new Machine(model, classes.ops)
+  const shared = new InternedModel(model, classes.ops)
   const machines = keys.map((key) =>
-    model.ofKey === undefined ? shared : new Machine(getObjectModel(model, key), classes.ops),
+    model.ofKey === undefined ? shared : new InternedModel(getObjectModel(model, key), classes.ops),
   )
   return { model, ops, start, end, object: group, keys, classes, machines, chain, chains }
 }

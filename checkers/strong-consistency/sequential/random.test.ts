@@ -7,18 +7,18 @@ import casRegister from '../../models/cas-register.ts'
 import kv from '../../models/kv.ts'
 import { restrictHistory } from '../../shared/minimize.ts'
 import { registers } from '../../shared/registers/registers.ts'
-import { only, randomHistories } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { randomHistories, restrictToOperations } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { randomImplications } from '../../testing/sequential-histories.ts'
-import { sequentialByForce } from '../../testing/sequential-oracle.ts'
+import { bruteForceSequential } from '../../testing/sequential-oracle.ts'
 import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
-import { decideByBlocks, SearchTurns } from './decide-sequential.ts'
+import { AlternatingSearch, decideByBlocks } from './decide-sequential.ts'
 import { sequential } from './index.ts'
 import { createProgram } from './program.ts'
 
 const seed = 20261121
-const runs = runsOf(1000)
+const runs = propertyRuns(1000)
 
 describe('the verdict agrees with brute force or the general search', () => {
   const generators: Record<string, { histories: fc.Arbitrary<History>; model: Model }> = {
@@ -44,7 +44,7 @@ describe('the verdict agrees with brute force or the general search', () => {
       const seen = { true: 0, false: 0 }
       fc.assert(
         fc.property(histories, (history) => {
-          const consistent = sequentialByForce(history, model)
+          const consistent = bruteForceSequential(history, model)
           seen[`${consistent}`]++
           const verdict = check(history, unlimited)
           expect(verdict.valid).toBe(consistent)
@@ -58,8 +58,8 @@ describe('the verdict agrees with brute force or the general search', () => {
 
   /** Asserts that the proof is a violation, and stops being one without any operation that explains no other. */
   const minimal = (history: History, model: Model, ops: readonly number[]): void => {
-    const proof = only(history, ops)
-    expect(sequentialByForce(proof, model)).toBe(false)
+    const proof = restrictToOperations(history, ops)
+    expect(bruteForceSequential(proof, model)).toBe(false)
     const { ops: read, object: part, chain } = createProgram(proof, model)
     for (const [gone, op] of read.entries()) {
       const explains = read.some(
@@ -72,7 +72,7 @@ describe('the verdict agrees with brute force or the general search', () => {
       )
       if (explains) continue
       const rest = ops.filter((_, at) => at !== gone)
-      expect(sequentialByForce(only(history, rest), model)).toBe(true)
+      expect(bruteForceSequential(restrictToOperations(history, rest), model)).toBe(true)
     }
   }
 
@@ -82,7 +82,11 @@ describe('the verdict agrees with brute force or the general search', () => {
     fc.assert(
       fc.property(randomImplications(4, 12), (history) => {
         const blocks = decideByBlocks(registers(history, casRegister.registers!), unlimited)
-        const search = new SearchTurns(createProgram(history, casRegister), unlimited, '').run()
+        const search = new AlternatingSearch(
+          createProgram(history, casRegister),
+          unlimited,
+          '',
+        ).run()
         if (typeof blocks === 'string') throw new Error(blocks)
         expect(blocks.valid).toBe(search.valid)
         seen[`${search.valid}`]++
@@ -90,9 +94,9 @@ describe('the verdict agrees with brute force or the general search', () => {
         if (blocks.valid) return
         const [{ core }] = blocks.contradictions
         const again = restrictHistory(history, core).history
-        expect(new SearchTurns(createProgram(again, casRegister), unlimited, '').run().valid).toBe(
-          false,
-        )
+        expect(
+          new AlternatingSearch(createProgram(again, casRegister), unlimited, '').run().valid,
+        ).toBe(false)
       }),
       { numRuns: runs / 4, seed },
     )

@@ -13,7 +13,7 @@
  */
 import { NEVER } from '../../shared/part.ts'
 import { IMPOSSIBLE } from '../linearizable/machine.ts'
-import { Memo } from '../linearizable/memo.ts'
+import { VisitedConfigurations } from '../linearizable/memo.ts'
 import type { Program } from './program.ts'
 
 export type Outcome = 'valid' | 'violation' | 'undecided'
@@ -34,7 +34,7 @@ export class SequentialSearch<S, O> {
   private readonly stateAt: Int32Array
   private readonly chains: readonly (readonly number[])[]
   private readonly rank: Int32Array
-  private readonly memo: Memo
+  private readonly memo: VisitedConfigurations
   private remaining: number
   private indeterminate = 0
   private outcome: Outcome = 'undecided'
@@ -57,7 +57,7 @@ export class SequentialSearch<S, O> {
     this.rank = end.map((at, op) => (at === NEVER ? NEVER - end.length + op : at))
     const width = Math.max(2, this.chains.length + keys.length)
     this.now = new Int32Array(width)
-    this.memo = new Memo(width - 2, 0)
+    this.memo = new VisitedConfigurations(width - 2, 0)
     this.remaining = start.filter((_, op) => wanted(op) && end[op] !== NEVER).length
     this.stateAt = this.now.subarray(this.chains.length)
   }

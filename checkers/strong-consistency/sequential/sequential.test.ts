@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { programs } from '../../testing/sequential-histories.ts'
 import plugin, { sequential } from './index.ts'
 
@@ -51,7 +51,7 @@ describe('sequential consistency forbids', () => {
       const history = programs(...texts)
       const anomaly = anomalyOf(history)
       expect([anomaly.type, anomaly.ops.length]).toEqual([type, ops])
-      expect(check(only(history, anomaly.ops), unlimited).valid).toBe(false)
+      expect(check(restrictToOperations(history, anomaly.ops), unlimited).valid).toBe(false)
     })
 })
 

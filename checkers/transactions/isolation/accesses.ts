@@ -27,14 +27,20 @@ export function* accesses(transactions: Transactions): Iterable<Accesses> {
 }
 
 /** The reason why the check is vacuous, if no ok transaction has a read. O(micro-operations) */
-export const unread = ({ size, first, end, kind, outcome }: Transactions): string | undefined => {
+export const vacuousReason = ({
+  size,
+  first,
+  end,
+  kind,
+  outcome,
+}: Transactions): string | undefined => {
   for (let one = 0; one < size; one++)
     if (outcome[one] === OK && kind.subarray(first[one], end[one]).includes(READ)) return undefined
   return 'no read completed'
 }
 
 /** The writer of each key, for histories that write every key at most once. */
-export interface Once {
+export interface SingleWriters {
   /** The transaction that wrote each key, if it did not fail. */
   readonly writer: ReadonlyMap<number, number>
   /** Set if several transactions wrote one key, which makes the verdict unknown. */
@@ -42,7 +48,7 @@ export interface Once {
 }
 
 /** O(micro-operations) */
-export const writtenOnce = (transactions: Transactions): Once => {
+export const writtenOnce = (transactions: Transactions): SingleWriters => {
   const writer = new Map<number, number>()
   let doubt: string | undefined
   for (const { one, writes } of accesses(transactions)) {

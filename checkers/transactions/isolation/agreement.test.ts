@@ -4,9 +4,14 @@ import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { isolationLevels, weakerThan } from '../../shared/isolation-lattice.ts'
-import { only } from '../../testing/histories.ts'
+import { restrictToOperations } from '../../testing/histories.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
-import { type Given, type Initial, type Kind, keeps } from '../../testing/isolation-oracle.ts'
+import {
+  type Initial,
+  type Kind,
+  type RequiredOrder,
+  satisfiesLevel,
+} from '../../testing/isolation-oracle.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
@@ -20,7 +25,7 @@ const checkers: Readonly<Record<DataType, (level: string, initial?: Initial) => 
 }
 const types = Object.keys(checkers) as DataType[]
 
-const levels: Readonly<Record<string, readonly [Kind, Given]>> = {
+const levels: Readonly<Record<string, readonly [Kind, RequiredOrder]>> = {
   'read-committed': ['read-committed', 'nothing'],
   'strong-session-read-committed': ['read-committed', 'session'],
   'strong-read-committed': ['read-committed', 'realtime'],
@@ -85,7 +90,7 @@ describe.each(types)('%s', (type) => {
             ([, [kind, given]], at) =>
               // // The definitions are slow, so each history is compared on a third of the levels.
               (at + history.length) % 3 === 0 &&
-              found.has(names[at]!) === keeps(history, { kind, given }, initial),
+              found.has(names[at]!) === satisfiesLevel(history, { kind, given }, initial),
           )
           expect(differs).toEqual([])
           // // Without reads, every level holds, but the verdict is vacuous.
@@ -106,7 +111,7 @@ describe.each(types)('%s', (type) => {
           // // Skip anomalies that need no cycle, such as garbage and aborted reads.
           if (!/^(G0|G1c|G2|G-|observed|fractured|causality|long)/.test(name)) continue
           const [kind, given] = levels[level]!
-          expect(keeps(only(history, ops), { kind, given })).toBe(false)
+          expect(satisfiesLevel(restrictToOperations(history, ops), { kind, given })).toBe(false)
         }
       }),
       { numRuns, seed },

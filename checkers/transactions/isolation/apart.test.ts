@@ -5,7 +5,7 @@ import { type Checker, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
 import { historiesOf } from '../../testing/transactions.ts'
-import { judged } from '../../testing/verdicts.ts'
+import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
@@ -68,6 +68,6 @@ test.each(kinds)('a G-single is found among many other transactions %s', (_, key
   const history = historiesOf('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(
-      judged(rwRegister(level)(amongOthers(history, 'rw-register', keys), unlimited)),
+      summarizeVerdict(rwRegister(level)(amongOthers(history, 'rw-register', keys), unlimited)),
     ).toMatchObject({ types: ['G-single-item'], not: 'consistent-view, repeatable-read' })
 })

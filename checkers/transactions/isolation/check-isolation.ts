@@ -9,25 +9,25 @@
  */
 import type { Checker, CheckerPlugin, IsolationChoice, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
-import { type Doubt, defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import {
+  classifyLevels,
   forbids,
-  impossible,
   isolationLevels,
   levelNamed,
-  standing,
   unsearched,
+  violatedLevels,
   weakerThan,
 } from '../../shared/isolation-lattice.ts'
 import { type Meter, OutOfLimits } from '../../shared/limits.ts'
-import { unread } from './accesses.ts'
+import { vacuousReason } from './accesses.ts'
 import { Tally } from './anomaly-tally.ts'
 import { bytesOf, type Transactions, transactionsOf } from './columns.ts'
 import { Decider } from './decide/decider.ts'
 import { levels, NO_ORDER, REAL_TIME } from './decide/levels.ts'
 import { readProblem } from './decide/read-footprints.ts'
 import { describeDuplicateWrites } from './describe.ts'
-import { checked, type DataType } from './initial.ts'
+import { type DataType, validateInitials } from './initial.ts'
 import { readRows, type Scan } from './scans.ts'
 import { checkTolerating, tolerable } from './tolerate.ts'
 import { findWeak, weakLevels } from './weak/find.ts'
@@ -77,7 +77,7 @@ export const isolationAt = <S extends string>(
   at: (name, chosen, choice = {}) => {
     const level = levelNamed(name)
     const known = sources.filter((source) => chosen.includes(source))
-    return level === undefined ? undefined : make(level, known, checked(type, choice))
+    return level === undefined ? undefined : make(level, known, validateInitials(type, choice))
   },
 })
 
@@ -92,7 +92,7 @@ class Check {
   private readonly searched = new Set<string>()
   private decider: Decider | undefined
   /** Why searches 2 and 3 may miss anomalies. */
-  private blindSpot: Doubt | undefined
+  private blindSpot: UnknownReason | undefined
   /** Set if a time or memory limit ended the check. */
   private ended: string | undefined
   private hasJudgedReads = false
@@ -206,7 +206,7 @@ class Check {
 
   private decide(name: string): void {
     const { decider, asked } = this
-    const broken = impossible(this.types())
+    const broken = violatedLevels(this.types())
     if (decider === undefined || this.searched.has(name) || broken.has(name)) return
     const before = decider.steps
     decider.decide(name, name === asked ? Number.POSITIVE_INFINITY : this.spareSteps)
@@ -227,7 +227,7 @@ class Check {
     const { transactions, asked } = this
     const tallies = [this.cycles, this.weak, this.orders]
     const found = new Map(tallies.toReversed().flatMap((tally) => [...tally.found]))
-    const { not, alsoNot, strongest, undecided } = standing(found.keys(), (name) =>
+    const { not, alsoNot, strongest, undecided } = classifyLevels(found.keys(), (name) =>
       this.isProven(name),
     )
     const words = (names: readonly string[]): string => names.join(', ') || 'none'
@@ -244,11 +244,11 @@ class Check {
       .find((anomalies) => anomalies.length > 0)
     const doubt =
       this.isProven(asked) && !this.lacksVersions ? undefined : this.describeDoubt(asked)
-    const vacuous = this.scans.length === 0 ? unread(transactions) : undefined
+    const vacuous = this.scans.length === 0 ? vacuousReason(transactions) : undefined
     return makeVerdict(against ?? [], [doubt], stats, vacuous)
   }
 
-  private describeDoubt(level: string): Doubt {
+  private describeDoubt(level: string): UnknownReason {
     const { ended, blindSpot, decider } = this
     if (ended !== undefined) return ended
     if (unsearched.has(level))

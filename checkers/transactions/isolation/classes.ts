@@ -18,7 +18,7 @@ import { type Components, components, isCyclic } from '../../shared/components.t
 import { type Digraph, digraph, Edges } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { binarySearch } from '../../shared/sorting.ts'
-import { returning } from './closing-edges.ts'
+import { findClosingEdges } from './closing-edges.ts'
 import { isSimple, Paths, type Rules, type Step } from './paths.ts'
 
 export interface Cycle {
@@ -94,7 +94,7 @@ class Classes {
     if (apart.length > 0) {
       const along = components(this.graph, WW | WR | order | PASS)
       const pairs = apart.map((edge) => [this.beginning(edge), this.graph.to[edge]!] as const)
-      const closing = returning(this.graph, along, WW | WR | order | PASS, pairs, BUDGET)
+      const closing = findClosingEdges(this.graph, along, WW | WR | order | PASS, pairs, BUDGET)
       if (closing.length > 0) {
         this.single = true
         const edges = closing.map((place) => apart[place]!)

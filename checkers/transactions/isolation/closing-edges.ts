@@ -15,7 +15,7 @@ const AT_ONCE = 32
  * @param along the strongly connected components of the graph restricted to `relations`
  * @param most how many edges to visit once a closing edge is known
  */
-export const returning = (
+export const findClosingEdges = (
   graph: Digraph,
   along: Components,
   relations: number,

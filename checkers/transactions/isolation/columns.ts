@@ -20,7 +20,7 @@ import { ownValue } from '../../core/maps.ts'
 import { NotInModel } from '../../core/model.ts'
 import { unexpectedOperation } from '../../shared/define-checker.ts'
 import { indicesWhere } from '../../shared/sorting.ts'
-import { type Beginning, beginningOf, type DataType, type Initials } from './initial.ts'
+import { type DataType, type EncodedInitials, encodeInitials, type Initials } from './initial.ts'
 
 export { NULL_CODE, SCALAR }
 
@@ -67,7 +67,7 @@ export interface Transactions {
   readonly names: MicroOperations
   /** The initial state of each key: as the user gave it, and encoded. */
   readonly initials: Initials
-  readonly beginning: Beginning
+  readonly beginning: EncodedInitials
 }
 
 /**
@@ -121,7 +121,7 @@ class Reading {
   private readonly kind: Uint8Array
   private readonly owner: Int32Array
   private readonly written: number
-  private readonly beginning: Beginning
+  private readonly beginning: EncodedInitials
   /** As in `MicroOperations`, except that a list used as a single value has a scalar code. */
   private value: Int32Array
   private length: Int32Array
@@ -135,7 +135,7 @@ class Reading {
     const { f, used, fs } = history.columns.value.transactions
     this.names = history.columns.value.transactions
     this.written = type === 'list-append' ? APPEND : WRITE
-    this.beginning = beginningOf(this.names, type, initials)
+    this.beginning = encodeInitials(this.names, type, initials)
     const kindOf = Uint8Array.from(fs, (name) => ownValue(kinds, name) ?? OTHER)
     this.kind = new Uint8Array(used)
     for (let at = 0; at < used; at++) this.kind[at] = kindOf[f[at]!]!

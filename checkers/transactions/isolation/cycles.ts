@@ -10,10 +10,10 @@ import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
 import type { Tally } from './anomaly-tally.ts'
 import { type Cycle, classesOf } from './classes.ts'
 import { indexOf, type Transactions } from './columns.ts'
-import { indexesOf, shortened } from './describe.ts'
+import { elideMiddle, indexesOf } from './describe.ts'
 import { addProcessOrder, addRealtimeOrder } from './orders.ts'
 import type { Step } from './paths.ts'
-import { proved } from './verify-cycle.ts'
+import { verifyCycle } from './verify-cycle.ts'
 
 /** Why one transaction comes before another one. */
 export interface Reason {
@@ -24,7 +24,7 @@ export interface Reason {
 }
 
 /** Explains and verifies the dependencies of one data type. Process and real-time edges are common to all types. */
-export interface Theory {
+export interface DependencyExplainer {
   readonly reason: (step: Step) => Reason | undefined
   /** Whether the transactions alone, with the witnesses, prove the dependency. */
   readonly proves: (step: Step, witnesses: readonly number[]) => boolean
@@ -37,7 +37,7 @@ export interface Theory {
 export const findCycles = (
   transactions: Transactions,
   edges: Edges,
-  theory: Theory,
+  theory: DependencyExplainer,
   tally: Tally,
   meter: Meter,
 ): void => {
@@ -64,7 +64,7 @@ export const findCycles = (
 const describeCycle = (
   transactions: Transactions,
   { type, steps }: Cycle,
-  theory: Theory,
+  theory: DependencyExplainer,
 ): Omit<Anomaly, 'type'> => {
   const reasons = steps.map((step): Reason => {
     const { from, to, relation } = step
@@ -74,7 +74,7 @@ const describeCycle = (
     throw new Error(`no reason for relation ${relation} from ${from} to ${to}`)
   })
   const witnesses = reasons.flatMap((reason) => reason.witnesses)
-  proved(transactions, type, steps, (step) => theory.proves(step, witnesses))
+  verifyCycle(transactions, type, steps, (step) => theory.proves(step, witnesses))
   const names = new Map(steps.map(({ from }, place) => [from, `T${place + 1}`]))
   const name = (one: number): string => names.get(one)!
   const whys = steps.map(({ from, to }, place) => reasons[place]!.why(name(from), name(to)))
@@ -85,7 +85,7 @@ const describeCycle = (
     ([one, short]) => `${short} is operation ${indexOf(transactions, one)}`,
   )
   return {
-    summary: `${shortened(lines, 0).join('; ')}: a contradiction (${shortened(called, 1).join(', ')})`,
+    summary: `${elideMiddle(lines, 0).join('; ')}: a contradiction (${elideMiddle(called, 1).join(', ')})`,
     ops: indexesOf(transactions, [...names.keys(), ...witnesses]),
     edges: steps.map(({ from, to, relation }, place) => ({
       from: indexOf(transactions, from),

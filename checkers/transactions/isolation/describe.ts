@@ -69,7 +69,7 @@ const [FIRST, LAST] = [8, 3]
  * Omits the middle of a long list of steps or names. The anomaly's `edges` still has every step.
  * @param more how many extra items to keep at the start
  */
-export const shortened = (all: readonly string[], more: number): readonly string[] => {
+export const elideMiddle = (all: readonly string[], more: number): readonly string[] => {
   const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
   const between = all.length - first.length - last.length
   return between <= FIRST ? all : [...first, `… ${between} more …`, ...last]

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import { by, fail, historiesOf, info, microOperations } from '../../testing/transactions.ts'
-import { judged } from '../../testing/verdicts.ts'
+import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { Source } from './register/order.ts'
@@ -163,7 +163,7 @@ const ofRegisters: readonly (Case & { readonly sources?: readonly Source[] })[] 
 ]
 
 test.each(ofLists)('$name', ({ history, types, not }) => {
-  expect(judged(listAppend('strict-serializable')(history, unlimited))).toMatchObject({
+  expect(summarizeVerdict(listAppend('strict-serializable')(history, unlimited))).toMatchObject({
     types,
     not,
   })
@@ -171,5 +171,5 @@ test.each(ofLists)('$name', ({ history, types, not }) => {
 
 test.each(ofRegisters)('$name', ({ history, sources, types, not }) => {
   const verdict = rwRegister('strict-serializable', sources)(history, unlimited)
-  expect(judged(verdict)).toMatchObject({ types, not })
+  expect(summarizeVerdict(verdict)).toMatchObject({ types, not })
 })

@@ -15,7 +15,7 @@ export interface Initials {
 }
 
 /** `Initials`, encoded. */
-export interface Beginning {
+export interface EncodedInitials {
   /** The code of the value of each register. */
   readonly initial: Int32Array
   /** The initial elements of each list that does not start empty. */
@@ -23,17 +23,17 @@ export interface Beginning {
 }
 
 /** O(keys) @throws NotInModel if an initial value is invalid for the data type */
-export const beginningOf = (
+export const encodeInitials = (
   { keys, elements }: MicroOperations,
   type: DataType,
   chosen: Initials,
-): Beginning => {
+): EncodedInitials => {
   const initial = new Int32Array(keys.length).fill(NULL_CODE)
   const lists = new Map<number, Int32Array>()
   if (chosen.initial === undefined && chosen.initials === undefined)
     return { initial, elements: lists }
   const { initials = {} } = chosen
-  checked(type, chosen)
+  validateInitials(type, chosen)
   for (const [key, name] of keys.entries()) {
     const value = Object.hasOwn(initials, name) ? initials[name] : (chosen.initial ?? null)
     if (type === 'rw-register') initial[key] = elements.code(value)
@@ -47,7 +47,7 @@ export const beginningOf = (
 }
 
 /** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws NotInModel */
-export const checked = <T extends Initials>(type: DataType, chosen: T): T => {
+export const validateInitials = <T extends Initials>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))
   if (type === 'rw-register' || wrong === undefined) return chosen

@@ -5,12 +5,12 @@ import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { isolationLevels } from '../../shared/isolation-lattice.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = runsOf(200)
+const numRuns = propertyRuns(200)
 const types = ['list-append', 'rw-register'] as const
 const checkers = { 'list-append': listAppend, 'rw-register': rwRegister }
 

@@ -4,7 +4,7 @@ import { type Transactions, transactionsOf } from './columns.ts'
 import type { DataType } from './initial.ts'
 
 /** Builds a history from a subset of the transactions. Indexes and times are preserved. */
-export const restricted = (
+export const restrictTransactions = (
   { history, invoked, initials }: Transactions,
   some: readonly number[],
   type: DataType,
@@ -21,6 +21,8 @@ export const minimizeTransactions = (
   type: DataType,
   isWrong: (transactions: Transactions) => boolean,
 ): Transactions => {
-  const kept = minimize([...all.first.keys()], (rest) => isWrong(restricted(all, rest, type)))
-  return restricted(all, kept, type)
+  const kept = minimize([...all.first.keys()], (rest) =>
+    isWrong(restrictTransactions(all, rest, type)),
+  )
+  return restrictTransactions(all, kept, type)
 }

@@ -56,7 +56,7 @@ export const rowsOf = ({
 export const rowOf = (value: unknown): Key => keyNames.of(value)
 
 /** The error for an operation with an unexpected `f`. */
-export const strangeOperation = (
+export const unexpectedPlainOperation = (
   { invoke: { index, f } }: Operation,
   expected: string,
 ): NotInModel => new NotInModel(`operation ${index}: f ${JSON.stringify(f)}: expected ${expected}`)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { digraph, Edges } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
-import { cross, Ranges } from './ranges.ts'
+import { linkAll, Ranges } from './ranges.ts'
 
 /** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
 const reached = (edges: Edges, from: number, transactions: number): readonly number[] => {
@@ -45,7 +45,7 @@ test('cross links each source to every other target with O(n log n) edges', () =
   fc.assert(
     fc.property(some, some, (sources, targets) => {
       const edges = new Edges(MOST)
-      cross(edges, sources, targets, RW)
+      linkAll(edges, sources, targets, RW)
       for (const from of sources)
         expect(reached(edges, from, MOST)).toEqual(
           targets.filter((to) => to !== from).sort((a, b) => a - b),

@@ -78,7 +78,7 @@ export class Ranges {
 }
 
 /** Links every source to every target other than itself. @param targets must not contain duplicates */
-export const cross = (
+export const linkAll = (
   edges: Edges,
   sources: readonly number[],
   targets: readonly number[],

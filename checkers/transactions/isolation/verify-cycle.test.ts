@@ -5,14 +5,14 @@ import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { by, fail, historiesOf, info } from '../../testing/transactions.ts'
 import { transactionsOf } from './columns.ts'
 import type { Step } from './paths.ts'
-import { proved } from './verify-cycle.ts'
+import { verifyCycle } from './verify-cycle.ts'
 
 const { oneByOne } = historiesOf('list-append')
 const one = oneByOne(by(0, 'ax1'), by(0, 'ax2'), by(1, 'ax3'), fail('ax4'), info('ax5'))
 
 const step = (from: number, relation: number, to: number): Step => ({ from, to, relation })
 const prove = (type: string, steps: readonly Step[], proves = true, history: History = one) =>
-  proved(transactionsOf(history, 'list-append'), type, steps, () => proves)
+  verifyCycle(transactionsOf(history, 'list-append'), type, steps, () => proves)
 
 const there = step(0, WW, 1)
 

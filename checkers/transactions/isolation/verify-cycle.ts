@@ -11,7 +11,7 @@ import type { Step } from './paths.ts'
  * @param proves whether a dependency of the cycle holds
  * @throws Error if the steps are not a cycle of class `type`, which means that the checker has a bug
  */
-export const proved = (
+export const verifyCycle = (
   transactions: Transactions,
   type: string,
   steps: readonly Step[],

@@ -12,7 +12,7 @@ import type { Anomaly, CheckerPlugin, Edge, Verdict } from '../../core/checker.t
 import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
-import { type Cycle, cyclesOf } from '../../shared/cycles.ts'
+import { type Cycle, findShortCycles } from '../../shared/cycles.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { digraph, Edges } from '../../shared/graph.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -26,7 +26,7 @@ import {
   valueFor,
 } from '../isolation/columns.ts'
 import { formatKey, formatRead, indexesOf, operation } from '../isolation/describe.ts'
-import { asTransactions, isPlain, strangeOperation } from '../isolation/plain.ts'
+import { asTransactions, isPlain, unexpectedPlainOperation } from '../isolation/plain.ts'
 import { checkRows, hasRows } from './rows.ts'
 
 const most = 10
@@ -46,7 +46,7 @@ const withNumbers = (history: History): History =>
   asTransactions(history, (operation) => {
     const { f, value: asked } = operation.invoke
     if (f !== 'read' && f !== 'inc' && f !== 'read-at')
-      throw strangeOperation(operation, '"read" or "inc"')
+      throw unexpectedPlainOperation(operation, '"read" or "inc"')
     // // `read-at` reads at a chosen timestamp, so it may return older values.
     if (operation.outcome !== 'ok' || f === 'read-at') return []
     const found = operation.completion!.value
@@ -70,7 +70,7 @@ const grow = (transactions: Transactions, meter: Meter): Verdict => {
   const byKey = readings(transactions, meter)
   const backwards = [...byKey.values()].flatMap((all) => backwardsIn(transactions, all))
   if (backwards.length === 0) meter.poll()
-  const { cycles, total } = cyclesOf(growth(transactions, byKey), most)
+  const { cycles, total } = findShortCycles(growth(transactions, byKey), most)
   const stats = {
     transactions: transactions.size,
     'non-monotonic-read': backwards.length,

@@ -11,7 +11,7 @@ import { makeVerdict } from '../../shared/define-checker.ts'
 import { compareNumbers, type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { rowsOf, strangeOperation } from '../isolation/plain.ts'
+import { rowsOf, unexpectedPlainOperation } from '../isolation/plain.ts'
 
 interface Row {
   readonly val: Exact
@@ -35,7 +35,7 @@ export const checkRows = (history: History, meter: Meter): Verdict => {
   for (const operation of history.operations()) {
     meter.step()
     const { f } = operation.invoke
-    if (f !== 'add' && f !== 'read') throw strangeOperation(operation, '"add" or "read"')
+    if (f !== 'add' && f !== 'read') throw unexpectedPlainOperation(operation, '"add" or "read"')
     if (operation.outcome !== 'ok') continue
     if (f === 'add') adds.push(operation)
     else last = operation

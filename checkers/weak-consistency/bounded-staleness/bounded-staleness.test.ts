@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import counter from '../../models/kv.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import plugin, { boundedStaleness } from './index.ts'
 
 /** Writes 1, 2, 3 one after the other, then a read, each a second apart. */
@@ -47,7 +47,7 @@ test('a stale read is a violation only if it exceeds the configured bound', () =
     'key x: process 1 read 1 (3.000 s to 3.500 s), when a newer value had been there for at least 1500.000 ms ' +
       '(allowed: 1000 ms): process 0 wrote 1 (0.000 s to 0.500 s); process 0 wrote 2 (1.000 s to 1.500 s)',
   )
-  const proof = only(after(1), late.anomalies[0].ops)
+  const proof = restrictToOperations(after(1), late.anomalies[0].ops)
   expect(boundedStaleness({ milliseconds: 1000 })(proof, unlimited).valid).toBe(false)
 })
 

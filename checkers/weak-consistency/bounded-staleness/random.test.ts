@@ -2,13 +2,13 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { only } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
-import { staleByForce } from '../../testing/staleness-oracle.ts'
+import { restrictToOperations } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
+import { bruteForceKAtomic } from '../../testing/staleness-oracle.ts'
 import { boundedStaleness } from './index.ts'
 
 const seed = 20261121
-const runs = runsOf(3000)
+const runs = propertyRuns(3000)
 
 /** Histories of one register with unique values, in which reads may return old values. */
 const histories = fc
@@ -63,7 +63,7 @@ test('the reported k matches brute force up to 2, and its bounds contain the tru
       expect(verdict.valid).toBe(true)
       const { versions } = verdict.stats!
       const [atLeast, atMost = atLeast] = numbers(versions)
-      const k = [1, 2, 3, 4, 5, 6, 7, 8, 9].find((one) => staleByForce(history, one))!
+      const k = [1, 2, 3, 4, 5, 6, 7, 8, 9].find((one) => bruteForceKAtomic(history, one))!
       const kind = k < 3 ? String(k) : atLeast === atMost ? 'bounds meet' : 'bounds'
       seen.set(kind, (seen.get(kind) ?? 0) + 1)
       if (k <= 2) expect(versions).toBe(k)
@@ -89,8 +89,8 @@ test('the reported staleness is the smallest Δ that brute force accepts', () =>
       const { staleByAtMostMs } = boundedStaleness({})(history, unlimited).stats!
       const delta = Math.round(Number(staleByAtMostMs) * 1e6)
       seen[delta === 0 ? 'zero' : 'more']++
-      expect(staleByForce(history, 1, delta)).toBe(true)
-      if (delta > 0) expect(staleByForce(history, 1, delta - 1)).toBe(false)
+      expect(bruteForceKAtomic(history, 1, delta)).toBe(true)
+      if (delta > 0) expect(bruteForceKAtomic(history, 1, delta - 1)).toBe(false)
     }),
     { numRuns: runs / 2, seed },
   )
@@ -103,14 +103,15 @@ for (const versions of [1, 2, 3])
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = boundedStaleness({ versions })(history, unlimited)
-        if (verdict.valid !== 'unknown') expect(verdict.valid).toBe(staleByForce(history, versions))
+        if (verdict.valid !== 'unknown')
+          expect(verdict.valid).toBe(bruteForceKAtomic(history, versions))
         else expect(versions).toBeGreaterThan(2)
         if (verdict.valid !== false) return
         proofs++
         const { ops } = verdict.anomalies[0]
-        expect(staleByForce(only(history, ops), versions)).toBe(false)
+        expect(bruteForceKAtomic(restrictToOperations(history, ops), versions)).toBe(false)
         for (const gone of ops) {
-          const rest = only(
+          const rest = restrictToOperations(
             history,
             ops.filter((op) => op !== gone),
           )
@@ -123,7 +124,7 @@ for (const versions of [1, 2, 3])
               completion?.value === null ||
               written.includes(completion?.value),
           )
-          if (complete) expect(staleByForce(rest, versions)).toBe(true)
+          if (complete) expect(bruteForceKAtomic(rest, versions)).toBe(true)
         }
       }),
       { numRuns: runs / 2, seed },

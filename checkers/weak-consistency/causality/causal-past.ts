@@ -17,7 +17,7 @@
 import { NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { Clocks } from './clocks.ts'
-import { Implied } from './implied.ts'
+import { OrderConstraints } from './implied.ts'
 import { LastWrites } from './last-writes.ts'
 import { INITIAL, type Precedence, type SessionHistory } from './session-history.ts'
 
@@ -27,7 +27,7 @@ const DONE = 2
 /** Visits the transactions in topological order. Nodes numbered after the transactions stand for list elements. */
 export class CausalPast {
   /** The ordering constraints that the reads imply. */
-  readonly implied = new Implied()
+  readonly implied = new OrderConstraints()
   private readonly state: Uint8Array
   /** The path of the depth-first search, and how many reads of each transaction on it were followed. */
   private readonly path: number[] = []

@@ -3,7 +3,7 @@
  * successor needs it, so that a million transactions need a few thousand clocks at a time.
  */
 
-import { doubled, NONE } from '../../core/history/typed-arrays.ts'
+import { growArray, NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export class Clocks {
@@ -56,7 +56,7 @@ export class Clocks {
   private more(): number {
     if ((this.rows + 1) * this.sessions > this.items.length) {
       this.meter.hold(this.items.byteLength)
-      this.items = doubled(this.items, Int32Array)
+      this.items = growArray(this.items, Int32Array)
     }
     return this.rows++
   }

@@ -2,10 +2,10 @@
 import type { Anomaly, Edge } from '../../core/checker.ts'
 import { show } from '../../core/model.ts'
 import { PROCESS, relationName, WR } from '../../shared/relations.ts'
-import { act, actor, placeOfKey } from './describe-operation.ts'
+import { describeAction, describeProcess, formatKeySuffix } from './describe-operation.ts'
 import type { Finding } from './finding.ts'
 import type { Step } from './session-history.ts'
-import { indeterminate, type Sessions } from './sessions.ts'
+import { isIndeterminate, type Sessions } from './sessions.ts'
 
 /** Converts a finding to an anomaly. `sessions` must contain only the operations of its proof. */
 export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly => {
@@ -74,7 +74,7 @@ class FindingText {
   happened(): string {
     const { size, source } = this.sessions
     return Array.from({ length: size }, (_, op) => op)
-      .filter((op) => indeterminate(this.sessions, op))
+      .filter((op) => isIndeterminate(this.sessions, op))
       .map((op) => {
         const witness = this.did(source.indexOf(op))
         return `; what ${this.name(op)} ${this.act(op)} has no known outcome, but ${witness}`
@@ -92,7 +92,7 @@ class FindingText {
       default:
         return (
           `${this.value(from)} came before ${this.value(to)}` +
-          `${placeOfKey(this.sessions.registers, this.sessions.transactions.key[to]!)}, for ` +
+          `${formatKeySuffix(this.sessions.registers, this.sessions.transactions.key[to]!)}, for ` +
           `${this.did(step.read)} when ${this.value(from)} was already visible to it`
         )
     }
@@ -104,11 +104,11 @@ class FindingText {
   }
 
   private name(op: number): string {
-    return actor(this.sessions.registers, this.sessions.row[op]!)
+    return describeProcess(this.sessions.registers, this.sessions.row[op]!)
   }
 
   private act(op: number): string {
-    return act(this.sessions.registers, this.sessions.row[op]!)
+    return describeAction(this.sessions.registers, this.sessions.row[op]!)
   }
 
   /** The value that a write installed, formatted. */

@@ -4,14 +4,15 @@ import { show } from '../../core/model.ts'
 import { keyName, type Registers } from '../../shared/registers/registers.ts'
 
 /** "process 3". */
-export const actor = ({ process }: Registers, row: number): string => `process ${process[row]}`
+export const describeProcess = ({ process }: Registers, row: number): string =>
+  `process ${process[row]}`
 
 /** "read 7 of key x (12.410 s)". */
-export const act = (registers: Registers, row: number): string =>
-  `${verb(registers, row)}${placeOfKey(registers, registers.key[row]!)} (${registers.history.moment(registers.start[row]!)})`
+export const describeAction = (registers: Registers, row: number): string =>
+  `${verb(registers, row)}${formatKeySuffix(registers, registers.key[row]!)} (${registers.history.moment(registers.start[row]!)})`
 
 /** " of key x", or the empty string if the history has no keys. */
-export const placeOfKey = (registers: Registers, key: number): string => {
+export const formatKeySuffix = (registers: Registers, key: number): string => {
   const name = keyName(registers, key)
   return name === undefined ? '' : ` of key ${name}`
 }

@@ -39,9 +39,9 @@ export interface Found {
 export type Search = (sessions: Sessions, meter: Meter) => Found
 
 /** The maximum number of findings reported per type. */
-export const most = 10
+export const MAX_FINDINGS = 10
 
-export const both = (one: Found, other: Found): Found => ({
+export const mergeFound = (one: Found, other: Found): Found => ({
   findings: [...one.findings, ...other.findings],
   total: one.total + other.total,
 })

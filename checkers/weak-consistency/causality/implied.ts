@@ -1,7 +1,7 @@
 /** A list of ordering constraints between transactions (`from` must precede `to`), each with the read that implies it. */
-import { doubled } from '../../core/history/typed-arrays.ts'
+import { growArray } from '../../core/history/typed-arrays.ts'
 
-export class Implied {
+export class OrderConstraints {
   length = 0
   from = new Int32Array(1024)
   /** May be INITIAL. Nothing can precede the initial state, so such a constraint is a violation by itself. */
@@ -19,9 +19,9 @@ export class Implied {
   /** Amortised O(1) */
   add(from: number, to: number, read: number): void {
     if (this.length === this.from.length) {
-      this.from = doubled(this.from, Int32Array)
-      this.to = doubled(this.to, Int32Array)
-      this.read = doubled(this.read, Int32Array)
+      this.from = growArray(this.from, Int32Array)
+      this.to = growArray(this.to, Int32Array)
+      this.read = growArray(this.read, Int32Array)
     }
     this.from[this.length] = from
     this.to[this.length] = to
@@ -29,11 +29,16 @@ export class Implied {
   }
 
   /** A view of the first `length` constraints, sharing their arrays. */
-  firstOnes(length: number): Implied {
-    return Object.assign(new Implied(), { length, from: this.from, to: this.to, read: this.read })
+  firstOnes(length: number): OrderConstraints {
+    return Object.assign(new OrderConstraints(), {
+      length,
+      from: this.from,
+      to: this.to,
+      read: this.read,
+    })
   }
 
-  addAll({ length, from, to, read }: Implied): void {
+  addAll({ length, from, to, read }: OrderConstraints): void {
     for (let at = 0; at < length; at++) this.add(from[at]!, to[at]!, read[at]!)
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
-import { lines, only } from '../../testing/histories.ts'
+import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { type Level, type LevelName, levels } from '../../testing/levels.ts'
 
 /** Runs the sessions in sequence, since real time is ignored. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. */
@@ -138,6 +138,6 @@ for (const [source, { history, holds, violates }] of Object.entries(examples))
         if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
         const [anomaly] = verdict.anomalies
         expect([anomaly.type, anomaly.ops.length]).toEqual([type, operations])
-        expect(truth(only(history, anomaly.ops))).toBe(false)
+        expect(truth(restrictToOperations(history, anomaly.ops))).toBe(false)
       })
   })

@@ -12,7 +12,7 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import { type Finding, type Found, most } from './finding.ts'
+import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
 import { INITIAL, type Step } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
@@ -121,7 +121,7 @@ class Violations {
   }
 
   all(finding: (violation: Violation) => Finding): Found {
-    const findings = [...this.byKey.values()].slice(0, most).map(finding)
+    const findings = [...this.byKey.values()].slice(0, MAX_FINDINGS).map(finding)
     return { findings, total: this.byKey.size }
   }
 }

@@ -19,13 +19,13 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { IMPLIED, WR } from '../../shared/relations.ts'
 import { CausalPast } from './causal-past.ts'
-import { type Finding, type Found, most } from './finding.ts'
-import { Implied } from './implied.ts'
+import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
+import { OrderConstraints } from './implied.ts'
 import {
+  causalGraph,
   findCycles,
   findPath,
   INITIAL,
-  orderOfReads,
   type Step,
   stepsAlong,
   withPairs,
@@ -39,13 +39,13 @@ import { type Sessions, THIN_AIR } from './sessions.ts'
 export const checkCausality = (
   sessions: Sessions,
   meter: Meter,
-): Found & { readonly conflicts: Implied } => {
+): Found & { readonly conflicts: OrderConstraints } => {
   const held = meter.bytes
   const thin = findThinAir(sessions)
-  const past = new CausalPast(sessions, orderOfReads(sessions), meter, undefined, true)
+  const past = new CausalPast(sessions, causalGraph(sessions), meter, undefined, true)
   const cycles = past.visitAll()
     ? { cycles: [], total: 0 }
-    : findCycles(sessions, new Implied(), most)
+    : findCycles(sessions, new OrderConstraints(), MAX_FINDINGS)
   const { implied } = past
   /** By key, the index of the first conflict that is a bad pattern. */
   const initial = new Map<number, number>()
@@ -59,11 +59,15 @@ export const checkCausality = (
   }
   meter.bytes = held
   const shown = (type: Finding['type'], found: ReadonlyMap<number, number>): readonly Finding[] =>
-    [...found.values()].slice(0, most).map((at) => overwrittenRead(sessions, type, implied, at))
+    [...found.values()]
+      .slice(0, MAX_FINDINGS)
+      .map((at) => overwrittenRead(sessions, type, implied, at))
   return {
     findings: [
       ...thin.findings,
-      ...cycles.cycles.map((steps): Finding => ({ type: 'cyclic-co', ops: endsOf(steps), steps })),
+      ...cycles.cycles.map(
+        (steps): Finding => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps }),
+      ),
       ...shown('write-co-init-read', initial),
       ...shown('write-co-read', overwritten),
     ],
@@ -77,7 +81,7 @@ export const checkCausality = (
  * @param shown the maximum number of cycles to describe
  * @throws OutOfLimits
  */
-export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most): Found => {
+export const checkConvergence = (sessions: Sessions, meter: Meter, shown = MAX_FINDINGS): Found => {
   const { findings, total, conflicts } = checkCausality(sessions, meter)
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
@@ -87,7 +91,7 @@ export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most)
   return {
     findings: found.cycles.map((steps) => ({
       type: 'cyclic-cf',
-      ops: endsOf(withReasons(sessions, steps, conflicts, [0])),
+      ops: listEndpoints(withReasons(sessions, steps, conflicts, [0])),
       steps,
     })),
     total: found.total,
@@ -100,7 +104,7 @@ export const findThinAir = ({ source, transactions: { key }, size }: Sessions): 
   for (let op = 0; op < size; op++)
     if (source[op] === THIN_AIR && !found.has(key[op]!)) found.set(key[op]!, op)
   const findings = [...found.values()]
-    .slice(0, most)
+    .slice(0, MAX_FINDINGS)
     .map((op): Finding => ({ type: 'thin-air-read', ops: [op], steps: [], read: op }))
   return { findings, total: found.size }
 }
@@ -109,29 +113,29 @@ export const findThinAir = ({ source, transactions: { key }, size }: Sessions): 
 const overwrittenRead = (
   sessions: Sessions,
   type: Finding['type'],
-  { from, to, read: reads }: Implied,
+  { from, to, read: reads }: OrderConstraints,
   at: number,
 ): Finding => {
   const [by, source, read] = [from[at]!, to[at]!, reads[at]!]
-  const none = new Implied()
+  const none = new OrderConstraints()
   const steps = [
     ...(source === INITIAL ? [] : stepsFrom(sessions, none, source, by)),
     ...stepsFrom(sessions, none, by, read),
   ]
-  return { type, ops: [read, by, ...endsOf(steps)], steps, read, by }
+  return { type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
 }
 
-export const endsOf = (steps: readonly Step[]): number[] =>
+export const listEndpoints = (steps: readonly Step[]): number[] =>
   steps.flatMap(({ from, to }) => [from, to])
 
 /** A shortest path along program order, reads-from and the constraints in `pairs`. O(n) */
 export const stepsFrom = (
   sessions: Sessions,
-  pairs: Implied,
+  pairs: OrderConstraints,
   from: number,
   to: number,
 ): readonly Step[] =>
-  stepsAlong(sessions, pairs, findPath(withPairs(orderOfReads(sessions), pairs), from, to)!)
+  stepsAlong(sessions, pairs, findPath(withPairs(causalGraph(sessions), pairs), from, to)!)
 
 /**
  * Extends `steps` with the justification of each implied step: the path by which its reader had seen the earlier write.
@@ -140,7 +144,7 @@ export const stepsFrom = (
 export const withReasons = (
   sessions: Sessions,
   steps: readonly Step[],
-  pairs: Implied,
+  pairs: OrderConstraints,
   begun: readonly number[],
 ): readonly Step[] => {
   const needed = [...steps]

@@ -14,15 +14,15 @@
  * That violates monotonic writes.
  */
 import { NONE } from '../../core/history/history.ts'
-import { cyclesOf } from '../../shared/cycles.ts'
+import { findShortCycles } from '../../shared/cycles.ts'
 import { digraph, type Edges } from '../../shared/graph.ts'
 import { keepingViolations, type Meter } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import { both, type Finding, type Found, most } from './finding.ts'
-import { Implied } from './implied.ts'
+import { type Finding, type Found, MAX_FINDINGS, mergeFound } from './finding.ts'
+import { OrderConstraints } from './implied.ts'
 import { findNonMonotonicReads } from './own-reads.ts'
-import { checkConvergence, endsOf, findThinAir } from './patterns.ts'
+import { checkConvergence, findThinAir, listEndpoints } from './patterns.ts'
 import { edgesOf, findPath, INITIAL, type Precedence, type Step } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
@@ -37,20 +37,23 @@ export const checkGuarantee =
     let found = findThinAir(sessions)
     const held = meter.bytes
     const search = (): void => {
-      found = both(found, findNonMonotonicReads(sessions, meter))
+      found = mergeFound(found, findNonMonotonicReads(sessions, meter))
       meter.hold(sessions.size * 80)
       const observers = new Observers(sessions, type)
-      const cyclic = observers.cycles(new Implied())
-      found = both(found, cyclic)
+      const cyclic = observers.cycles(new OrderConstraints())
+      found = mergeFound(found, cyclic)
       if (cyclic.total > 0) return
       const { offset, items } = bucketSort(sessions.session, sessions.sessions)
       for (
         let session = 0;
-        session < sessions.sessions && found.findings.length < most;
+        session < sessions.sessions && found.findings.length < MAX_FINDINGS;
         session++
       ) {
         meter.poll()
-        found = both(found, observers.check(items.subarray(offset[session], offset[session + 1])))
+        found = mergeFound(
+          found,
+          observers.check(items.subarray(offset[session], offset[session + 1])),
+        )
       }
     }
     keepingViolations(search, () => found.total > 0)
@@ -91,7 +94,7 @@ class Observers {
     private readonly type: Guarantee,
   ) {
     this.pairs = pairsOf(sessions, type)
-    this.edges = edgesOf(this.pairs, new Implied())
+    this.edges = edgesOf(this.pairs, new OrderConstraints())
     this.visibleTo = new Int32Array(sessions.size * 2).fill(NONE)
     this.isAscending =
       type === 'monotonic-writes' || sessions.source.every((from, read) => from < read)
@@ -100,7 +103,7 @@ class Observers {
   /** Checks the reads of one session. */
   check(ops: Int32Array): Found {
     const { source, size, transactions } = this.sessions
-    const order = new Implied()
+    const order = new OrderConstraints()
     /** By key: the writes that became visible since its last read, plus the write that this read returned. */
     const fresh = new Map<number, number[]>()
     for (const read of ops) {
@@ -142,33 +145,36 @@ class Observers {
   /** Builds the finding for a read that returned the initial value although a write was visible to it. */
   private unseen(read: number, by: number): Finding {
     const steps = this.seenBy(read, by)
-    return { type: this.type, ops: [read, by, ...endsOf(steps)], steps, read, by }
+    return { type: this.type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
   }
 
   /** How a write became visible to a read. */
   private seenBy(read: number, write: number): readonly Step[] {
-    return this.stepsAlong(findPath(this.pairs, write, this.sessions.size + read)!, new Implied())
+    return this.stepsAlong(
+      findPath(this.pairs, write, this.sessions.size + read)!,
+      new OrderConstraints(),
+    )
   }
 
   /** Finds cycles in the guarantee's pairs combined with `order`, the constraints that a session's reads imply. */
-  cycles(order: Implied): Found {
+  cycles(order: OrderConstraints): Found {
     const { edges } = this
     const known = edges.length
     for (let at = 0; at < order.length; at++) edges.add(order.from[at]!, order.to[at]!, IMPLIED)
-    const { cycles, total } = cyclesOf(digraph(edges), most)
+    const { cycles, total } = findShortCycles(digraph(edges), MAX_FINDINGS)
     edges.length = known
     const findings = cycles.map((cycle): Finding => {
       const steps = this.stepsAlong([...cycle, cycle[0]!], order)
       const reasons = steps
         .filter(({ relation }) => relation === IMPLIED)
-        .flatMap(({ from, to, read }) => [to, read, ...endsOf(this.seenBy(read, from))])
-      return { type: this.type, ops: [...endsOf(steps), ...reasons], steps }
+        .flatMap(({ from, to, read }) => [to, read, ...listEndpoints(this.seenBy(read, from))])
+      return { type: this.type, ops: [...listEndpoints(steps), ...reasons], steps }
     })
     return { findings, total }
   }
 
   /** Converts a path of graph nodes to steps between operations. */
-  private stepsAlong(path: readonly number[], order: Implied): readonly Step[] {
+  private stepsAlong(path: readonly number[], order: OrderConstraints): readonly Step[] {
     const { size } = this.sessions
     const steps: Step[] = []
     for (const [at, next] of path.slice(1).entries()) {

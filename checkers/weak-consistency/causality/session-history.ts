@@ -3,10 +3,10 @@
  * relation. Within a session, transactions are numbered in program order.
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
-import { cyclesOf } from '../../shared/cycles.ts'
+import { findShortCycles } from '../../shared/cycles.ts'
 import { digraph, Edges } from '../../shared/graph.ts'
 import { IMPLIED, PROCESS, WR, WW } from '../../shared/relations.ts'
-import type { Implied } from './implied.ts'
+import type { OrderConstraints } from './implied.ts'
 
 /** The pseudo-transaction that stands for the initial state. */
 export const INITIAL = -2
@@ -37,7 +37,7 @@ export interface SessionHistory {
 }
 
 /** Groups the transactions that took effect into one session per process. @param process the process of each transaction */
-export const sessionsBy = (
+export const groupIntoSessions = (
   process: Int32Array,
   happened: Uint8Array,
 ): Pick<SessionHistory, 'sessions' | 'session' | 'place' | 'previous'> => {
@@ -74,14 +74,17 @@ export interface Precedence {
 }
 
 /** The graph of program order and reads-from. */
-export const orderOfReads = ({ previous, firstRead, source }: SessionHistory): Precedence => ({
+export const causalGraph = ({ previous, firstRead, source }: SessionHistory): Precedence => ({
   previous,
   first: firstRead,
   seen: source,
 })
 
 /** Returns `order` with the constraints added after each node's existing predecessors. O(nodes + pairs) */
-export const withPairs = (order: Precedence, { length, from, to }: Implied): Precedence => {
+export const withPairs = (
+  order: Precedence,
+  { length, from, to }: OrderConstraints,
+): Precedence => {
   if (length === 0) return order
   const { previous, first, seen } = order
   const extended = new Int32Array(first.length)
@@ -97,7 +100,7 @@ export const withPairs = (order: Precedence, { length, from, to }: Implied): Pre
 }
 
 /** Converts a graph and additional constraints to an edge list. O(nodes + pairs) */
-export const edgesOf = ({ previous, first, seen }: Precedence, pairs: Implied): Edges => {
+export const edgesOf = ({ previous, first, seen }: Precedence, pairs: OrderConstraints): Edges => {
   const edges = new Edges(previous.length)
   for (let node = 0; node < previous.length; node++) {
     if (previous[node] !== NONE) edges.add(previous[node]!, node, PROCESS)
@@ -161,7 +164,7 @@ export interface Step {
  */
 export const stepsAlong = (
   history: SessionHistory,
-  pairs: Implied,
+  pairs: OrderConstraints,
   path: readonly number[],
   shows = (read: number, one: number): boolean => history.source[read] === one,
 ): readonly Step[] => {
@@ -179,7 +182,7 @@ export const stepsAlong = (
 /** Explains one edge. Prefers reads-from, then program order, then an implied constraint. O(pairs) */
 const stepBetween = (
   { firstRead, previous }: SessionHistory,
-  pairs: Implied,
+  pairs: OrderConstraints,
   from: number,
   to: number,
   shows: (read: number, one: number) => boolean,
@@ -192,7 +195,7 @@ const stepBetween = (
   throw new Error(`no edge leads from ${from} to ${to}`)
 }
 
-export const impliedStep = ({ from, to, read }: Implied, at: number): Step => ({
+export const impliedStep = ({ from, to, read }: OrderConstraints, at: number): Step => ({
   from: from[at]!,
   to: to[at]!,
   relation: read[at] === NONE ? WW : IMPLIED,
@@ -205,11 +208,11 @@ export const impliedStep = ({ from, to, read }: Implied, at: number): Step => ({
  */
 export const findCycles = (
   history: SessionHistory,
-  pairs: Implied,
+  pairs: OrderConstraints,
   most: number,
 ): { readonly cycles: readonly (readonly Step[])[]; readonly total: number } => {
   const { previous } = history
-  const { cycles, total } = cyclesOf(digraph(edgesOf(orderOfReads(history), pairs)), most)
+  const { cycles, total } = findShortCycles(digraph(edgesOf(causalGraph(history), pairs)), most)
   return {
     cycles: cycles.map((cycle) => {
       // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.

@@ -17,11 +17,11 @@ import { NONE } from '../../core/history/history.ts'
 import { keepingViolations, type Meter } from '../../shared/limits.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { CausalPast } from './causal-past.ts'
-import { type Finding, type Found, most } from './finding.ts'
-import { Implied } from './implied.ts'
+import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
+import { OrderConstraints } from './implied.ts'
 import { LastWrites } from './last-writes.ts'
-import { checkCausality, endsOf, findThinAir, stepsFrom, withReasons } from './patterns.ts'
-import { findCycles, INITIAL, orderOfReads, withPairs } from './session-history.ts'
+import { checkCausality, findThinAir, listEndpoints, stepsFrom, withReasons } from './patterns.ts'
+import { causalGraph, findCycles, INITIAL, withPairs } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
 /** The maximum number of rounds spent looking for a single order that serves all sessions. */
@@ -79,7 +79,11 @@ const checkEachSession = (
   if (explain(sessions, undefined, ROUNDS_FOR_ALL, writes, meter) === 'explained')
     return { findings, total: 0 }
   const search = (): void => {
-    for (let session = 0; session < sessions.sessions && findings.length < most; session++) {
+    for (
+      let session = 0;
+      session < sessions.sessions && findings.length < MAX_FINDINGS;
+      session++
+    ) {
       const own = seenBy(session)
       const found = explain(own, session, Number.POSITIVE_INFINITY, writes, meter)
       if (typeof found === 'string') continue
@@ -88,7 +92,7 @@ const checkEachSession = (
         read === undefined ? findCycles(own, pairs, 1).cycles[0]! : stepsFrom(own, pairs, by!, read)
       findings.push({
         type: read === undefined ? cyclic : initial,
-        ops: endsOf(withReasons(own, steps, pairs, begun)),
+        ops: listEndpoints(withReasons(own, steps, pairs, begun)),
         steps,
         ...(read === undefined ? {} : { read, by: by! }),
       })
@@ -100,7 +104,7 @@ const checkEachSession = (
 
 /** Why no order explains the reads: a cycle that the constraints close, or a write before a read of the initial value. */
 interface Unexplained {
-  readonly pairs: Implied
+  readonly pairs: OrderConstraints
   /** How many pairs there were when each round began. */
   readonly begun: readonly number[]
   readonly read?: number
@@ -116,13 +120,13 @@ const explain = (
   meter: Meter,
 ): 'explained' | 'undecided' | Unexplained => {
   const held = meter.bytes
-  const pairs = new Implied()
+  const pairs = new OrderConstraints()
   const begun: number[] = []
   for (let round = 0; round < rounds; round++) {
     begun.push(pairs.length)
     meter.bytes = held
     meter.hold(pairs.bytes + (sessions.size * 2 + pairs.length) * 4)
-    const precedence = withPairs(orderOfReads(sessions), pairs)
+    const precedence = withPairs(causalGraph(sessions), pairs)
     const past = new CausalPast(sessions, precedence, meter, observer, false, writes)
     const isAcyclic = past.visitAll()
     meter.bytes = held

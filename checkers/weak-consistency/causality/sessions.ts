@@ -9,11 +9,11 @@
 
 import { INFO, INVOKE, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import type { Doubt } from '../../shared/define-checker.ts'
+import type { UnknownReason } from '../../shared/define-checker.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { Registers } from '../../shared/registers/registers.ts'
-import { placeOfKey } from './describe-operation.ts'
-import { INITIAL, type SessionHistory, sessionsBy } from './session-history.ts'
+import { formatKeySuffix } from './describe-operation.ts'
+import { groupIntoSessions, INITIAL, type SessionHistory } from './session-history.ts'
 
 /** No operation installed the value. */
 export const THIN_AIR = -3
@@ -31,7 +31,7 @@ export interface Sessions extends SessionHistory {
   /** The number of each operation in `registers`. */
   readonly row: Int32Array
   /** Set if reads were dropped, which may hide violations; gives the reason. */
-  readonly hidden: Doubt | undefined
+  readonly hidden: UnknownReason | undefined
 }
 
 /** Whether an operation installed a value. */
@@ -69,7 +69,7 @@ const sessionsWith = (
   row: Int32Array,
   kept: Int32Array,
   sources: Int32Array,
-  hidden: Doubt | undefined,
+  hidden: UnknownReason | undefined,
 ): Sessions => {
   const { versions, installed, key, process } = registers
   const size = row.length
@@ -100,7 +100,7 @@ const sessionsWith = (
     source: kept.map((old) => (sources[old]! < 0 ? sources[old]! : number[sources[old]!]!)),
     firstWrite,
     write: write.subarray(0, writes),
-    ...sessionsBy(
+    ...groupIntoSessions(
       row.map((one) => process[one]!),
       happened,
     ),
@@ -108,14 +108,14 @@ const sessionsWith = (
 }
 
 /** Whether the operation's outcome is unknown, so that only a read of its value shows that it took effect. */
-export const indeterminate = ({ registers, row }: Sessions, op: number): boolean =>
+export const isIndeterminate = ({ registers, row }: Sessions, op: number): boolean =>
   registers.end[row[op]!] === NEVER
 
 const withoutUnseen = (sessions: Sessions, some: readonly number[]): readonly number[] => {
   const among = new Set(some)
   const happened = new Set<number>()
   for (const op of some) {
-    if (indeterminate(sessions, op)) continue
+    if (isIndeterminate(sessions, op)) continue
     for (let at = op; among.has(at) && !happened.has(at); at = sessions.source[at]!)
       happened.add(at)
   }
@@ -179,8 +179,8 @@ const leaveOut = (
   registers: Registers,
   sources: Int32Array,
   happened: Uint8Array,
-): Doubt | undefined => {
-  let hidden: Doubt | undefined
+): UnknownReason | undefined => {
+  let hidden: UnknownReason | undefined
   for (let row = 0; row < registers.size; row++) {
     if (sources[row] !== AMBIGUOUS) continue
     sources[row] = NONE
@@ -192,7 +192,7 @@ const leaveOut = (
 
 const repeated = (registers: Registers, version: number): string => {
   const { versions } = registers
-  const value = show(versions.value(version)) + placeOfKey(registers, versions.key(version))
+  const value = show(versions.value(version)) + formatKeySuffix(registers, versions.key(version))
   return version < versions.keys
     ? `the initial value ${value} was written as well: a read of it may have come from either`
     : `${value} was written more than once: a read of it may have come from any of them`
@@ -204,7 +204,7 @@ const untold = (registers: Registers): string | undefined => {
     const index = registers.history.columns.index[registers.start[row]!]!
     return (
       `operation ${index}, a failed compare-and-set from ${show(registers.versions.value(version))}` +
-      `${placeOfKey(registers, registers.key[row]!)}, does not tell what it saw instead`
+      `${formatKeySuffix(registers, registers.key[row]!)}, does not tell what it saw instead`
     )
   }
   return undefined
@@ -228,9 +228,9 @@ const happenedOf = ({ size, end }: Registers, sources: Int32Array): Uint8Array =
 export const withWitnesses = (sessions: Sessions, ops: readonly number[]): number[] => {
   const all = new Set(ops)
   const isSeen = (op: number): boolean =>
-    ops.some((other) => sessions.source[other] === op && !indeterminate(sessions, other))
+    ops.some((other) => sessions.source[other] === op && !isIndeterminate(sessions, other))
   for (const op of ops)
-    if (indeterminate(sessions, op) && !isSeen(op))
+    if (isIndeterminate(sessions, op) && !isSeen(op))
       for (const witness of witnesses(sessions, op)) all.add(witness)
   return [...all].sort((a, b) => a - b)
 }
@@ -240,13 +240,13 @@ const witnesses = (sessions: Sessions, op: number): number[] => {
   const { size, source } = sessions
   const from = new Map<number, number>()
   let frontier = [op]
-  while (indeterminate(sessions, frontier[0]!)) {
+  while (isIndeterminate(sessions, frontier[0]!)) {
     const seen = new Set(frontier)
     frontier = []
     for (let reader = 0; reader < size; reader++)
       if (seen.has(source[reader]!) && !from.has(reader)) {
         from.set(reader, source[reader]!)
-        if (indeterminate(sessions, reader)) frontier.push(reader)
+        if (isIndeterminate(sessions, reader)) frontier.push(reader)
         else frontier.unshift(reader)
       }
   }

@@ -9,14 +9,14 @@ import type { ReplicaReads } from '../../shared/quiescence.ts'
 import type { Cells } from './cells.ts'
 
 /** The last state of a cell at one replica. */
-export interface Shown {
+export interface ReplicaState {
   readonly site: ReplicaReads
   readonly state: number
 }
 
 interface Divergence {
   readonly cell: number
-  readonly pair: readonly [Shown, Shown]
+  readonly pair: readonly [ReplicaState, ReplicaState]
 }
 
 interface Wrong {
@@ -26,13 +26,13 @@ interface Wrong {
   readonly sites: number
 }
 
-export class Findings {
+export class EventualAnomalies {
   private readonly divergences: Divergence[] = []
   private readonly wrong = new Map<string, Wrong[]>()
 
   constructor(private readonly cells: Cells) {}
 
-  noteDivergence(cell: number, pair: readonly [Shown, Shown]): void {
+  noteDivergence(cell: number, pair: readonly [ReplicaState, ReplicaState]): void {
     this.divergences.push({ cell, pair })
   }
 

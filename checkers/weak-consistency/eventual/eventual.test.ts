@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { departures, replicaHistories } from '../../testing/eventual.ts'
-import { only } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { eventualAnomalies, replicaHistories } from '../../testing/eventual.ts'
+import { restrictToOperations } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { eventual, eventualWith } from './index.ts'
 
-const numRuns = runsOf(2500)
+const numRuns = propertyRuns(2500)
 const seed = 20261121
 
 /** `NODE PROCESS TYPE F[@KEY] VALUE`, as JSON. */
@@ -252,7 +252,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
     fc.assert(
       fc.property(replicaHistories(kind), orders, (history, order) => {
         const verdict = eventualWith({ order })(history, unlimited)
-        const expected = departures(history, order)
+        const expected = eventualAnomalies(history, order)
         const certain = expected.filter((one) => one !== 'unknown')
         expect(departuresFound(verdict).toSorted()).toEqual(certain)
         if (certain.length === 0)
@@ -269,7 +269,9 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
       fc.property(replicaHistories(kind), (history) => {
         for (const { type, ops } of found(eventual(history, unlimited))) {
           const departs = (some: readonly number[]): boolean =>
-            departures(only(history, some)).some((one) => one.startsWith(type))
+            eventualAnomalies(restrictToOperations(history, some)).some((one) =>
+              one.startsWith(type),
+            )
           expect(departs(ops)).toBe(true)
           for (const op of ops) expect(departs(ops.filter((other) => other !== op))).toBe(false)
         }

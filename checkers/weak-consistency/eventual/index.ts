@@ -21,10 +21,10 @@ import { type History, NEMESIS, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import {
-  type Doubt,
   defineChecker,
   makeVerdict,
-  notReadInTheEnd,
+  missingFinalReads,
+  type UnknownReason,
 } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -32,11 +32,11 @@ import { roundToThousandths } from '../../shared/quantiles.ts'
 import {
   explainUnsettled,
   findFinalReads,
-  findRest,
+  findQuiescence,
   listNodes,
   type ReplicaReads,
 } from '../../shared/quiescence.ts'
-import { Findings, type Shown } from './anomalies.ts'
+import { EventualAnomalies, type ReplicaState } from './anomalies.ts'
 import { type Cells, type Order, UNSETTLED } from './cells.ts'
 import { RegisterCells } from './registers.ts'
 import { SetCells } from './sets.ts'
@@ -53,7 +53,7 @@ export interface EventualOptions {
 
 export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
   defineChecker('eventual', (history, meter) => {
-    const rest = findRest(history)
+    const rest = findQuiescence(history)
     const cells: Cells = isSet(history)
       ? new SetCells(history, rest, order, meter)
       : new RegisterCells(history, rest, order, meter)
@@ -64,7 +64,7 @@ export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOption
       cells.reads,
       ({ start }) => start > rest && time[start]! >= from,
     )
-    const findings = new Findings(cells)
+    const findings = new EventualAnomalies(cells)
     const open = explainUnsettled(history)
     const settled = new ReplicaComparison(cells, listNodes(history), findings, meter)
     if (open === undefined)
@@ -97,7 +97,7 @@ class ReplicaComparison {
   constructor(
     private readonly cells: Cells,
     private readonly nodes: readonly string[],
-    private readonly findings: Findings,
+    private readonly findings: EventualAnomalies,
     private readonly meter: Meter,
   ) {}
 
@@ -114,12 +114,12 @@ class ReplicaComparison {
     if (agree) this.agreeing.set(key, sites)
   }
 
-  reasons(): readonly (Doubt | undefined)[] {
+  reasons(): readonly (UnknownReason | undefined)[] {
     const { unread, unsettled, unresolved } = this
     const list = (names: readonly string[], why: string): string | undefined =>
       names.length === 0 ? undefined : `${why}: ${abbreviateList(names)}`
     return [
-      notReadInTheEnd(unread),
+      missingFinalReads(unread),
       list(unsettled, 'concurrent last reads of one replica differ'),
       list(unresolved, 'updates of unknown outcome may have come between reads that differ'),
     ]
@@ -151,7 +151,7 @@ class ReplicaComparison {
   private compareInPairs(cell: number, sites: readonly ReplicaReads[]): void {
     const { cells, findings } = this
     const settled = sites
-      .map((site, at): Shown => ({ site, state: cells.state(cell, at) }))
+      .map((site, at): ReplicaState => ({ site, state: cells.state(cell, at) }))
       .filter(({ state }) => state !== UNSETTLED)
     const pair = this.contradictoryPair(cell, settled)
     if (pair !== undefined) {
@@ -167,11 +167,11 @@ class ReplicaComparison {
   /** Finds two replicas whose difference no indeterminate update between their reads can explain. */
   private contradictoryPair(
     cell: number,
-    settled: readonly Shown[],
-  ): readonly [Shown, Shown] | undefined {
+    settled: readonly ReplicaState[],
+  ): readonly [ReplicaState, ReplicaState] | undefined {
     const { cells } = this
-    const possible = ({ state }: Shown): boolean => cells.possible(cell, state)
-    const late = ({ state }: Shown): boolean => cells.late(cell, state)
+    const possible = ({ state }: ReplicaState): boolean => cells.possible(cell, state)
+    const late = ({ state }: ReplicaState): boolean => cells.late(cell, state)
     for (const [at, one] of settled.entries()) {
       const other = settled
         .slice(at + 1)
@@ -183,7 +183,7 @@ class ReplicaComparison {
   }
 }
 
-const makeStats = (cells: Cells, findings: Findings): Stats => ({
+const makeStats = (cells: Cells, findings: EventualAnomalies): Stats => ({
   attempted: cells.attempted,
   acknowledged: cells.acknowledged,
   reads: cells.reads.length,

@@ -4,14 +4,14 @@ import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import queue from '../../models/queue.ts'
 import { lines } from '../../testing/histories.ts'
-import { runsOf } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { type StoreKind, storeHistory } from '../../testing/stores.ts'
 import { uniqueHistories } from '../../testing/unique.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import spectrum from './index.ts'
 import { type Level, levels, weakerThan } from './levels.ts'
 
-const runs = { seed: 20261121, numRuns: runsOf(700) }
+const runs = { seed: 20261121, numRuns: propertyRuns(700) }
 const histories = fc.oneof(
   uniqueHistories(9, { unknown: 15, wrong: 25, tells: true }),
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),

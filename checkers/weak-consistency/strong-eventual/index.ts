@@ -21,7 +21,7 @@ import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { canonical } from '../../core/model.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { explainUnsettled, findFinalReads, findRest } from '../../shared/quiescence.ts'
+import { explainUnsettled, findFinalReads, findQuiescence } from '../../shared/quiescence.ts'
 import { AnomalyFormatter } from './anomalies.ts'
 import type { Crdt } from './crdts.ts'
 import { Replicas, type Snapshot } from './replicas.ts'
@@ -109,7 +109,7 @@ const findUndelivered = (
   meter: Meter,
 ): readonly (readonly [update: number, read: Snapshot])[] => {
   const { history, snapshots } = replicas
-  const rest = findRest(history)
+  const rest = findQuiescence(history)
   const acknowledged = replicas.acknowledged()
   const found: (readonly [number, Snapshot])[] = []
   const sites = findFinalReads(history, snapshots, ({ start }) => start > rest)

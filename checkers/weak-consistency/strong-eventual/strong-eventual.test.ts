@@ -4,7 +4,7 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
-import { replicated, same } from '../../testing/replicas.ts'
+import { canonicalState, replicated } from '../../testing/replicas.ts'
 import { type Crdt, crdts } from './crdts.ts'
 import { strongEventual, strongEventualWith } from './index.ts'
 
@@ -195,8 +195,8 @@ const divergent = (history: History): boolean => {
   return reads.some((a) =>
     reads.some(
       (b) =>
-        same(value(a).updates) === same(value(b).updates) &&
-        same(value(a).state) !== same(value(b).state),
+        canonicalState(value(a).updates) === canonicalState(value(b).updates) &&
+        canonicalState(value(a).state) !== canonicalState(value(b).state),
     ),
   )
 }

@@ -6,7 +6,7 @@
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
-import { explainLack } from './advice.ts'
+import { explainMissingAbility } from './advice.ts'
 import type { Agent } from './agent.ts'
 import { type Controller, hasController } from './cgroups.ts'
 import { tryClock } from './clocks/trial.ts'
@@ -167,7 +167,7 @@ export const tryAbility = (ability: Ability, context: TrialContext): Promise<tru
  * @param needs fault → abilities
  * @throws EnvironmentError naming a fault that this machine cannot inject, and the reason
  */
-export const refuseMissing = async (
+export const requireAbilities = async (
   needs: Readonly<Record<string, readonly Ability[]>>,
   context: TrialContext & { readonly engine: Engine },
 ): Promise<void> => {
@@ -178,7 +178,7 @@ export const refuseMissing = async (
     [...faultOf].map(async ([ability, fault]) => {
       const answer = await tryAbility(ability, context)
       if (answer === true) return
-      const reason = explainLack(ability, answer, await describeEngine(context.engine))
+      const reason = explainMissingAbility(ability, answer, await describeEngine(context.engine))
       throw new EnvironmentError(`fault ${fault} is not available here (${ability}): ${reason}`)
     }),
   )

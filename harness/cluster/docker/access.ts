@@ -5,7 +5,7 @@ import { EnvironmentError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import { oneAtATime } from '../../promises.ts'
 import { type ClusterRequest, type ContainerAccess, findNode } from '../cluster.ts'
-import { refuseMissing } from './abilities.ts'
+import { requireAbilities } from './abilities.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
 import type { Engine } from './engine.ts'
@@ -56,7 +56,7 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
         // Some trials leave files in the agent's container, and would fail a second time.
         const untried = needs.filter((need) => !tried.has(need))
         for (const host of hosts)
-          await refuseMissing({ [fault]: untried }, { ...host, ...(system && { system }) })
+          await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) })
         for (const need of untried) tried.add(need)
       }),
   }

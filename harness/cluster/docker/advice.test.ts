@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { explainLack } from './advice.ts'
+import { explainMissingAbility } from './advice.ts'
 
 const linux = { isRootless: false, cgroup: 'v2', kernel: '6.1.0', system: 'Debian', host: 'pc' }
 const usual = 'unix:///var/run/docker.sock'
@@ -17,5 +17,7 @@ test.each([
   ['volume', { isRootless: true }, usual, 'use an engine that runs as root'],
   ['volume', { isRootless: true }, podmanMachine, 'podman machine set --rootful'],
 ] as const)('the advice for %s on %j at %s is: %s', (ability, host, address, advice) => {
-  expect(explainLack(ability, 'missing', { ...linux, ...host }, address)).toContain(advice)
+  expect(explainMissingAbility(ability, 'missing', { ...linux, ...host }, address)).toContain(
+    advice,
+  )
 })

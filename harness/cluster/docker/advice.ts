@@ -34,7 +34,7 @@ const controllers: Partial<Readonly<Record<Ability, string>>> = {
 type Host = Pick<EngineInfo, 'isRootless' | 'cgroup' | 'kernel' | 'system' | 'host'>
 
 /** Appends a remedy, if schism knows one, to the reason why an ability is missing. */
-export const explainLack = (
+export const explainMissingAbility = (
   ability: Ability,
   reason: string,
   info: Host,

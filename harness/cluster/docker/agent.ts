@@ -12,8 +12,8 @@ import { EnvironmentError } from '../../errors.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { Moment } from './clocks/skews.ts'
 import { attempt, describeEngine, type Engine, type EngineInfo } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
-import { type Memory, memoryOf } from './memory.ts'
+import { type Labels, labelKeys } from './labels.ts'
+import { createVdsoAccess, type VdsoAccess } from './memory.ts'
 import { createAgentOnPodman, createWithVolumes } from './podman.ts'
 import { programCommand, readPerl } from './programs.ts'
 
@@ -38,7 +38,7 @@ export interface Agent {
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
   /** The clocks of the engine's kernel, which need not agree with this machine's. */
   readTime(): Promise<Moment>
-  readonly memory: Memory
+  readonly memory: VdsoAccess
   /** Aborts when the connection has broken and cannot be opened again. */
   readonly gone: AbortSignal
   close(): void
@@ -118,7 +118,7 @@ export const startAgent = async (
       name,
       Image: image,
       Cmd: ['sleep', 'infinity'],
-      Labels: { ...labels, [labelOf.agent]: 'true' },
+      Labels: { ...labels, [labelKeys.agent]: 'true' },
       HostConfig: { ...config, LogConfig: { Type: 'none', Config: {} } },
     })
     await container.start()
@@ -156,7 +156,7 @@ class AgentChannel implements Agent {
   readonly #gone = new AbortController()
   readonly gone = this.#gone.signal
 
-  readonly memory = memoryOf(async (text) => {
+  readonly memory = createVdsoAccess(async (text) => {
     const answer = await this.#request(text)
     if (answer.code === 0) return answer.out
     throw new EnvironmentError(`${text.split(' ')[0]}: ${answer.err || answer.out}`)

@@ -5,7 +5,7 @@
 import { type DebianRelease, debianReleases } from '../../plugin/container.ts'
 
 /** The Debian release that most images are built on. */
-export const usualRelease: DebianRelease = 'bookworm'
+export const defaultRelease: DebianRelease = 'bookworm'
 
 /** Debian's keyring, which every Debian system has. */
 export const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg'

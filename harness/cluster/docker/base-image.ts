@@ -19,8 +19,8 @@ import {
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine } from './engine.ts'
 import { findDebianImage, NOT_PINNED, nameDebianImage } from './pins.ts'
-import { findProcessor, requireNative } from './processor.ts'
-import { finished, pullImage } from './pull.ts'
+import { findArchitecture, requireNative } from './processor.ts'
+import { awaitProgressStream, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
 /** Returns the id of the base image of a Debian release, creating the image if necessary. */
@@ -90,14 +90,14 @@ const bootstrap = (
   signal: AbortSignal,
 ) =>
   withTempFolder(async (folder) => {
-    await debootstrap(folder, release, await findProcessor(engine), sources, signal)
+    await debootstrap(folder, release, await findArchitecture(engine), sources, signal)
     // Only the owner may enter a temporary folder; the root of an image must be open to every user.
     await chmod(folder, 0o755)
     await slim(folder)
     await configureApt(folder, sources)
     const tar = execa('tar', ['-C', folder, '-c', '.'], { buffer: false, cancelSignal: signal })
     await attempt('import the base image', async () => {
-      await finished(engine, await engine.importImage(tar.stdout, name))
+      await awaitProgressStream(engine, await engine.importImage(tar.stdout, name))
       await tar
     })
   })

@@ -3,9 +3,9 @@ import { EnvironmentError, messageOf } from '../../errors.ts'
 import { imageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import type { Engine } from './engine.ts'
-import { labelOf } from './labels.ts'
+import { labelKeys } from './labels.ts'
 import { buildKitOutput } from './protobuf.ts'
-import { finished, type ProgressEvent } from './pull.ts'
+import { awaitProgressStream, type ProgressEvent } from './pull.ts'
 
 export interface PreparedImage {
   readonly name: string
@@ -46,7 +46,7 @@ export const buildImage = async (
       // The host may reach the internet where the bridge network does not.
       networkmode: 'host',
       forcerm: true,
-      labels: { [labelOf.image]: name, ...labels },
+      labels: { [labelKeys.image]: name, ...labels },
       buildargs: { ...proxySettings(), ...args },
       ...(dockerfile === undefined ? {} : { dockerfile }),
       ...(target === undefined ? {} : { target }),
@@ -56,7 +56,7 @@ export const buildImage = async (
       ...(session === undefined ? {} : { session }),
       abortSignal: signal,
     })
-    await finished(engine, stream, keep)
+    await awaitProgressStream(engine, stream, keep)
   } catch (error) {
     signal.throwIfAborted()
     const why = findBuildError(output.join('')) ?? messageOf(error)

@@ -11,7 +11,7 @@ import { settleAll } from '../../promises.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
 import { packContext } from './context.ts'
 import { attempt, type Engine } from './engine.ts'
-import { labelOf } from './labels.ts'
+import { labelKeys } from './labels.ts'
 import { withTempFolder } from './temp-folder.ts'
 
 const FOLDER = '/opt/conda'
@@ -73,7 +73,7 @@ export const buildFromConda = (
     const Dockerfile = [
       `FROM ${base} AS install`,
       // This label lets `schism clean` remove the intermediate image of this stage.
-      `LABEL ${labelOf.image}=${options.name}`,
+      `LABEL ${labelKeys.image}=${options.name}`,
       `ADD ${nameOf(installer)} /installer/`,
       'COPY . /downloads',
       `RUN set -f && /installer/bin/micromamba ${[...create, ...wanted].join(' ')} && rm -r /tmp/conda`,

@@ -9,7 +9,7 @@ import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
 import type { ClusterKind, ClusterRequest, RunningCluster } from '../cluster.ts'
 import { readVersions } from '../versions.ts'
-import { refuseMissing } from './abilities.ts'
+import { requireAbilities } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
 import { SLOW_ROUND_TRIP_MS } from './contact.ts'
@@ -24,10 +24,10 @@ import {
 } from './engine.ts'
 import { refuseTakenSubnets } from './engine-host.ts'
 import { type Images, prepareImages } from './images.ts'
-import { labelOf, labelsOfRun } from './labels.ts'
+import { labelKeys, labelsOfRun } from './labels.ts'
 import { containerName, type DockerNode } from './node.ts'
 import { startNodes } from './nodes.ts'
-import { subnetOf } from './planned-subnet.ts'
+import { createRunNetwork } from './planned-subnet.ts'
 import { clean, listKeptRuns, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
 import { runningCluster } from './running-cluster.ts'
 import type { Addresses, Subnet } from './subnet.ts'
@@ -86,7 +86,7 @@ export const removeLeftovers = async (
 export const removeRun = (engine: Engine, runId: string) =>
   (openOtherEngines().length > 0 ? removeOnAllHosts : removeLabelled)(
     engine,
-    (labels) => labels[labelOf.run] === runId,
+    (labels) => labels[labelKeys.run] === runId,
   )
 
 /** Starts a cluster from images that the engine has. After a failure, the caller removes what was created. */
@@ -102,7 +102,7 @@ export const startContainers = async (
   const { helpers = [] } = request.system
   const members = [...membersOf(request), ...helpers]
   const isOverlay = others.length > 0
-  const subnet = await subnetOf(engine, {
+  const subnet = await createRunNetwork(engine, {
     // A Swarm allows 63 characters.
     name: `schism-${isOverlay ? runId.slice(-56).replaceAll('.', '-') : runId}`,
     members,
@@ -196,7 +196,7 @@ const markAsKept = (engine: Engine, runId: string) =>
   attempt('mark the cluster as kept', () =>
     engine.createVolume({
       Name: `schism-${runId}.kept`,
-      Labels: { ...labelsOfRun(runId), [labelOf.kept]: 'yes' },
+      Labels: { ...labelsOfRun(runId), [labelKeys.kept]: 'yes' },
     }),
   )
 
@@ -222,11 +222,11 @@ const startAbleAgent = async (
   const agent = await startAgent(engine, {
     name: containerName(runId, 'agent'),
     image,
-    labels: storage === 'own' ? { ...labels, [labelOf.disks]: image } : labels,
+    labels: storage === 'own' ? { ...labels, [labelKeys.disks]: image } : labels,
     storage: agentStorage(storage, volumes, labels),
   })
   try {
-    await refuseMissing(needs, { engine, agent, system })
+    await requireAbilities(needs, { engine, agent, system })
   } catch (error) {
     agent.close()
     throw error

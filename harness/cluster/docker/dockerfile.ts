@@ -4,11 +4,11 @@
 import { createHash } from 'node:crypto'
 import { UsageError } from '../../errors.ts'
 import type { DebianRelease, Image } from '../../plugin/container.ts'
-import { usualRelease } from './apt-sources.ts'
+import { defaultRelease } from './apt-sources.ts'
 
 /** The name of the base image of a Debian release. */
 export const baseImageOf = (release: DebianRelease): string => `schism/base:${release}`
-export const baseImage = baseImageOf(usualRelease)
+export const baseImage = baseImageOf(defaultRelease)
 
 /** iptables is for kernels whose nft has no queues. */
 export const agentPackages = [
@@ -28,7 +28,7 @@ const ignoreSecurity =
 /** Renders a Dockerfile that installs Debian packages on the base image. @throws UsageError for an invalid package name */
 export const renderDockerfile = ({
   packages,
-  release = usualRelease,
+  release = defaultRelease,
   withoutSecurity,
 }: Extract<Image, { readonly packages: unknown }>): string => {
   // Names become part of a shell command.

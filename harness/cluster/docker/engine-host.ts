@@ -2,7 +2,7 @@
 import { UsageError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { findTakenAddresses, readHostAddresses } from '../host-addresses.ts'
+import { findSubnetConflict, readHostAddresses } from '../host-addresses.ts'
 import { attempt, type Engine } from './engine.ts'
 import { labelsOfRun } from './labels.ts'
 import { joinFrames } from './logs.ts'
@@ -48,7 +48,7 @@ export const refuseTakenSubnets = async (
     return readHostAddresses(read, {})
   })
   for (const subnet of subnets) {
-    const reason = findTakenAddresses(subnet, host)
+    const reason = findSubnetConflict(subnet, host)
     if (reason !== undefined)
       throw new UsageError(
         `on the engine's host, subnet ${subnet} ${reason}, so the containers would get what that host sends to these addresses; ` +

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
-import { listCandidates, thisMachine } from './connection/choose.ts'
+import { currentHost, listCandidates } from './connection/choose.ts'
 import { type Endpoint, NoEngine } from './connection/endpoint.ts'
 import { Pool } from './connection/pool.ts'
 
@@ -29,7 +29,7 @@ const pools = new Map<string, Pool>()
 
 /** All clients of an engine share their connections, and the choice of the engine. */
 const poolOf = (other?: Endpoint): Pool => {
-  const machine = thisMachine()
+  const machine = currentHost()
   const key = JSON.stringify(other ?? machine)
   const listOwn = () => listCandidates(machine)
   if (!pools.has(key)) pools.set(key, new Pool(other ? () => [other] : listOwn, machine.platform))

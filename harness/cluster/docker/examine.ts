@@ -9,7 +9,7 @@ import type { ClusterRequest, RunningCluster, Support } from '../cluster.ts'
 import { triedAbilities } from './abilities.ts'
 import { dockerCluster } from './docker.ts'
 import { checkGroups, measureRoundTripMs, type ProbeCluster, probeSystem } from './effects.ts'
-import { describeLack } from './support.ts'
+import { describeMissingAbility } from './support.ts'
 
 const READY_MS = 30_000
 
@@ -91,7 +91,7 @@ const findFailures = async (
       for (const ability of Object.keys(group) as Ability[])
         if (abilities.includes(ability))
           await group[ability]!(cluster as ProbeCluster).catch((error: unknown) => {
-            failures.push(describeLack(ability, messageOf(error)))
+            failures.push(describeMissingAbility(ability, messageOf(error)))
           })
     }),
   )

@@ -12,7 +12,7 @@ import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
 import { packContext } from './context.ts'
 import { translateDockerfile, withoutSyntaxLine } from './dialect.ts'
 import type { Engine } from './engine.ts'
-import { labelOf } from './labels.ts'
+import { labelKeys } from './labels.ts'
 
 /** The Dockerfile's name in the build context, if it is outside the folder or given as text. */
 const OWN_DOCKERFILE = '.schism.dockerfile'
@@ -53,7 +53,7 @@ const buildIn = async (
         hosts,
         dockerfile: place,
         buildKit: true,
-        labels: { [labelOf.folder]: folder, [labelOf.host]: hostname() },
+        labels: { [labelKeys.folder]: folder, [labelKeys.host]: hostname() },
       },
     )
   const plain = withoutSyntaxLine(written)

@@ -9,7 +9,7 @@ import type { Logs, PrintedLine } from '../../plugin/capabilities/logs.ts'
 import { settleAll, succeeds } from '../../promises.ts'
 import { attempt } from './engine.ts'
 import { toEngineTime } from './engine-time.ts'
-import { innerTimeRemover } from './logs.ts'
+import { midLineTimestampRemover } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 /** The delay between attempts to open the log of a node that is down. */
@@ -61,7 +61,7 @@ class Follower {
       unread = lines.pop()!.slice(0, LONGEST_LINE)
       for (const line of lines) this.hear(line)
     })
-    const withoutInnerTime = innerTimeRemover()
+    const withoutInnerTime = midLineTimestampRemover()
     const frames = new Writable({
       write: (payload: Buffer, _, done) => {
         output.write(withoutInnerTime(payload))

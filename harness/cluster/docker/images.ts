@@ -7,7 +7,7 @@ import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Image, ImageBuild, ImageSource } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { usualRelease } from './apt-sources.ts'
+import { defaultRelease } from './apt-sources.ts'
 import { packEntries } from './archive.ts'
 import { ensureBaseImage, imageId } from './base-image.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
@@ -15,10 +15,10 @@ import { buildFromConda, condaRecipe } from './conda.ts'
 import { agentPackages, baseImage, imageTag, renderDockerfile } from './dockerfile.ts'
 import type { Engine } from './engine.ts'
 import { buildFolder } from './folder.ts'
-import { labelOf } from './labels.ts'
+import { labelKeys } from './labels.ts'
 import { buildFromNpm, npmDockerfile } from './npm.ts'
 import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
-import { checkEmulation, chooseSources, findProcessor, toCondaPlatform } from './processor.ts'
+import { checkEmulation, chooseSources, findArchitecture, toCondaPlatform } from './processor.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -38,7 +38,7 @@ export const prepareImages = async (
   members: readonly Member[],
 ): Promise<Images> => {
   const { systemName } = request
-  const processor = await findProcessor(engine)
+  const processor = await findArchitecture(engine)
   // Fail on an unavailable image before the first build, which may take minutes.
   const sources = chooseSources(request, members, processor)
   const known = new Map<string, Promise<PreparedImage>>()
@@ -97,13 +97,13 @@ export const ensureBuilt = async (
   image: DebianImage,
   request: BuildRequest,
 ): Promise<PreparedImage> => {
-  const { release = usualRelease } = image
+  const { release = defaultRelease } = image
   if (release === 'sid') return ensureSaved(engine, label, image, request)
   const baseId = await ensureBaseImage(engine, release, request.progress, request.signal)
   const name = imageTag(label, renderDockerfile(image), baseId)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  return installPackages(engine, image, { name, labels: { [labelOf.base]: baseId } }, request)
+  return installPackages(engine, image, { name, labels: { [labelKeys.base]: baseId } }, request)
 }
 
 const installPackages = (
@@ -126,7 +126,7 @@ const ensureSaved = async (
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   // Engines with different processors share the folder of saved images.
-  const processor = await findProcessor(engine)
+  const processor = await findArchitecture(engine)
   const name = imageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor)
   if ((await imageId(engine, name)) === undefined) await restoreImage(engine, name)
   const known = await imageId(engine, name)
@@ -148,7 +148,7 @@ const ensureDownloaded = async (
   request: ClusterRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
-  const baseId = await ensureBaseImage(engine, usualRelease, progress, signal)
+  const baseId = await ensureBaseImage(engine, defaultRelease, progress, signal)
   const from =
     'debian' in image
       ? (await ensureBuilt(engine, label, { packages: image.debian }, request)).name
@@ -156,14 +156,14 @@ const ensureDownloaded = async (
   const download =
     'npm' in image
       ? describeNpm(from, image.npm)
-      : describeConda(from, image.conda, await findProcessor(engine))
+      : describeConda(from, image.conda, await findArchitecture(engine))
   const name = imageTag(label, download.recipe, baseId)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
   progress(
     `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
   )
-  return download.build(engine, { name, labels: { [labelOf.base]: baseId }, signal })
+  return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, signal })
 }
 
 interface Download {

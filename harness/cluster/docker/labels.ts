@@ -5,7 +5,7 @@
 import { hostname } from 'node:os'
 import { ownController } from './controller.ts'
 
-export const labelOf = {
+export const labelKeys = {
   run: 'schism.run',
   host: 'schism.host',
   /** The controller's PID and start time. `scope` says where these are valid (controller.ts). */
@@ -36,17 +36,17 @@ export const labelsOfRun = (runId: string): Labels => {
   // The scope has a separate label, because older versions of schism would otherwise mistake a live run for a dead one.
   const [pid, start, scope] = ownController().split(':')
   return {
-    [labelOf.run]: runId,
-    [labelOf.host]: hostname(),
-    [labelOf.controller]: `${pid}:${start}`,
-    [labelOf.scope]: scope!,
-    [labelOf.job]: process.env.SCHISM_JOB ?? '',
+    [labelKeys.run]: runId,
+    [labelKeys.host]: hostname(),
+    [labelKeys.controller]: `${pid}:${start}`,
+    [labelKeys.scope]: scope!,
+    [labelKeys.job]: process.env.SCHISM_JOB ?? '',
     // Containers inherit their image's labels. Clear these two, or a tested image could get itself run as a privileged helper.
-    [labelOf.agent]: '',
-    [labelOf.disks]: '',
+    [labelKeys.agent]: '',
+    [labelKeys.disks]: '',
   }
 }
 
 /** The controller that created a resource, in the format of `ownController`. */
 export const controllerOf = (labels: Labels): string =>
-  `${labels[labelOf.controller]}:${labels[labelOf.scope] ?? ''}`
+  `${labels[labelKeys.controller]}:${labels[labelKeys.scope] ?? ''}`

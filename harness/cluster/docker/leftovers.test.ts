@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { ownController } from './controller.ts'
 import type { Engine } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
-import { findAbandonedRuns, keyOfRun, type Owned, START_MS } from './leftovers.ts'
+import { type Labels, labelKeys } from './labels.ts'
+import { findAbandonedRuns, keyOfRun, type RunResource, START_MS } from './leftovers.ts'
 
 const HOUR_MS = 3_600_000
 const OLD_MS = 2 * START_MS
@@ -15,15 +15,19 @@ const engineAt = (nowMs: number, connected?: string) => {
     getContainer: (id: string) => ({ inspect: async () => ({ ExecIDs: [id] }) }),
     getExec: (id: string) => ({ inspect: async () => ({ Running: id === connected }) }),
   } as unknown as Engine
-  return (id: string, ageMs: number, labels: Labels = {}): Owned => ({
+  return (id: string, ageMs: number, labels: Labels = {}): RunResource => ({
     engine,
     id,
     createdMs: nowMs - ageMs,
-    labels: { ...elsewhere, [labelOf.agent]: id.startsWith('agent') ? 'true' : '', ...labels },
+    labels: { ...elsewhere, [labelKeys.agent]: id.startsWith('agent') ? 'true' : '', ...labels },
   })
 }
 
-const elsewhere = { [labelOf.run]: 'r', [labelOf.controller]: '7:1', [labelOf.scope]: 'elsewhere' }
+const elsewhere = {
+  [labelKeys.run]: 'r',
+  [labelKeys.controller]: '7:1',
+  [labelKeys.scope]: 'elsewhere',
+}
 
 const here = engineAt(100 * HOUR_MS)
 const ahead = engineAt(105 * HOUR_MS, 'agent-connected')
@@ -52,15 +56,15 @@ test.each([
 })
 
 test('two controllers that use one run id are judged separately', async () => {
-  const live = ahead('agent-connected', OLD_MS, { [labelOf.scope]: 'third' })
+  const live = ahead('agent-connected', OLD_MS, { [labelKeys.scope]: 'third' })
   const dead = await findAbandonedRuns([live, here('agent', OLD_MS)])
   expect([...dead]).toEqual([keyOfRun(elsewhere)])
 })
 
 test('a run without a scope, or in our own scope, is never judged by its agent', async () => {
   const [pid, start, scope] = ownController().split(':')
-  const own = { [labelOf.controller]: `${pid}:${start}`, [labelOf.scope]: scope! }
-  const labels = { [labelOf.run]: 'r', [labelOf.controller]: '7:1', [labelOf.agent]: 'true' }
+  const own = { [labelKeys.controller]: `${pid}:${start}`, [labelKeys.scope]: scope! }
+  const labels = { [labelKeys.run]: 'r', [labelKeys.controller]: '7:1', [labelKeys.agent]: 'true' }
   const things = [here('agent', OLD_MS, own), { ...here('agent', OLD_MS), labels }]
   expect([...(await findAbandonedRuns(things))]).toEqual([])
 })

@@ -8,10 +8,10 @@
  */
 import { findLiveness } from './controller.ts'
 import { attempt, type Engine } from './engine.ts'
-import { controllerOf, type Labels, labelOf } from './labels.ts'
+import { controllerOf, type Labels, labelKeys } from './labels.ts'
 
 /** A container, network or volume. */
-export interface Owned {
+export interface RunResource {
   readonly engine: Engine
   readonly id: string
   readonly labels: Labels
@@ -29,7 +29,7 @@ const WITHOUT_AGENT_MS = 3_600_000
 
 /** @returns the keys (`keyOfRun`) of the dead runs that own any of these resources, which may be on several engines */
 export const findAbandonedRuns = async (
-  things: readonly Owned[],
+  things: readonly RunResource[],
   startMs = START_MS,
 ): Promise<ReadonlySet<string>> => {
   const dead = new Set<string>()
@@ -37,7 +37,7 @@ export const findAbandonedRuns = async (
     const own = things.filter(({ labels }) => keyOfRun(labels) === key)
     const controller = controllerOf(own[0]!.labels)
     // Earlier versions of schism had no scope and did not mark their agents, so nothing shows that their runs are dead.
-    const hasScope = labelOf.scope in own[0]!.labels
+    const hasScope = labelKeys.scope in own[0]!.labels
     if (hasScope && findLiveness(controller) === 'unknown' && (await isAbandoned(own, startMs)))
       dead.add(key)
   }
@@ -45,10 +45,11 @@ export const findAbandonedRuns = async (
 }
 
 /** Two controllers may use one run id, such as `doctor`. */
-export const keyOfRun = (labels: Labels): string => `${controllerOf(labels)} ${labels[labelOf.run]}`
+export const keyOfRun = (labels: Labels): string =>
+  `${controllerOf(labels)} ${labels[labelKeys.run]}`
 
-const isAbandoned = async (own: readonly Owned[], startMs: number): Promise<boolean> => {
-  const agents = own.filter(({ labels }) => labels[labelOf.agent])
+const isAbandoned = async (own: readonly RunResource[], startMs: number): Promise<boolean> => {
+  const agents = own.filter(({ labels }) => labels[labelKeys.agent])
   const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
   // Every Swarm manager lists an overlay network, even if all of its agents are on other hosts.
   if (agents.length === 0 && own.some(({ isOverlay }) => isOverlay)) return false
@@ -57,7 +58,7 @@ const isAbandoned = async (own: readonly Owned[], startMs: number): Promise<bool
 }
 
 /** The age of the newest resource; NaN if any age is unknown. Each age is measured on the clock of its own engine. */
-const findIdleMs = async (own: readonly Owned[]): Promise<number> => {
+const findIdleMs = async (own: readonly RunResource[]): Promise<number> => {
   const engines = [...new Set(own.map(({ engine }) => engine))]
   const ages = await Promise.all(
     engines.map(async (engine) => {
@@ -70,7 +71,7 @@ const findIdleMs = async (own: readonly Owned[]): Promise<number> => {
   return Math.min(...ages.flat())
 }
 
-const isConnected = async ({ engine, id: agent }: Owned): Promise<boolean> => {
+const isConnected = async ({ engine, id: agent }: RunResource): Promise<boolean> => {
   const inspect = () => engine.getContainer(agent).inspect()
   const { ExecIDs } = (await attempt('inspect an agent', inspect, [404])) ?? {}
   const programs = await Promise.all(

@@ -40,7 +40,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
       statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
     }
     const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request)
-    const withoutInnerTime = innerTimeRemover()
+    const withoutInnerTime = midLineTimestampRemover()
     let rest = Buffer.alloc(0)
     for await (const chunk of framed as AsyncIterable<Buffer>) {
       rest = Buffer.concat([rest, chunk])
@@ -55,7 +55,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
  * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
  * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
  */
-export const innerTimeRemover = (): ((payload: Buffer) => Buffer) => {
+export const midLineTimestampRemover = (): ((payload: Buffer) => Buffer) => {
   let isInLine = false
   return (payload) => {
     const kept = isInLine ? payload.subarray(payload.indexOf(' ') + 1) : payload

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { agentProgram } from './agent.ts'
-import { type Change, type Mapped, type Memory, memoryOf } from './memory.ts'
+import { type Change, createVdsoAccess, type Mapped, type VdsoAccess } from './memory.ts'
 
 const started: ChildProcess[] = []
 const start = (command: string, ...argv: readonly string[]): ChildProcess => {
@@ -17,14 +17,14 @@ const start = (command: string, ...argv: readonly string[]): ChildProcess => {
   return child
 }
 
-let memory: Memory
+let memory: VdsoAccess
 let sleeping: Mapped
 let busy: Mapped
 beforeAll(async () => {
   const agent = start('perl', '-e', agentProgram())
   const answers = createInterface({ input: agent.stdout! })
   let last = 0
-  memory = memoryOf(async (text) => {
+  memory = createVdsoAccess(async (text) => {
     const id = ++last
     agent.stdin!.write(`${id} ${text}\n`)
     for (;;) {

@@ -38,7 +38,7 @@ export interface Unshiftable extends Pick<Scanned, 'pid' | 'name'> {
   readonly why: 'emulated' | 'old-go'
 }
 
-export interface Memory {
+export interface VdsoAccess {
   /** The agent's own vDSO, which is unpatched. */
   vdso(): Promise<Buffer>
   /** The processes whose bytes in the ranges differ from the given ones. @param containers container → bytes */
@@ -59,7 +59,7 @@ export interface Memory {
 }
 
 /** @param request sends one line to the agent and returns its output */
-export const memoryOf = (request: (text: string) => Promise<string>): Memory => ({
+export const createVdsoAccess = (request: (text: string) => Promise<string>): VdsoAccess => ({
   vdso: async () => Buffer.from(await request('vdso'), 'hex'),
   scan: async (ranges, containers) => {
     const places = ranges.map(({ from, length }) => `${from}:${length}`).join()

@@ -21,12 +21,12 @@ import {
 import { programCommand } from './programs.ts'
 import type { Addresses } from './subnet.ts'
 import type { AgentOf } from './traffic/places.ts'
-import { addressesIn, type Ends, type NetworkMember } from './traffic/places.ts'
+import { addressesIn, type NetworkMember, type Topology } from './traffic/places.ts'
 
 /** How long to wait after each round of probes. All probes are resent as long as any is missing. */
 const probeWaitsMs = [5, 10, 20, 40, 80]
 
-export const nodeNetwork = (agentOf: AgentOf, ends: Ends): Network => {
+export const nodeNetwork = (agentOf: AgentOf, ends: Topology): Network => {
   const { members, host } = ends
   const known = new Map<string, Addresses>([
     ...members.map(({ name, addresses }) => [name, addresses] as const),
@@ -90,7 +90,7 @@ const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<str
 type CountsByNode = ReadonlyMap<string, readonly ProbeCounts[]>
 
 /** Sends probes over every link until all have arrived or the retries run out. */
-const exchange = async (agentOf: AgentOf, ends: Ends): Promise<CountsByNode> => {
+const exchange = async (agentOf: AgentOf, ends: Topology): Promise<CountsByNode> => {
   const { members, host } = ends
   let counts: CountsByNode = new Map()
   for (const waitMs of probeWaitsMs) {
@@ -125,7 +125,7 @@ const send = (agentOf: AgentOf, from: NetworkMember, ends: readonly Addresses[])
   )
 
 /** Sends probes along the clients' route: directly, or through the tunnel. */
-const sendAsClient = async ({ members, tunnel }: Ends): Promise<void> => {
+const sendAsClient = async ({ members, tunnel }: Topology): Promise<void> => {
   const addresses = members.flatMap((member) => addressesIn(member.addresses))
   if (tunnel) return tunnel.sendDatagrams(addresses.map((host) => ({ host, port: probePort })))
   await Promise.all(

@@ -11,7 +11,7 @@ import { settleAll } from '../../promises.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
 import { attempt, describeEngine, type Engine } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
+import { type Labels, labelKeys } from './labels.ts'
 import { createWithVolumes, isPodman } from './podman.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import type { Uploads } from './uploads.ts'
@@ -220,7 +220,7 @@ const createContainer = (
   attempt(`create ${peer.name}`, async () => {
     const { dataFolder, settings = {} } = spec
     const local = await uploads.provide(spec)
-    const nodeLabels = { ...labels, [labelOf.member]: peer.name }
+    const nodeLabels = { ...labels, [labelKeys.member]: peer.name }
     const container = await createWithVolumes(engine, {
       name,
       Image: image,
@@ -229,7 +229,7 @@ const createContainer = (
       ...(spec.user === undefined ? {} : { User: spec.user }),
       ...(settings.workingFolder === undefined ? {} : { WorkingDir: settings.workingFolder }),
       OpenStdin: settings.openInput === true,
-      Labels: { ...nodeLabels, ...(volume && { [labelOf.disks]: agentImage }) },
+      Labels: { ...nodeLabels, ...(volume && { [labelKeys.disks]: agentImage }) },
       HostConfig: {
         ...hostSettings(settings),
         NetworkMode: `container:${holder}`,

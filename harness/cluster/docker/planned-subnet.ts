@@ -3,14 +3,14 @@
  * another run is using the subnet, we wait for that run to end. If anything else is using it, such as a copy of the system
  * started by hand, we pick another subnet, or fail if the system needs fixed addresses.
  */
-import { addressOf, numberOf, overlap, type Range, rangeOf } from '../../addresses.ts'
+import { formatIpv4, overlap, parseCidr, parseIpv4, type Range } from '../../addresses.ts'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { NetworkPlan } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { type Engine, reasonOf } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
+import { type Labels, labelKeys } from './labels.ts'
 import { createNetwork, createSubnet, isOverlap, type Subnet } from './subnet.ts'
 
 const betweenTriesMs = 1000
@@ -23,7 +23,7 @@ interface SubnetRequest {
   readonly isOverlay: boolean
 }
 
-export const subnetOf = async (engine: Engine, asked: SubnetRequest): Promise<Subnet> => {
+export const createRunNetwork = async (engine: Engine, asked: SubnetRequest): Promise<Subnet> => {
   const { name, labels, members, request, isOverlay } = asked
   const plan = request.system.network?.(members)
   const any = () =>
@@ -67,14 +67,14 @@ const findTaker = async (
   engine: Engine,
   { ipv4 }: Subnet,
 ): Promise<{ readonly name: string; readonly isRun: boolean } | undefined> => {
-  const wanted = rangeOf(ipv4)!
+  const wanted = parseCidr(ipv4)!
   const taker = (await engine.listNetworks()).find(({ IPAM }) =>
     (IPAM?.Config ?? []).some(({ Subnet }) => {
-      const range = rangeOf(Subnet ?? '')
+      const range = parseCidr(Subnet ?? '')
       return range !== undefined && overlap(range, wanted)
     }),
   )
-  return taker && { name: `network ${taker.Name}`, isRun: labelOf.run in (taker.Labels ?? {}) }
+  return taker && { name: `network ${taker.Name}`, isRun: labelKeys.run in (taker.Labels ?? {}) }
 }
 
 /** Assigns each member its fixed address, or a free one if it has none. */
@@ -84,8 +84,8 @@ export const describePlanned = (
   members: readonly Member[],
 ): Subnet => {
   const { ipv4Subnet = '', ipv4Gateway, ipv6Subnet, fixed } = plan
-  const range = rangeOf(ipv4Subnet)!
-  const gateway = ipv4Gateway ?? addressOf(range.first + 1)
+  const range = parseCidr(ipv4Subnet)!
+  const gateway = ipv4Gateway ?? formatIpv4(range.first + 1)
   const given = members.flatMap(({ name }) => fixed[name]?.ipv4 ?? [])
   const others = members.filter(({ name }) => fixed[name]?.ipv4 === undefined)
   const free = freeIn(range, [gateway, ...given], others.length)
@@ -117,15 +117,15 @@ const freeIn = (
   taken: readonly string[],
   count: number,
 ): readonly string[] => {
-  const numbers = new Set(taken.map(numberOf))
+  const numbers = new Set(taken.map(parseIpv4))
   const free: string[] = []
   const hosts = last - first - 1
   for (let n = 0; n < hosts && free.length < count; n++) {
     const value = first + 1 + ((firstHost - 1 + n) % hosts)
-    if (!numbers.has(value)) free.push(addressOf(value))
+    if (!numbers.has(value)) free.push(formatIpv4(value))
   }
   if (free.length === count) return free
   throw new EnvironmentError(
-    `${count} nodes do not fit into ${addressOf(first)}–${addressOf(last)}`,
+    `${count} nodes do not fit into ${formatIpv4(first)}–${formatIpv4(last)}`,
   )
 }

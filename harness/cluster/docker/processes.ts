@@ -179,7 +179,7 @@ const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Prom
 }
 
 /** Lists all processes in the PID namespace of `pid`. Each node's container has its own namespace. */
-export const processesBeside = async (
+export const listProcessesInNamespace = async (
   agent: Agent,
   pid: number,
 ): Promise<readonly Pick<NodeProcess, 'pid' | 'command'>[]> => {
@@ -189,11 +189,13 @@ export const processesBeside = async (
 
 const listProcesses = async (agent: Agent, first: number): Promise<readonly NodeProcess[]> => {
   const processes = await Promise.all(
-    (await processesBeside(agent, first)).map(async (found): Promise<readonly NodeProcess[]> => {
-      const state = (await agent.observe(found.pid))?.state
-      const isAlive = state !== undefined && !'ZX'.includes(state)
-      return isAlive ? [{ ...found, isStopped: state === 'T' }] : []
-    }),
+    (await listProcessesInNamespace(agent, first)).map(
+      async (found): Promise<readonly NodeProcess[]> => {
+        const state = (await agent.observe(found.pid))?.state
+        const isAlive = state !== undefined && !'ZX'.includes(state)
+        return isAlive ? [{ ...found, isStopped: state === 'T' }] : []
+      },
+    ),
   )
   return processes.flat()
 }

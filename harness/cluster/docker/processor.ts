@@ -7,12 +7,12 @@ import type { Image, ImageSource } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { imageFor, readByNode, readVersions, versionsOf } from '../versions.ts'
+import { imageFor, parsePerNode, readVersions, versionsOf } from '../versions.ts'
 import { attempt, type Engine } from './engine.ts'
 
 const OTHER_ENGINE = 'use an engine on x86-64'
 
-export const findProcessor = async (engine: Engine): Promise<string> =>
+export const findArchitecture = async (engine: Engine): Promise<string> =>
   (await attempt('ask the engine for its processor', () => engine.version())).Arch
 
 export const toCondaPlatform = (processor: string): string =>
@@ -41,7 +41,7 @@ export const chooseSources = (
 ) => {
   const { system, systemName, image, needs = {} } = request
   const versionOf = readVersions(system, members, request.version)
-  const referenceOf = image === undefined ? () => undefined : readByNode(image, members)
+  const referenceOf = image === undefined ? () => undefined : parsePerNode(image, members)
   const refuse = (what: string, advice: string): never => {
     throw new EnvironmentError(
       `${what} has no image for ${processor}, the engine's processor; ${advice}`,
@@ -96,7 +96,7 @@ export const checkEmulation = async (
 
 /** @throws EnvironmentError if a base image is for another processor */
 export const requireNative = async (engine: Engine, name: string): Promise<void> => {
-  const processor = await findProcessor(engine)
+  const processor = await findArchitecture(engine)
   const own = await findImageProcessor(engine, name)
   if (own !== undefined && own !== processor)
     throw new EnvironmentError(

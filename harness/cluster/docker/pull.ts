@@ -24,7 +24,11 @@ export const pullImage = async (
     abortSignal.addEventListener('abort', () => reject(abortSignal.reason))
   })
   const pulled = (async () => {
-    await finished(engine, await engine.pull(reference, { abortSignal, authconfig }), alive)
+    await awaitProgressStream(
+      engine,
+      await engine.pull(reference, { abortSignal, authconfig }),
+      alive,
+    )
   })()
   pulled.catch(() => {})
   try {
@@ -44,7 +48,7 @@ export interface ProgressEvent {
 }
 
 /** Waits for the end of an engine's progress stream. @throws Error with the engine's message */
-export const finished = (
+export const awaitProgressStream = (
   engine: Engine,
   stream: NodeJS.ReadableStream,
   onEvent: (event: ProgressEvent) => void = () => {},

@@ -17,8 +17,8 @@ import { jailOf, mountPointOf } from './disks/jail.ts'
 import { thawArgv } from './disks/storage.ts'
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine, engineAddress } from './engine.ts'
-import { controllerOf, type Labels, labelOf } from './labels.ts'
-import { findAbandonedRuns, keyOfRun, type Owned } from './leftovers.ts'
+import { controllerOf, type Labels, labelKeys } from './labels.ts'
+import { findAbandonedRuns, keyOfRun, type RunResource } from './leftovers.ts'
 import { isPodman } from './podman.ts'
 import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
@@ -44,7 +44,7 @@ export const clean = async (
     .catch(() => new Set<string>())
   const spared = kept ? [] : await listKeptRuns(engine)
   const isLeft = (labels: Labels): boolean => {
-    if (spared.includes(labels[labelOf.run]!)) return false
+    if (spared.includes(labels[labelKeys.run]!)) return false
     const controller = controllerOf(labels)
     if (controller === ownController()) return false
     const liveness = findLiveness(controller)
@@ -60,10 +60,10 @@ export const clean = async (
 /** The IDs of the runs whose clusters were left running on purpose. */
 export const listKeptRuns = async (engine: Engine): Promise<readonly string[]> =>
   (await listVolumes(engine)).flatMap(({ labels }) =>
-    labels[labelOf.kept] ? [labels[labelOf.run]!] : [],
+    labels[labelKeys.kept] ? [labels[labelKeys.run]!] : [],
   )
 
-const listOwned = async (engine: Engine): Promise<readonly Owned[]> => {
+const listOwned = async (engine: Engine): Promise<readonly RunResource[]> => {
   const lists = await Promise.all(
     [listContainers, listNetworks, listVolumes].map((list) => list(engine)),
   )
@@ -122,7 +122,7 @@ export interface Removed {
   readonly volumes: readonly string[]
 }
 
-interface LabelledThing extends Omit<Owned, 'engine'> {
+interface LabelledThing extends Omit<RunResource, 'engine'> {
   readonly name: string
   /** Runs before any resource is removed. */
   prepare?(): Promise<unknown>
@@ -174,12 +174,12 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
     debianReleases.map((release) => imageId(engine, baseImageOf(release))),
   )
   const found = await attempt('list images', () =>
-    engine.listImages({ filters: JSON.stringify({ label: [labelOf.image] }) }),
+    engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),
   )
   const isOld = ({ RepoTags, Labels }: (typeof found)[number]): boolean => {
-    const { [labelOf.base]: builtOn, [labelOf.folder]: folder } = Labels ?? {}
+    const { [labelKeys.base]: builtOn, [labelKeys.folder]: folder } = Labels ?? {}
     // Another machine that uses this engine has other folders.
-    const isOwn = (Labels?.[labelOf.host] ?? hostname()) === hostname()
+    const isOwn = (Labels?.[labelKeys.host] ?? hostname()) === hostname()
     const isNamed = (RepoTags ?? []).some((tag) => tag !== '<none>:<none>')
     return (
       !isNamed ||
@@ -189,7 +189,7 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   }
   const removed = await Promise.all(
     found.filter(isOld).map(async ({ Id, RepoTags, Labels }) => {
-      const name = RepoTags?.[0]?.replace('<none>:<none>', '') || Labels[labelOf.image]!
+      const name = RepoTags?.[0]?.replace('<none>:<none>', '') || Labels[labelKeys.image]!
       const gone = await attempt(
         `remove image ${name}`,
         () => engine.getImage(Id).remove(),
@@ -201,7 +201,7 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   return removed.flat()
 }
 
-const filters = JSON.stringify({ label: [labelOf.run] })
+const filters = JSON.stringify({ label: [labelKeys.run] })
 
 const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]> => {
   const found = await attempt('list containers', () =>
@@ -220,14 +220,14 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
       await attempt(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
     const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
-    const image = Labels[labelOf.disks]
+    const image = Labels[labelKeys.disks]
     // Without a scope, an earlier version of schism made the container, and the label may be that of a tested image.
-    if (!image || !(labelOf.scope in Labels)) return thing
+    if (!image || !(labelKeys.scope in Labels)) return thing
     // A process that writes to a frozen file system cannot die either.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>
       other.State === 'running' &&
-      other.Labels[labelOf.run] === Labels[labelOf.run] &&
-      Boolean(other.Labels[labelOf.agent])
+      other.Labels[labelKeys.run] === Labels[labelKeys.run] &&
+      Boolean(other.Labels[labelKeys.agent])
     const prepare = async (): Promise<void> => {
       if (isAgent({ Labels, State })) await runCommand(engine, Id, thawArgv).catch(() => {})
       else if (State === 'running' && !found.some(isAgent))

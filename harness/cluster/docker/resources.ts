@@ -16,7 +16,7 @@ import type { Engine } from './engine.ts'
 import { readLimits, setLimits } from './limits.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
-import { processesBeside } from './processes.ts'
+import { listProcessesInNamespace } from './processes.ts'
 
 /** The kernel grants at least 1 ms in each period, so a small share needs a long period. */
 const PERIOD_US = 100_000
@@ -201,7 +201,7 @@ const openFiles = (
   /** The limits before the fault. A process that has started since gets the limit of the node's holder. */
   const before = new Map<number, number>()
   const pidsOf = async (node: DockerNode): Promise<readonly number[]> =>
-    (await processesBeside(agent, await pidOf(node))).map(({ pid }) => pid)
+    (await listProcessesInNamespace(agent, await pidOf(node))).map(({ pid }) => pid)
   /** Ignores a process that ends meanwhile. */
   const onLiving = async (pid: number, script: string): Promise<void> => {
     await agent.run(asOwner(pid, script)).catch(async (error: unknown) => {

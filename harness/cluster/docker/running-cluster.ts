@@ -6,7 +6,7 @@ import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
-import { clusterMembership, insideOnly } from '../membership.ts'
+import { clusterMembership, restrictToMembers } from '../membership.ts'
 import { containerAccess, execute } from './access.ts'
 import type { Agent } from './agent.ts'
 import { nodeClocks } from './clocks/clocks.ts'
@@ -76,7 +76,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
   const joined = new Set<string>()
   const exits = new ExitWatcher()
-  const processes = insideOnly(processesOf(parts, exits), outside, system)
+  const processes = restrictToMembers(processesOf(parts, exits), outside, system)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))

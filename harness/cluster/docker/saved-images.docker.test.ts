@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { packEntries } from './archive.ts'
 import { imageId } from './base-image.ts'
 import { openEngine } from './engine.ts'
-import { finished } from './pull.ts'
+import { awaitProgressStream } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
 test('a saved image can be restored after it was removed from the engine', async () => {
@@ -14,7 +14,7 @@ test('a saved image can be restored after it was removed from the engine', async
   const engine = openEngine()
   const content = packEntries([{ header: { name: 'version' }, text: '1' }])
   const [repo, tag] = ['schism/saved', String(process.pid)]
-  await finished(engine, await engine.importImage(content, { repo, tag }))
+  await awaitProgressStream(engine, await engine.importImage(content, { repo, tag }))
   const name = `${repo}:${tag}`
   const id = await imageId(engine, name)
   await saveImage(engine, name)

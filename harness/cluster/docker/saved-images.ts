@@ -8,7 +8,7 @@ import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { attempt, type Engine } from './engine.ts'
-import { finished } from './pull.ts'
+import { awaitProgressStream } from './pull.ts'
 
 /** A folder for what schism keeps between runs. */
 export const cacheFolder = (name: string): string =>
@@ -36,6 +36,6 @@ export const restoreImage = async (engine: Engine, image: string): Promise<void>
   const file = fileOf(image)
   if (!existsSync(file)) return
   await attempt(`load ${file}`, async () =>
-    finished(engine, await engine.loadImage(createReadStream(file))),
+    awaitProgressStream(engine, await engine.loadImage(createReadStream(file))),
   )
 }

@@ -5,7 +5,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
-import { overlap, rangeOf } from '../../addresses.ts'
+import { overlap, parseCidr } from '../../addresses.ts'
 import { EnvironmentError } from '../../errors.ts'
 import { type Engine, reasonOf } from './engine.ts'
 import type { Labels } from './labels.ts'
@@ -74,7 +74,7 @@ export const isOverlap = (reason: string): boolean => /overlap|conflict|already 
 export const takenSubnets = (cidrs: readonly string[]): Set<number> => {
   const taken = new Set<number>()
   for (const cidr of cidrs) {
-    const range = rangeOf(cidr)
+    const range = parseCidr(cidr)
     if (range === undefined) continue
     for (let number = 0; number < subnetCount; number++) {
       const first = base + number * 256

@@ -7,7 +7,7 @@ import { EnvironmentError } from '../../errors.ts'
 import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, Support } from '../cluster.ts'
 import { basicAbilities, triedAbilities, tryAbility } from './abilities.ts'
-import { explainLack } from './advice.ts'
+import { explainMissingAbility } from './advice.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import { agentStorage, type Storage } from './disks/storage.ts'
@@ -92,7 +92,7 @@ const tryAbilities = async (
       triedAbilities.map(async (ability): Promise<Support> => {
         const answer = await tryAbility(ability, context)
         if (answer === true) return { name: ability, state: 'ok', says: abilities[ability] }
-        return describeLack(ability, explainLack(ability, answer, info))
+        return describeMissingAbility(ability, explainMissingAbility(ability, answer, info))
       }),
     )
   } catch (error) {
@@ -107,7 +107,7 @@ const tryAbilities = async (
   }
 }
 
-export const describeLack = (ability: Ability, reason: string): Support => ({
+export const describeMissingAbility = (ability: Ability, reason: string): Support => ({
   name: ability,
   state: basicAbilities.includes(ability) ? 'missing' : 'limited',
   says: `not possible here: ${abilities[ability]}: ${reason}`,

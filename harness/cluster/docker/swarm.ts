@@ -7,7 +7,7 @@
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { imageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
-import { endpointAt, thisMachine } from './connection/choose.ts'
+import { currentHost, endpointAt } from './connection/choose.ts'
 import { attempt, type Engine, openEngine } from './engine.ts'
 
 export interface OtherEngine {
@@ -22,7 +22,7 @@ export const openOtherEngines = (): readonly OtherEngine[] =>
     .filter(Boolean)
     .map((address) => {
       try {
-        return { address, engine: openEngine(endpointAt(address, 'SCHISM_ENGINES', thisMachine())) }
+        return { address, engine: openEngine(endpointAt(address, 'SCHISM_ENGINES', currentHost())) }
       } catch (error) {
         throw new UsageError(messageOf(error))
       }

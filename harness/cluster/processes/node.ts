@@ -4,12 +4,12 @@ import { mkdirSync } from 'node:fs'
 import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, sleep } from '../../clock.ts'
 import {
-  askToEnd,
   countMemoryKills,
   isPaused,
   killTree,
   signalTree,
   spawnProgram,
+  terminateGracefully,
 } from '../../platform.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
@@ -122,7 +122,7 @@ export class ProgramNode {
     const begun = clock.now()
     let by: Ending['by'] = this.child === undefined ? 'was gone' : 'itself'
     this.isEnding = true
-    if (graceMs > 0 && this.child !== undefined) askToEnd(this.child)
+    if (graceMs > 0 && this.child !== undefined) terminateGracefully(this.child)
     const cancel = clock.after(milliseconds(graceMs), () => {
       by = 'killed'
       if (this.child !== undefined) killTree(this.child)

@@ -3,12 +3,12 @@
  * delays.
  */
 import type { Clock } from '../../clock.ts'
-import { type Due, Queue } from '../sim/queue.ts'
+import { Queue, type QueueEntry } from '../sim/queue.ts'
 
 export class Timers {
   /** The number of pending callbacks. */
   size = 0
-  private readonly queue = new Queue<Due & { readonly callback: () => void }>()
+  private readonly queue = new Queue<QueueEntry & { readonly callback: () => void }>()
   private orders = 0
   private alarmAt = Number.POSITIVE_INFINITY
   private disarm = (): void => {}

@@ -4,7 +4,7 @@
  * every message from a leader resets an election timeout.
  */
 
-export interface Due {
+export interface QueueEntry {
   readonly at: number
   /** A unique number that breaks ties between entries with the same time. */
   readonly order: number
@@ -12,7 +12,7 @@ export interface Due {
   place: number
 }
 
-export class Queue<D extends Due> {
+export class Queue<D extends QueueEntry> {
   private readonly heap: D[] = []
 
   push(entry: D): void {
@@ -74,4 +74,5 @@ export class Queue<D extends Due> {
   }
 }
 
-const isBefore = (a: Due, b: Due): boolean => a.at < b.at || (a.at === b.at && a.order < b.order)
+const isBefore = (a: QueueEntry, b: QueueEntry): boolean =>
+  a.at < b.at || (a.at === b.at && a.order < b.order)

@@ -8,9 +8,9 @@
  * ms fires.
  */
 import type { Clock } from '../../clock.ts'
-import { type Due, Queue } from './queue.ts'
+import { Queue, type QueueEntry } from './queue.ts'
 
-interface Step extends Due {
+interface Step extends QueueEntry {
   readonly callback: () => void
   /** Whether the callback may settle promises. */
   readonly stirs: boolean

@@ -18,7 +18,7 @@ import type { Message, StartProgram } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 import { random } from '../../random.ts'
 import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
-import { clusterMembership, insideOnly } from '../membership.ts'
+import { clusterMembership, restrictToMembers } from '../membership.ts'
 import { MessageLog } from '../message-log.ts'
 import { simClocks, simLinks, simProcesses, simTraffic } from './capabilities.ts'
 import { SimClients } from './clients.ts'
@@ -110,7 +110,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
   const { nodes, network, clients } = parts
   const own = peers.map(clusterNode)
   const outside = new Set<string>()
-  const processes = insideOnly(simProcesses(nodes, scheduler), outside, system)
+  const processes = restrictToMembers(simProcesses(nodes, scheduler), outside, system)
   const running: RunningCluster = {
     nodes: own,
     ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),

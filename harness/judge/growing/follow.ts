@@ -25,7 +25,7 @@ const FIRST_LIMIT_MS = 2000
 /** How long to wait after the end marker, ms. A run may still record a node's crash in that time. */
 const AFTER_END_MS = 2000
 
-export interface Following {
+export interface FollowOptions {
   readonly input: JudgeInput
   readonly limits: CheckLimits
   readonly reportMode: ReportMode
@@ -38,7 +38,7 @@ export interface Following {
  * @returns a settled violation or the reason why the file cannot be read; `ended` if the history is complete
  * @throws UsageError for invalid options; an Error on a bug in a checker
  */
-export const follow = async (following: Following): Promise<Judged | 'ended' | 'aborted'> => {
+export const follow = async (following: FollowOptions): Promise<Judged | 'ended' | 'aborted'> => {
   const pool = new JudgePool(following.limits, following.reportMode, 1)
   const { signal } = following
   // On abort, do not wait for a running check.
@@ -50,7 +50,10 @@ export const follow = async (following: Following): Promise<Judged | 'ended' | '
   }
 }
 
-const checkRepeatedly = async ({ input, limits, signal, onCheck }: Following, pool: JudgePool) => {
+const checkRepeatedly = async (
+  { input, limits, signal, onCheck }: FollowOptions,
+  pool: JudgePool,
+) => {
   const folder = (await findRun(input.path))?.folder
   const file = folder === undefined ? input.path : join(folder, files.history)
   const begun = monotonicMs()

@@ -14,7 +14,7 @@ import { judgeHistory, withNotes } from '../record.ts'
 import { selectCheckers, withModel } from '../select.ts'
 import { keepSettled } from './settled.ts'
 
-export interface Prefix {
+export interface PrefixResult {
   /** Either a settled violation (see `settled.ts`), or unknown with one reason that says how far the check got. */
   readonly verdict: VerdictRecord
   /** Set if the history has its end marker. The regular check takes over from there. */
@@ -26,9 +26,9 @@ export const judgePrefix = async (
   input: JudgeInput,
   history: History,
   startLimits: () => RunningLimits,
-): Promise<Prefix> => {
+): Promise<PrefixResult> => {
   const events = Math.max(0, history.length - 1)
-  const undecided = (message: string, code: Reason['code'] = 'incomplete-run'): Prefix => ({
+  const undecided = (message: string, code: Reason['code'] = 'incomplete-run'): PrefixResult => ({
     verdict: { ...recordUnjudged(input.path, { code, message }), events },
   })
   if (findObservations(history, 'phase').some(({ phase }) => phase === 'end'))

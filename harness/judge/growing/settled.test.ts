@@ -8,10 +8,10 @@ import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
 import { log } from '../../../checkers/data-types/log/index.ts'
 import { correctLogs, logHistories } from '../../../checkers/testing/log.ts'
-import { runsOf } from '../../../checkers/testing/runs.ts'
+import { propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../catalog.ts'
 import { findStops } from '../../testing/prefixes.ts'
-import { drawRun, playRun, targetsOf } from '../../testing/trials.ts'
+import { drawRun, huntFactory, simulateRun } from '../../testing/trials.ts'
 import type { CheckerChoice } from '../input.ts'
 import { planWorkload } from '../plan-workload.ts'
 import { selectCheckers } from '../select.ts'
@@ -57,9 +57,9 @@ test('every workload has a test of its prefixes', () => {
 test.each(pairs)(
   'a correct run of %s on %s with faults is never stopped early',
   async (workload, system) => {
-    for (let seed = 1; seed <= runsOf(1); seed++) {
-      const run = { ...drawRun(targetsOf(system, 2)({}, { workload }), seed), rate: 40 }
-      const { simulated, outcome } = await playRun(run)
+    for (let seed = 1; seed <= propertyRuns(1); seed++) {
+      const run = { ...drawRun(huntFactory(system, 2)({}, { workload }), seed), rate: 40 }
+      const { simulated, outcome } = await simulateRun(run)
       expect(outcome).not.toBe('violation')
       const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
       expect(findStops(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
@@ -72,7 +72,7 @@ test('a log run is stopped early only if its full history is a violation', () =>
     fc.property(fc.oneof(correctLogs, logHistories), (history) => {
       if (log(history, unlimited).valid !== false) expect(findStops(history, { log })).toEqual([])
     }),
-    { numRuns: runsOf(200) },
+    { numRuns: propertyRuns(200) },
   )
 })
 

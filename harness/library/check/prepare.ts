@@ -15,7 +15,7 @@ import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts
 import { judgeHistory, withReasons } from '../../judge/record.ts'
 import type { ModelName } from '../../plugin/names.ts'
 import { suggestion } from '../../suggestion.ts'
-import { type Anonymous, type Recording, readHistory } from './read-history.ts'
+import { type AnonymousCallPolicy, type Recording, readHistory } from './read-history.ts'
 
 /** `docs/checkers.md` and `docs/transactions.md` list all levels. */
 export type Level = ConsistencyModel | IsolationLevel | 'all' | (string & {})
@@ -147,7 +147,7 @@ const WITH_CLIENTS = [
 const decideAnonymous = (
   { model, consistency = [] }: CheckerChoice & { readonly model: string },
   checkers: Readonly<Record<string, Checker>>,
-): Anonymous => {
+): AnonymousCallPolicy => {
   const refused = [model, ...consistency].find(
     (name) => [...WITH_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
   )

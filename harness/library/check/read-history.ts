@@ -26,10 +26,10 @@ export type Recording = Recorder | readonly HistoryEvent[]
  * sessions that did not exist. `single` gives each call its own. `refused` rejects such calls, for checks that depend on
  * sessions.
  */
-export type Anonymous = 'shared' | 'single' | { readonly refused: string }
+export type AnonymousCallPolicy = 'shared' | 'single' | { readonly refused: string }
 
 /** @throws UsageError */
-export const readHistory = (recording: Recording, anonymous: Anonymous): History => {
+export const readHistory = (recording: Recording, anonymous: AnonymousCallPolicy): History => {
   if (typeof (recording as Partial<Recorder> | undefined)?.events === 'function')
     return buildHistory(assignProcesses((recording as Recorder).events(), anonymous))
   if (Array.isArray(recording)) return buildHistory(recording)
@@ -60,7 +60,7 @@ const buildHistory = (events: readonly HistoryEvent[]): History => {
 
 const assignProcesses = (
   events: readonly RecordedEvent[],
-  anonymous: Anonymous,
+  anonymous: AnonymousCallPolicy,
 ): readonly HistoryEvent[] => {
   let next = events.reduce((most, { process = -1 }) => Math.max(most, process), -1) + 1
   const idle: number[] = []

@@ -9,7 +9,7 @@ import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { baseImage } from '../../cluster/docker/dockerfile.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
-import { labelOf } from '../../cluster/docker/labels.ts'
+import { labelKeys } from '../../cluster/docker/labels.ts'
 import { RELAY } from '../../cluster/docker/tunnel/tunnel.ts'
 import { succeeds } from '../../promises.ts'
 import { readGuide } from '../../testing/guide.ts'
@@ -47,7 +47,7 @@ const run = (file: string, job: string, nodeOptions: readonly string[] = []) =>
   })
 
 const countCreated = async (job: string): Promise<number> => {
-  const filters = JSON.stringify({ label: [`${labelOf.job}=${job}`] })
+  const filters = JSON.stringify({ label: [`${labelKeys.job}=${job}`] })
   const containers = await engine.listContainers({ all: true, filters })
   const networks = await engine.listNetworks({ filters })
   const { Volumes } = await engine.listVolumes({ filters })
@@ -203,7 +203,7 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
   expect(await connects(cluster, 'web')).toBe(false)
 
   // A broken tunnel must not look like a broken system.
-  const filters = { label: [`${labelOf.job}=${job}`], name: [RELAY] }
+  const filters = { label: [`${labelKeys.job}=${job}`], name: [RELAY] }
   const [relay] = await engine.listContainers({ filters })
   await engine.getContainer(relay!.Id).kill()
   await expect.poll(() => cluster.exits().catch(String)).toContain('lost contact')

@@ -1,7 +1,7 @@
-/** Injects and heals faults on request from the user's code, with the same `Performer` that runs scheduled faults. */
+/** Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults. */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
-import { find } from '../../catalog.ts'
+import { requirePlugIn } from '../../catalog.ts'
 import { realClock } from '../../clock.ts'
 import type { PlannedFault } from '../../cluster/docker/attached-limits.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf, UsageError } from '../../errors.ts'
@@ -10,7 +10,7 @@ import { succeeds } from '../../promises.ts'
 import { random } from '../../random.ts'
 import { Recorder } from '../../recorder.ts'
 import { checkPlan } from '../../schedule/check.ts'
-import { type ActiveEpisode, healAll, Performer } from '../../schedule/performer.ts'
+import { type ActiveEpisode, EpisodeRunner, healAll } from '../../schedule/performer.ts'
 import type { Injected } from './messages.ts'
 import type { OpenCluster } from './open.ts'
 import type { HealEvidence } from './types.ts'
@@ -26,12 +26,12 @@ export class ManualFaults {
   private readonly active = new Map<string, PlannedFault>()
   /** Faults that still need a heal, including those whose heal failed. */
   private readonly unhealed = new Map<string, Fault>()
-  private readonly performer: Performer
+  private readonly performer: EpisodeRunner
 
   constructor(private readonly cluster: OpenCluster) {
     const { clock, episodes } = this
     const log = { append: ignore, flush: ignore, close: ignore }
-    this.performer = new Performer({
+    this.performer = new EpisodeRunner({
       schedule: { episodes },
       faults: cluster.faults,
       cluster: cluster.running,
@@ -44,7 +44,7 @@ export class ManualFaults {
 
   async inject(name: string, given: Json): Promise<Injected> {
     const { cluster, active } = this
-    const fault = find('fault', cluster.faults, name)
+    const fault = requirePlugIn('fault', cluster.faults, name)
     const plan = checkPlan(name, { fault: name, plan: given }, cluster)
     const needs = [...fault.needs, ...(fault.needsFor?.(plan) ?? [])]
     const planned = { ...fault, name, needs }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { defined } from '../../../results/defined.ts'
 import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
-import { find, loadPlugIns } from '../../catalog.ts'
+import { loadPlugIns, requirePlugIn } from '../../catalog.ts'
 import type { ClusterRequest, RunningCluster } from '../../cluster/cluster.ts'
 import { type AttachedCluster, attachCluster } from '../../cluster/docker/attached.ts'
 import { storageFor } from '../../cluster/docker/disks/storage.ts'
@@ -71,7 +71,7 @@ const parseSource = (source: unknown): UserSystem => {
 const makeId = (name: string): string =>
   `${name.replaceAll(/[^\w-]/g, '-')}-${randomBytes(4).toString('hex')}`
 
-export const startOwn = async (
+export const startOwnedCluster = async (
   source: unknown,
   options: unknown,
   context: Context,
@@ -85,7 +85,7 @@ export const startOwn = async (
   const topology = topologyOf(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
   const needs = asked.faults.map(
-    (name) => [name, find('fault', catalog.faults, name).needs] as const,
+    (name) => [name, requirePlugIn('fault', catalog.faults, name).needs] as const,
   )
   const running: RunningCluster = await dockerCluster.up({
     ...context,
@@ -128,7 +128,7 @@ const containerIds = z
   )
   .refine((ids) => Object.keys(ids).length > 0, 'expected at least one container')
 
-export const attachOthers = async (
+export const attachExistingContainers = async (
   given: unknown,
   options: unknown,
   context: Context,

@@ -9,7 +9,14 @@ import { succeeds } from '../../promises.ts'
 import { ContactWatch } from '../../run/contact-watch.ts'
 import { ManualFaults } from './faults.ts'
 import type { Operations } from './messages.ts'
-import { attachOthers, type Context, type OpenCluster, parse, startOwn, timeout } from './open.ts'
+import {
+  attachExistingContainers,
+  type Context,
+  type OpenCluster,
+  parse,
+  startOwnedCluster,
+  timeout,
+} from './open.ts'
 
 /** How long to wait for a pending injection or heal after the containers have been removed, ms. */
 const LATE_FAULT_MS = 2000
@@ -38,11 +45,11 @@ export class Owner implements Operations {
   }
 
   start(source: unknown, options: unknown): Promise<void> {
-    return this.open((context) => startOwn(source, options, context))
+    return this.open((context) => startOwnedCluster(source, options, context))
   }
 
   attach(containers: unknown, options: unknown): Promise<void> {
-    return this.open((context) => attachOthers(containers, options, context))
+    return this.open((context) => attachExistingContainers(containers, options, context))
   }
 
   async list() {

@@ -24,7 +24,7 @@ export interface SingleHuntRequest extends HuntRequest {
   readonly onStart?: () => void
 }
 
-export interface Hunted extends HuntResult {
+export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
   /** Absent without a violation, and if the minimized run could not be stored. */
   readonly minimized: Minimized | undefined
@@ -34,7 +34,7 @@ export interface Hunted extends HuntResult {
 export const executeHunt = async (
   request: SingleHuntRequest,
   context: CommandContext,
-): Promise<Hunted> => {
+): Promise<HuntReport> => {
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
   const { seed = 1, expect } = request.parameters
   if (seeds && (request.runs ?? request.parameters.seed) !== undefined)
@@ -77,7 +77,7 @@ const minimizeFound = async (
 }
 
 /** Describes the minimized run, if any, the coverage of the hunt, and why it is not valid. */
-export const describeHunted = ({ coverage, summary, minimized }: Hunted): string =>
+export const describeHunted = ({ coverage, summary, minimized }: HuntReport): string =>
   [
     ...(minimized === undefined ? [] : [describeMinimized(minimized)]),
     describeCounts(coverage),

@@ -11,7 +11,7 @@ import type { Effort } from '../../minimize/finding.ts'
 import { type Minimized, minimize } from '../../minimize/minimize.ts'
 import type { Violation } from '../../minimize/violation.ts'
 import { backends } from '../../run/backends.ts'
-import { nameFiles } from '../../run/own-files.ts'
+import { resolveFileNames } from '../../run/own-files.ts'
 import { nameWorkload } from '../../run/plan.ts'
 import { nameSchedule } from '../../run/request.ts'
 import { hideOptions } from '../../run/secret-options.ts'
@@ -99,7 +99,7 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
   return {
     ...found.spec,
     timeLimitS: backends[cluster].hunt.timeLimitS,
-    ...nameFiles(parameters, found.catalog),
+    ...resolveFileNames(parameters, found.catalog),
     ...defined({
       planFile,
       workload: name,

@@ -11,7 +11,7 @@ import {
   VIOLATION,
 } from '../../../results/outcome.ts'
 import { readRun } from '../../../results/read-run.ts'
-import { counted } from '../../../results/report/text.ts'
+import { pluralize } from '../../../results/report/text.ts'
 import { executedSchedule } from '../../../results/schedule.ts'
 import { EXECUTED, files } from '../../../results/store.ts'
 import { monotonicMs } from '../../clock.ts'
@@ -29,7 +29,7 @@ import { type CommandContext, withExecution } from './execution.ts'
 import { describeMinimized } from './minimized.ts'
 import type { HuntRequest } from './open-hunt.ts'
 
-export interface Shrunk {
+export interface ShrinkResult {
   readonly conclusion: Conclusion
   /** The number of runs needed to reproduce the violation. */
   readonly runs: number
@@ -42,7 +42,7 @@ export const executeShrink = async (
   recorded: Recorded,
   { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,
   context: CommandContext,
-): Promise<Shrunk> => {
+): Promise<ShrinkResult> => {
   const { run, found, anomaly } = recorded
   const { limits, printLine, signal } = context
   if (anomaly === undefined)
@@ -74,7 +74,7 @@ export const executeShrink = async (
   })
 }
 
-export const describeShrunk = ({ conclusion, minimized }: Shrunk): string =>
+export const describeShrunk = ({ conclusion, minimized }: ShrinkResult): string =>
   minimized === undefined ? conclusion.reasons[0]!.message : describeMinimized(minimized)
 
 /** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
@@ -142,5 +142,5 @@ const concludeMissing = (
   if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
   const why =
     last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
-  return concludeWith('not-reproduced', `no ${anomaly} in ${counted(runs, 'run')}${why}`)
+  return concludeWith('not-reproduced', `no ${anomaly} in ${pluralize(runs, 'run')}${why}`)
 }

@@ -1,5 +1,5 @@
 /** Plans the runs of a test. */
-import { type ClusterName, LARGEST_SEED } from '../../../results/run-parameters.ts'
+import { type ClusterName, MAX_SEED } from '../../../results/run-parameters.ts'
 import { UsageError } from '../../errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
@@ -29,7 +29,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const onViolation = chooseOnViolation(asked, cluster, context)
   const request = makeRequest({ system, cluster, parameters, options, planFile, warn })
   const planNth = (nth: number) =>
-    planRun({ ...request, seed: (request.seed + nth) % (LARGEST_SEED + 1) }, system.catalog)
+    planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
   const run = planNth(0)
   for (const fault of cluster === 'programs' ? (parameters.faults ?? []) : [])
     if (run.nodes === 1 && !run.faults.includes(fault))

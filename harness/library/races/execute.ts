@@ -27,7 +27,7 @@ export interface Subject {
 export type Ending = 'done' | 'blocked' | 'endless'
 
 /** A program that resumes from more pauses than this is assumed to loop forever. */
-export const MOST_STEPS = 10_000
+export const MAX_STEPS = 10_000
 
 /** Captured before a test can install fake timers. */
 const { setTimeout, clearTimeout, setImmediate } = globalThis
@@ -83,7 +83,7 @@ export class Execution {
   async run(patienceMs: number): Promise<Ending> {
     for (await settle(); !this.isDone; await settle()) {
       if (this.schedule.count() > 0) {
-        if (++this.steps > MOST_STEPS) return 'endless'
+        if (++this.steps > MAX_STEPS) return 'endless'
         await this.schedule.waitNext(1)
       } else if (patienceMs === 0 || !(await this.waitForProgress(patienceMs))) return 'blocked'
     }

@@ -18,7 +18,7 @@ export type Program = readonly ProgramCall[]
 export type Generators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
 
 /** @throws UsageError */
-export const drawPrograms = (
+export const programArbitrary = (
   generators: Generators,
   threads: number,
   maxLength: number,

@@ -6,7 +6,13 @@ import type { CallOf } from '../check/calls.ts'
 import { type CheckResult, ConsistencyError, toResult, withReport } from '../check/check.ts'
 import { prepareCheck, refuseUnknownOptions } from '../check/prepare.ts'
 import { formatMethodCall, type Scheduler } from './execute.ts'
-import { drawPrograms, type Generators, listThreads, nameThread, type Program } from './program.ts'
+import {
+  type Generators,
+  listThreads,
+  nameThread,
+  type Program,
+  programArbitrary,
+} from './program.ts'
 import { type Failure, RaceSearch } from './search.ts'
 
 /** A fast-check arbitrary. fast-check's own type has private members, so it would not match across versions. */
@@ -151,7 +157,7 @@ const searchRaces = async <T, Names extends string, State>(
     subject: options,
     judge: await prepareCheck({ model: options.model as Model }),
     drawPrograms: (most) =>
-      drawPrograms(options.calls as unknown as Generators, numbers.concurrency, most),
+      programArbitrary(options.calls as unknown as Generators, numbers.concurrency, most),
   })
   const failure = (await search.find()) ?? search.unknown
   const found = { seed, runs: search.executions }

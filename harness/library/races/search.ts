@@ -17,7 +17,7 @@ import { recordUnjudged } from '../../../results/unjudged.ts'
 import { UsageError } from '../../errors.ts'
 import type { Judged } from '../check/prepare.ts'
 import type { Recording } from '../check/read-history.ts'
-import { Execution, MOST_STEPS, type Subject } from './execute.ts'
+import { Execution, MAX_STEPS, type Subject } from './execute.ts'
 import type { Program } from './program.ts'
 
 export interface SearchPlan {
@@ -189,7 +189,7 @@ export class RaceSearch {
     if (!execution.hasOpenCalls)
       throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
     if (ending === 'endless') {
-      const message = `the calls had not returned after ${MOST_STEPS} pauses`
+      const message = `the calls had not returned after ${MAX_STEPS} pauses`
       return { ...soFar, verdict: recordUnjudged('history', { code: 'undecided', message }) }
     }
     const { history, verdict } = judge(execution.eventsWithBlockedCalls())

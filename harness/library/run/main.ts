@@ -5,7 +5,7 @@
 import type { Reason } from '../../../results/outcome.ts'
 import { classifyError } from '../../classify-error.ts'
 import { Interrupted } from '../../errors.ts'
-import { cleanText, mapTexts } from '../../foreign-text.ts'
+import { cleanText, mapStrings } from '../../foreign-text.ts'
 import { guardOutput } from '../../output-guard.ts'
 import { killOwnTree } from '../../platform.ts'
 import { classifyUncaught } from '../../uncaught.ts'
@@ -25,7 +25,7 @@ const abort = (): void => controller.abort(new Interrupted())
 
 /** Masks secrets, as for everything that is printed. Never rejects: the caller may be gone. */
 const send = (message: FromCall): Promise<unknown> =>
-  new Promise((sent) => process.send!(mapTexts(message, cleanText), sent))
+  new Promise((sent) => process.send!(mapStrings(message, cleanText), sent))
 
 /** Ends the process with its children, because a user's file may have opened a socket or started a program. */
 const endWith = (ending: Ending): void => void send(ending).then(killOwnTree)

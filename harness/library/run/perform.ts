@@ -9,7 +9,7 @@ import type { Summary } from '../../judge/conclusions.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import type { Minimized } from '../../minimize/minimize.ts'
 import { findRunArgument } from '../../replay/find-run.ts'
-import { type Changes, loadRecorded, type Recorded } from '../../replay/recorded.ts'
+import { loadRecorded, type Recorded, type ReplayOverrides } from '../../replay/recorded.ts'
 import { type Batch, executeBatch } from '../commands/batch.ts'
 import type { CommandContext } from '../commands/execution.ts'
 import { describeHunted, executeHunt } from '../commands/hunt.ts'
@@ -116,7 +116,7 @@ const createContext = (settings: CommonSettings, listeners: Listeners): CommandC
 const openRecorded = async (
   run: string,
   { system, workload, plugIns, options, parameters }: ReturnType<typeof parseShrinkOptions>,
-  changes: Changes,
+  changes: ReplayOverrides,
   { store, warn }: CommandContext,
 ): Promise<Recorded> => {
   const recorded = await loadRecorded(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
-import { perform, readGuide } from '../../testing/guide.ts'
+import { readGuide, runGuideStep } from '../../testing/guide.ts'
 import type { RunEvent } from './events.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -21,7 +21,7 @@ test('the examples of docs/library-runs.md pass, and their processes end by them
   symlinkSync(root, join(folder, 'node_modules/schism'))
   const steps = readGuide('library-runs.md').flatMap((section) => section.steps)
   expect(steps).toHaveLength(6)
-  for (const step of steps) await perform(step, folder)
+  for (const step of steps) await runGuideStep(step, folder)
 })
 
 test('an aborted run heals its fault, and rejects with the violation that it has shown so far', async () => {

@@ -1,5 +1,5 @@
 /** `schism/workloads`: the built-in workloads, as parts of a user's own. */
-import { loadPlugIn, namesOf } from '../../catalog.ts'
+import { listPlugInNames, loadPlugIn } from '../../catalog.ts'
 import { UsageError } from '../../errors.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import type { Workload } from '../../plugin/workload.ts'
@@ -32,6 +32,6 @@ export type { WorkloadName }
 export const loadWorkload = async (name: WorkloadName): Promise<Workload> => {
   const workload = await loadPlugIn('workloads', name)
   if (workload !== undefined) return workload
-  const hint = suggestion(String(name), namesOf('workloads'))
+  const hint = suggestion(String(name), listPlugInNames('workloads'))
   throw new UsageError(`unknown workload ${JSON.stringify(name)}${hint}`)
 }

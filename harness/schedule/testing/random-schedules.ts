@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto'
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode } from '../../../results/schedule.ts'
-import { type Catalog, find } from '../../catalog.ts'
+import { type Catalog, requirePlugIn } from '../../catalog.ts'
 import { monotonicMs, realClock } from '../../clock.ts'
 import type { RunningCluster } from '../../cluster/cluster.ts'
 import { dockerCluster } from '../../cluster/docker/docker.ts'
@@ -63,7 +63,7 @@ const never = new AbortController().signal
 /** Runs all schedules. @throws EnvironmentError if the cluster does not start, or does not become ready again */
 export const randomSchedules = async (options: Options): Promise<readonly Outcome[]> => {
   const { catalog, system: systemName, say } = options
-  const system = find('system', catalog.systems, systemName)
+  const system = requirePlugIn('system', catalog.systems, systemName)
   const runId = `schedules-${randomBytes(4).toString('hex')}`
   const { cluster, faults } = await start(options, system, runId)
   const place: Place = { engine: openEngine(), cluster, runId }

@@ -5,7 +5,7 @@
 import type { RunningCluster } from '../../cluster/cluster.ts'
 import { runCommand } from '../../cluster/docker/channel.ts'
 import type { Engine } from '../../cluster/docker/engine.ts'
-import { labelOf } from '../../cluster/docker/labels.ts'
+import { labelKeys } from '../../cluster/docker/labels.ts'
 
 /** Name of a check → the lines that it found. */
 export type Traces = Readonly<Record<string, readonly string[]>>
@@ -120,7 +120,7 @@ const wrongClocks = async (cluster: RunningCluster): Promise<readonly string[]> 
 }
 
 const containersOf = async (engine: Engine, runId: string): Promise<readonly string[]> => {
-  const filters = JSON.stringify({ label: [`${labelOf.run}=${runId}`] })
+  const filters = JSON.stringify({ label: [`${labelKeys.run}=${runId}`] })
   const list = await engine.listContainers({ all: true, filters })
   return list.map(({ Names }) => Names[0] ?? '').toSorted()
 }

@@ -1,6 +1,6 @@
 /** Live view of all campaigns: findings by cause, coverage over time, workers, and current runs. */
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
-import { counted, duration } from '../../../results/report/text.ts'
+import { duration, pluralize } from '../../../results/report/text.ts'
 import type { CampaignsAnswer, ShownCampaign } from '../campaigns.ts'
 import { useRequest } from './api.ts'
 import { Awaited, number } from './elements.tsx'
@@ -106,7 +106,7 @@ const Finding = ({ finding }: { readonly finding: ShownCampaign['findings'][0] }
       <summary>
         <span class={`outcome ${state === 'open' ? 'violation' : 'valid'}`}>{state}</span> {id}{' '}
         <strong>{anomalies.join(', ')}</strong> with {faults.join(', ') || 'no fault'}, found by{' '}
-        {counted(count, 'run')}: {says}
+        {pluralize(count, 'run')}: {says}
       </summary>
       <p>
         {summary} (<a href={`/runs/${encodeURIComponent(run)}/report`}>report</a>,{' '}
@@ -141,7 +141,7 @@ const Curve = ({ timeline, of }: CurveProps) => {
         <polyline points={points.join(' ')} />
       </svg>
       <figcaption>
-        {counted(last[of], of.slice(0, -1))}
+        {pluralize(last[of], of.slice(0, -1))}
         {of === 'runs' || last[of] === 0
           ? ` in ${duration(1000 * last.s)}`
           : `; the last new one after ${duration(1000 * since.s)}`}

@@ -1,7 +1,7 @@
 /** Components and formatters shared by several views. */
 import type { ComponentChildren } from 'preact'
 import type { RunRow } from '../../../results/archive/row.ts'
-import { count, duration } from '../../../results/report/text.ts'
+import { duration, formatCount } from '../../../results/report/text.ts'
 import type { Response } from './api.ts'
 
 /** Each outcome has a symbol and a label, so readers do not depend on colour. */
@@ -27,7 +27,7 @@ export const startTime = (row: RunRow): string => row.startedAt.slice(0, 19).rep
 export const milliseconds = (ms: number | undefined): string =>
   ms === undefined ? '' : duration(ms)
 
-export const number = (n: number | undefined): string => (n === undefined ? '' : count(n))
+export const number = (n: number | undefined): string => (n === undefined ? '' : formatCount(n))
 
 interface AwaitedProps<T> {
   readonly response: Response<T>

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { errorsOf } from '../../../results/outcome.ts'
 import { FactList, LineList } from '../../../results/report/page/elements.tsx'
-import { count } from '../../../results/report/text.ts'
+import { formatCount } from '../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
 import { Awaited, Outcome, startTime } from './elements.tsx'
 import { Live } from './live-view.tsx'
@@ -81,7 +81,7 @@ const Details = ({ details, reload }: DetailsProps) => {
             <a href={`${folder}/files/${path.split('/').map(encodeURIComponent).join('/')}`}>
               {path}
             </a>{' '}
-            <span class="quiet">{count(bytes)} bytes</span>
+            <span class="quiet">{formatCount(bytes)} bytes</span>
           </li>
         ))}
       </ul>

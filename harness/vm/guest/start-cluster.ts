@@ -7,7 +7,7 @@ import type { RunningCluster } from '../../cluster/cluster.ts'
 import type { PreparedImage } from '../../cluster/docker/build.ts'
 import { startContainers } from '../../cluster/docker/docker.ts'
 import { describeEngine, type Engine, openEngine } from '../../cluster/docker/engine.ts'
-import { finished } from '../../cluster/docker/pull.ts'
+import { awaitProgressStream } from '../../cluster/docker/pull.ts'
 import type { NodeSpec } from '../../plugin/container.ts'
 import type { System } from '../../plugin/system.ts'
 import { packFiles } from '../archive.ts'
@@ -106,7 +106,7 @@ const mountImage = async (engine: Engine, nth: number, config: object): Promise<
       content: JSON.stringify([{ Config: 'config', RepoTags: [name], Layers: ['layer'] }]),
     },
   ])
-  await finished(engine, await engine.loadImage(Readable.from([archive])))
+  await awaitProgressStream(engine, await engine.loadImage(Readable.from([archive])))
   const { Id, GraphDriver } = await engine.getImage(name).inspect()
   const { UpperDir } = GraphDriver.Data as unknown as { readonly UpperDir: string }
   execFileSync('mount', ['-t', 'erofs', '-o', 'ro', `/dev/disk${FIRST_IMAGE_DISK + nth}`, UpperDir])

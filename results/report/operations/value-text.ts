@@ -2,13 +2,13 @@
  * Formats a value for the report as JSON, or as a prefix plus the total length if it is too long. A large value is never
  * serialized in full, even in memory.
  */
-import { count, shown } from '../text.ts'
+import { formatCount, formatValue } from '../text.ts'
 
 /** Returns the value's JSON, or a prefix of about `max` characters with a note on the full size. */
 export const valueText = (value: unknown, max: number): string => {
-  if (roomAfter(value, max) < 0) return shown(value, max)
+  if (roomAfter(value, max) < 0) return formatValue(value, max)
   const text = JSON.stringify(value) ?? 'undefined'
-  return text.length <= max ? text : shown(value, max)
+  return text.length <= max ? text : formatValue(value, max)
 }
 
 /** Truncates an untrusted string, such as an error or a key, and escapes lone surrogates. */
@@ -16,7 +16,7 @@ export const plainText = (text: string, max: number): string => {
   const part = text
     .slice(0, max)
     .replace(/\p{Cs}/gu, (half) => `\\u${half.charCodeAt(0).toString(16)}`)
-  return text.length <= max ? part : `${part}… ${count(text.length)} characters`
+  return text.length <= max ? part : `${part}… ${formatCount(text.length)} characters`
 }
 
 /** Estimates how many of `room` characters remain after the value. Stops early, with a negative result, on overflow. */

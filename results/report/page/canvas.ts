@@ -17,7 +17,7 @@ export const palette = (): Palette =>
   Object.fromEntries(NAMES.map((name) => [name, colour(name)])) as Palette
 
 /** Calls `draw` whenever the element's size or the colour scheme changes, until the returned function is called. */
-export const onLookChange = (element: Element, draw: () => void): (() => void) => {
+export const onResizeOrThemeChange = (element: Element, draw: () => void): (() => void) => {
   const scheme = matchMedia('(prefers-color-scheme: dark)')
   const size = new ResizeObserver(draw)
   scheme.addEventListener('change', draw)

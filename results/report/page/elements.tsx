@@ -160,7 +160,7 @@ const shapes: Readonly<Record<Outcome, VNode>> = {
 }
 
 /** An outcome's symbol. Outcomes differ in shape as well as in colour. */
-export const Sign = ({ outcome }: { readonly outcome: Outcome }) => (
+export const OutcomeIcon = ({ outcome }: { readonly outcome: Outcome }) => (
   <svg class={`sign ${outcome}`} viewBox="0 0 10 10" width={10} height={10} aria-hidden="true">
     {shapes[outcome]}
   </svg>

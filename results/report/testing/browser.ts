@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll } from 'vitest'
-import { complaintsAbout, launched } from './chromium.ts'
+import { collectBrowserErrors, launchChromium } from './chromium.ts'
 
 export interface OpenedReport {
   readonly page: Page
@@ -27,7 +27,7 @@ export const reportBrowser = () => {
   let opened = 0
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'schism-page-'))
-    browser = await launched()
+    browser = await launchChromium()
   })
   afterAll(async () => {
     await browser?.close()
@@ -40,7 +40,7 @@ export const reportBrowser = () => {
     const file = join(folder, `report-${opened++}.html`)
     writeFileSync(file, html)
     const page = await browser.newPage({ colorScheme, viewport: { width: 1200, height: 900 } })
-    const complaints = complaintsAbout(page, (address) => /^(file|blob):/.test(address))
+    const complaints = collectBrowserErrors(page, (address) => /^(file|blob):/.test(address))
     await page.goto(`file://${file}${address}`)
     return { page, complaints }
   }

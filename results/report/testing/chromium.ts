@@ -6,14 +6,14 @@ const quiet = [
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
 ]
 
-export const launched = (): Promise<Browser> =>
+export const launchChromium = (): Promise<Browser> =>
   chromium.launch({ executablePath: '/usr/bin/chromium', args: quiet })
 
 /** Options for `expect.poll`. Playwright's own polling evaluates strings, which the Content-Security-Policy forbids. */
-export const patience = { timeout: 30_000 }
+export const pollOptions = { timeout: 30_000 }
 
 /** Collects console messages, page errors and external requests from now on. The returned array keeps growing. */
-export const complaintsAbout = (
+export const collectBrowserErrors = (
   page: Page,
   isOwn: (address: string) => boolean,
 ): readonly string[] => {

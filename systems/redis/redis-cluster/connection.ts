@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net'
 import { Cluster, type Command, type RedisOptions } from 'ioredis'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
-import { inTime } from '../../shared/health.ts'
+import { withTimeout } from '../../shared/health.ts'
 import { SERVER_PORT, strictOptions } from '../../shared/redis.ts'
 
 /** Long enough to ask a second server if the first one does not answer. */
@@ -87,7 +87,7 @@ export const openCluster = async (
   client.on('error', () => {})
   const close = (): void => client.disconnect()
   try {
-    await inTime({ limitMs: OPEN_LIMIT_MS }, close, () => client.connect())
+    await withTimeout({ limitMs: OPEN_LIMIT_MS }, close, () => client.connect())
     return client
   } catch (error) {
     close()

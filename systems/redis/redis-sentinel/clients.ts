@@ -11,7 +11,13 @@ import {
   type RegisterCall,
   type SetCall,
 } from '../../../harness/index.ts'
-import { onRegisters, onSet, type Perform, parseWhole, wholeOrNull } from '../../shared/clients.ts'
+import {
+  integerOrNull,
+  onRegisters,
+  onSet,
+  type Perform,
+  parseInteger,
+} from '../../shared/clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
 import { classifyError } from './errors.ts'
 import type { ServerContext } from './options.ts'
@@ -34,14 +40,14 @@ return {0, saw}`
 export const registerOf = (session: Session): Client<RegisterCall> => {
   const keyOf = (key: string): string => `register:${key}`
   const registers = onRegisters({
-    read: (key) => reply(session.reader.get(keyOf(key)), wholeOrNull),
+    read: (key) => reply(session.reader.get(keyOf(key)), integerOrNull),
     write: (key, value) =>
       reply(session.primary.set(keyOf(key), String(value)), () => session.replicated(value)),
     compareAndSet: (key, from, to) => {
       const script = [COMPARE_AND_SET, 1, keyOf(key), String(from), String(to)] as const
       return reply(session.primary.eval(...script), (answer) => {
         const [swapped, text] = answer as [number, string | null]
-        const saw = wholeOrNull(text)
+        const saw = integerOrNull(text)
         return swapped === 1 ? session.replicated(saw) : saw
       })
     },
@@ -52,7 +58,7 @@ export const registerOf = (session: Session): Client<RegisterCall> => {
 /** A client of a set that uses the connections of a session. @param keys the elements are spread across these keys */
 export const setOf = (session: Session, keys: readonly string[] = ['set']): Client<SetCall> => {
   const membersOf = (key: string): Promise<readonly number[]> =>
-    reply(session.reader.smembers(key), (members) => members.map(parseWhole))
+    reply(session.reader.smembers(key), (members) => members.map(parseInteger))
   const elements = onSet({
     read: async () => (await Promise.all(keys.map(membersOf))).flat(),
     add: (element) =>

@@ -1,7 +1,7 @@
 /** Connections to the primary, to a replica, or to a given server or Sentinel. */
 import { Redis, type RedisOptions } from 'ioredis'
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
-import { inTime, type Limits, withName } from '../../shared/health.ts'
+import { type Limits, withName, withTimeout } from '../../shared/health.ts'
 import { connect, SERVER_PORT, strictOptions } from '../../shared/redis.ts'
 import { PRIMARY_NAME, SENTINEL_PORT } from './nodes.ts'
 
@@ -64,7 +64,7 @@ export const ask = async <T>(
 ): Promise<T> => {
   const redis = new Redis({ ...strict, ...node.endpoint(port), enableReadyCheck: false })
   const close = (): void => redis.disconnect()
-  const answer = inTime(limits, close, async () => {
+  const answer = withTimeout(limits, close, async () => {
     await connect(redis)
     return question(redis)
   })
@@ -80,7 +80,7 @@ const opened = async (
   const redis = new Redis(options)
   const close = (): void => redis.disconnect()
   try {
-    await inTime({ limitMs: OPEN_LIMIT_MS }, close, async () => {
+    await withTimeout({ limitMs: OPEN_LIMIT_MS }, close, async () => {
       await connect(redis)
       await check(redis)
     })

@@ -51,7 +51,7 @@ export type ServerRole =
   | { readonly role: 'slave'; readonly primary: string; readonly link: string }
 
 /** A node and its answer. */
-export interface Said<T> {
+export interface NodeReport<T> {
   readonly name: string
   readonly address: string
   readonly said: T
@@ -59,8 +59,8 @@ export interface Said<T> {
 
 /** Why the cluster is not ready; undefined if it is. */
 export const unready = (
-  views: readonly Said<SentinelView>[],
-  roles: readonly Said<ServerRole>[],
+  views: readonly NodeReport<SentinelView>[],
+  roles: readonly NodeReport<ServerRole>[],
 ): string | undefined => {
   const { address } = views[0]!.said
   const replicas = roles.length - 1
@@ -122,7 +122,7 @@ const withRole = ({ nodes }: Cluster, wanted: string): readonly ClusterNode[] =>
 const all = <T>(
   nodes: readonly ClusterNode[],
   question: (node: ClusterNode) => Promise<T>,
-): Promise<readonly Said<T>[]> =>
+): Promise<readonly NodeReport<T>[]> =>
   Promise.all(
     nodes.map(async (node) => ({
       name: node.name,

@@ -9,7 +9,7 @@ import type {
   ListAppendCall,
   ListAppendOperation,
 } from '../../../harness/index.ts'
-import { parseWhole } from '../../shared/clients.ts'
+import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
 import type { ServerContext } from './options.ts'
 
@@ -28,7 +28,7 @@ export const listAppendOf = (
       const seen = value.map(
         (operation, at): ListAppendOperation =>
           operation[0] === 'r'
-            ? ['r', operation[1], (answers[at] as readonly string[]).map(parseWhole)]
+            ? ['r', operation[1], (answers[at] as readonly string[]).map(parseInteger)]
             : operation,
       )
       return isRead ? seen : session.replicated(seen)

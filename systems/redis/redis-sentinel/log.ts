@@ -1,7 +1,7 @@
 /** A log whose partitions are Redis streams. An entry's ID (milliseconds and a sequence number) is packed into one offset. */
 
 import { type Client, DefiniteError, type LogCall, type LogPoll } from '../../../harness/index.ts'
-import { parseWhole } from '../../shared/clients.ts'
+import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
 import type { ServerContext } from './options.ts'
 
@@ -80,7 +80,7 @@ const poll = async (
 ): Promise<NonNullable<LogPoll[1]>> => {
   const polled = [...positions].map(async ([partition, from]) => {
     const entries = await redis.xrange(keyOf(partition), idOf(from), '+', 'COUNT', MOST)
-    const messages = entries.map(([id, [, text]]) => [offsetOf(id), parseWhole(text)] as const)
+    const messages = entries.map(([id, [, text]]) => [offsetOf(id), parseInteger(text)] as const)
     if (messages.length > 0) positions.set(partition, messages.at(-1)![0] + 1)
     return [String(partition), messages] as const
   })

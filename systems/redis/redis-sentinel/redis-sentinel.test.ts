@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import type { OptionValues, Peer } from '../../../harness/index.ts'
-import { parseRole, parseSentinelView, type Said, type ServerRole, unready } from './health.ts'
+import {
+  type NodeReport,
+  parseRole,
+  parseSentinelView,
+  type ServerRole,
+  unready,
+} from './health.ts'
 import system from './index.ts'
 
 const options: OptionValues = Object.fromEntries(
@@ -88,7 +94,7 @@ describe("Redis' answers", () => {
 })
 
 describe('Redis with Sentinel is ready', () => {
-  const said = <T>(name: string, value: T): Said<T> => ({
+  const said = <T>(name: string, value: T): NodeReport<T> => ({
     name,
     address: named(name).address,
     said: value,
@@ -96,7 +102,7 @@ describe('Redis with Sentinel is ready', () => {
   const view = { address: '198.18.0.10', flags: 'master', replicas: 2, otherSentinels: 2 }
   const views = ['s1', 's2', 's3'].map((name) => said(name, view))
   const primary = said<ServerRole>('r1', { role: 'master', replicas: 2 })
-  const follower = (name: string): Said<ServerRole> =>
+  const follower = (name: string): NodeReport<ServerRole> =>
     said(name, { role: 'slave', primary: '198.18.0.10', link: 'connected' })
   const roles = [primary, follower('r2'), follower('r3')]
 

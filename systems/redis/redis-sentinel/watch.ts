@@ -4,8 +4,8 @@
  */
 
 import type { Client, WatchCall } from '../../../harness/index.ts'
-import { parseWhole } from '../../shared/clients.ts'
-import { changesIn, nameOf, onWatchedKeys, Watch } from '../../shared/watches.ts'
+import { parseInteger } from '../../shared/clients.ts'
+import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../../shared/watches.ts'
 import { open, reply } from './clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
 import type { ServerContext } from './options.ts'
@@ -29,9 +29,9 @@ export const openWatch = async (context: ServerContext): Promise<Client<WatchCal
     onWatchedKeys({
       write: (changes) =>
         reply(session.primary.eval(WRITE, 1, REVISION, nameOf(changes)), (revision) =>
-          session.replicated({ changes, revision: parseWhole(revision) }),
+          session.replicated({ changes, revision: parseInteger(revision) }),
         ),
-      read: () => reply(session.reader.get(REVISION), (revision) => parseWhole(revision ?? 0)),
+      read: () => reply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
       open: async () => {
         const watch = await startWatch(context)
         watches.add(watch)
@@ -54,12 +54,12 @@ const startWatch = async ({ cluster, node, options }: ServerContext): Promise<Wa
   const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
   try {
     await redis.config('SET', 'notify-keyspace-events', 'K$')
-    const watch = new Watch(parseWhole((await redis.get(REVISION)) ?? 0) + 1, () =>
+    const watch = new Watch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () =>
       redis.disconnect(),
     )
     redis.on('pmessage', (_: string, channel: string) => {
       const [revision, name] = channel.slice(CHANNEL.length).split(':')
-      watch.report(parseWhole(revision), changesIn(name!))
+      watch.report(parseInteger(revision), decodeChanges(name!))
     })
     redis.on('end', () => watch.fail(new Error('the connection closed')))
     await redis.psubscribe(`${CHANNEL}*`)

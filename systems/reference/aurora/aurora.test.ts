@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Storage } from '../../../harness/index.ts'
-import { complaints, drawRun, playRun, targetsOf } from '../../../harness/testing/trials.ts'
+import {
+  drawRun,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+} from '../../../harness/testing/trials.ts'
 import { errorsOf } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
 import { execute } from './statements.ts'
@@ -10,11 +15,11 @@ import { type LogRecord, lastValid, reachedByQuorum } from './volume.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('aurora', TIME_LIMIT_S)
+const target = huntFactory('aurora', TIME_LIMIT_S)
 
 describe('aurora', () => {
   test('the correct build keeps its promises', { timeout: 60_000 }, async () => {
-    expect(await complaints(target({}, { nodes: 9 }), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}, { nodes: 9 }), 20)).toEqual([])
   })
 
   test('the correct build survives the loss of a zone, and later of a disk', async () => {
@@ -23,7 +28,7 @@ describe('aurora', () => {
       { at: 3, for: 1, fault: 'wipe', plan: { targets: ['b1'] } },
     ]
     const run = drawRun(target({}, { nodes: 9, workload: 'set' }), 1)
-    const { outcome, simulated } = await playRun({ ...run, schedule: { episodes } })
+    const { outcome, simulated } = await simulateRun({ ...run, schedule: { episodes } })
     expect(errorsOf(simulated.verdict)).toEqual([])
     expect(outcome).toBe('valid')
   })

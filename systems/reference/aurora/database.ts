@@ -25,8 +25,8 @@ import {
   ALLOCATION_LIMIT,
   lastValid,
   latestVolume,
+  type SegmentStatus,
   SMALL_WRITE_QUORUM,
-  type Survey,
   type Volume,
   WRITE_QUORUM,
 } from './volume.ts'
@@ -140,9 +140,9 @@ export class Database implements Program {
   }
 
   private recover(epoch: number, replies: readonly Body[]): void {
-    const surveys = replies as unknown as readonly Survey[]
+    const surveys = replies as unknown as readonly SegmentStatus[]
     const { truncations } = latestVolume(surveys)
-    const highest = (lsnOf: (survey: Survey) => number): number =>
+    const highest = (lsnOf: (survey: SegmentStatus) => number): number =>
       Math.max(...surveys.map((survey) => lastValid(lsnOf(survey), truncations)))
     if (this.has('AU2')) {
       const vcl = highest(({ scl }) => scl)

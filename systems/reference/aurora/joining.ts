@@ -7,7 +7,13 @@
 import type { World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
 import { randomStart } from '../shared/world.ts'
-import { lastValid, latestVolume, type Promised, type Survey, type Truncation } from './volume.ts'
+import {
+  lastValid,
+  latestVolume,
+  type Promised,
+  type SegmentStatus,
+  type Truncation,
+} from './volume.ts'
 
 const INCARNATION = 'incarnation'
 /** Asks the others again when the node has not caught up after this time, ms. */
@@ -17,7 +23,7 @@ export interface JoiningOptions {
   readonly databases: readonly string[]
   readonly peers: readonly string[]
   readonly scl: () => number
-  readonly adopt: (survey: Survey & { readonly promised: Promised }) => void
+  readonly adopt: (survey: SegmentStatus & { readonly promised: Promised }) => void
 }
 
 export class Joining {

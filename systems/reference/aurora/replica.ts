@@ -8,7 +8,7 @@ import type { Message, World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
 import { redirect, replyResult, replyUnknown } from '../shared/replies.ts'
 import type { Request } from '../shared/store.ts'
-import { extract } from '../shared/world.ts'
+import { removeMatching } from '../shared/world.ts'
 import { BufferCache } from './buffer-cache.ts'
 import { execute, pagesOf, type Statement } from './statements.ts'
 import type { LogRecord } from './volume.ts'
@@ -58,7 +58,7 @@ export class Replica {
     if (after !== this.vdl) this.cache.clear()
     else for (const record of records) this.cache.apply(record)
     this.vdl = vdl
-    for (const { read } of extract(this.waiting, (one) => one.vdl <= vdl)) read()
+    for (const { read } of removeMatching(this.waiting, (one) => one.vdl <= vdl)) read()
     return true
   }
 

@@ -11,7 +11,7 @@ import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import { Joining } from './joining.ts'
 import { Segment } from './segment.ts'
-import type { LogRecord, Promised, Survey, Volume } from './volume.ts'
+import type { LogRecord, Promised, SegmentStatus, Volume } from './volume.ts'
 
 export interface NodeOptions {
   readonly bug: Bug | 'none'
@@ -175,7 +175,7 @@ export class StorageNode implements Program {
     if (hasMore) this.pullFrom(src)
   }
 
-  private survey(): Survey {
+  private survey(): SegmentStatus {
     const { scl, consistent } = this.segment
     return { volume: this.stored.volume, scl, consistent }
   }

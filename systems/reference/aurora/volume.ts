@@ -49,7 +49,7 @@ export interface Promised {
 }
 
 /** A storage node's report to a database that is recovering the volume. */
-export interface Survey {
+export interface SegmentStatus {
   readonly volume: Volume
   /** The segment-complete LSN: the node has all records up to it. */
   readonly scl: number
@@ -57,7 +57,7 @@ export interface Survey {
   readonly consistent: number
 }
 
-export const latestVolume = (surveys: readonly Survey[]): Volume =>
+export const latestVolume = (surveys: readonly SegmentStatus[]): Volume =>
   surveys.reduce((a, b) => (b.volume.epoch > a.volume.epoch ? b : a)).volume
 
 export const isAnnulled = (lsn: number, truncations: readonly Truncation[]): boolean =>

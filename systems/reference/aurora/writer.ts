@@ -13,7 +13,7 @@
 import type { Json, Message, World } from '../../../harness/index.ts'
 import { replyResult, replyUnknown } from '../shared/replies.ts'
 import type { Request, Result } from '../shared/store.ts'
-import { extract } from '../shared/world.ts'
+import { removeMatching } from '../shared/world.ts'
 import { BufferCache } from './buffer-cache.ts'
 import type { Stream } from './replica.ts'
 import { execute, pagesOf, type Statement } from './statements.ts'
@@ -244,7 +244,7 @@ export class Writer {
     const { vdl } = this
     if (vdl === undefined) return
     const isReady = ({ lsn, number }: Waiting) => lsn <= vdl && number <= this.confirmed
-    for (const { done } of extract(this.waiting, isReady)) done()
+    for (const { done } of removeMatching(this.waiting, isReady)) done()
   }
 
   /** @param complete a write quorum has the log up to here */

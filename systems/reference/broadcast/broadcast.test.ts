@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { complaints, drawRun, playRun, targetsOf } from '../../../harness/testing/trials.ts'
+import {
+  drawRun,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+} from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import type { Bug } from './bugs.ts'
 import { CausalOrder } from './causal.ts'
@@ -11,7 +16,7 @@ import { TotalOrder } from './total.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
-const target = targetsOf('broadcast', TIME_LIMIT_S)
+const target = huntFactory('broadcast', TIME_LIMIT_S)
 
 describe('broadcast', () => {
   test.for([
@@ -19,7 +24,7 @@ describe('broadcast', () => {
     ['lazy', 10],
     ['gossip', 10],
   ] as const)('the correct build, %s, keeps its promises in %i runs', async ([spread, seeds]) => {
-    expect(await complaints(target({ spread }), seeds)).toEqual([])
+    expect(await listInvalidRuns(target({ spread }), seeds)).toEqual([])
   })
 
   test.for([Eager, Lazy])(
@@ -47,7 +52,7 @@ describe('broadcast', () => {
       plan: { targets: ['n1'] },
     }))
     const run = drawRun(target({}, { nodes: 3 }), seed)
-    return playRun({ ...run, rate: 300, schedule: { episodes } })
+    return simulateRun({ ...run, rate: 300, schedule: { episodes } })
   }
 
   test.for([1, 2, 3])(

@@ -13,7 +13,7 @@ const RESEND_MS = 100
 const BATCH = 100
 
 /** Handles a packet, and calls back when it is durable. */
-export type TakePacket = (packet: Packet, from: string, then: () => void) => void
+export type PacketHandler = (packet: Packet, from: string, then: () => void) => void
 
 interface Unacknowledged {
   readonly packet: Packet
@@ -29,7 +29,7 @@ export class Links {
   constructor(
     private readonly world: World,
     private readonly bug: Bug | 'none',
-    private readonly take: TakePacket,
+    private readonly take: PacketHandler,
   ) {
     this.unacknowledged = new Map(peersOf(world).map((name) => [name, new Map()]))
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Body } from '../../../harness/index.ts'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { Store } from '../shared/store.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { PING_MS } from './messages.ts'
@@ -9,14 +9,14 @@ import { Server } from './server.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('chain', TIME_LIMIT_S)
+const target = huntFactory('chain', TIME_LIMIT_S)
 
 describe('a chain', () => {
   test.for(['tail', 'any'])(
     'reads at %s: the correct build keeps its promises',
     { timeout: 60_000 },
     async (reads) => {
-      expect(await complaints(target({ reads }, { nodes: 4 }), 12)).toEqual([])
+      expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 12)).toEqual([])
     },
   )
 })

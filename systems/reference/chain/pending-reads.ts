@@ -4,7 +4,7 @@
  * report its committed version (CRAQ, section 2.3).
  */
 import type { Message } from '../../../harness/index.ts'
-import { extract } from '../shared/world.ts'
+import { removeMatching } from '../shared/world.ts'
 
 export interface PendingRead {
   readonly message: Message
@@ -46,6 +46,6 @@ export class PendingReads {
 
   /** Removes and returns the reads that are ready. */
   take(isReady: (read: PendingRead) => boolean): readonly PendingRead[] {
-    return extract(this.reads, isReady)
+    return removeMatching(this.reads, isReady)
   }
 }

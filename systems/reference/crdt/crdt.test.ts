@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { join, type Replicated } from './lattice.ts'
 
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
-const target = targetsOf('crdt', TIME_LIMIT_S)
+const target = huntFactory('crdt', TIME_LIMIT_S)
 
 describe('crdt', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   })
 })
 

@@ -6,11 +6,11 @@
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
 import { refuse, reply } from '../shared/replies.ts'
-import { extract, uniqueName } from '../shared/world.ts'
+import { removeMatching, uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import { DeltaSync, type Objects } from './delta-sync.ts'
 import { includes, join, type Replicated, type Stamp } from './lattice.ts'
-import { type Author, applyUpdate, isType, readObject, type Update } from './types.ts'
+import { applyUpdate, isType, readObject, type Update, type UpdateContext } from './types.ts'
 
 /** CD5 forgets removed dots after this time, ms; the correct build never does. */
 const FORGET_MS = 400
@@ -22,7 +22,7 @@ export class CrdtNode implements Program {
   private readonly objects = new Map<string, Replicated>()
   private readonly sync: DeltaSync
   private readonly atMostOnce: AtMostOnce
-  private readonly author: Author
+  private readonly author: UpdateContext
   private dots = 0
   /** The highest timestamp issued or seen. */
   private latest = 0
@@ -96,7 +96,8 @@ export class CrdtNode implements Program {
   }
 
   private answerUpTo(replicated: number): void {
-    for (const { answer } of extract(this.waiting, ({ change }) => change <= replicated)) answer()
+    for (const { answer } of removeMatching(this.waiting, ({ change }) => change <= replicated))
+      answer()
   }
 
   /** Objects with new updates count as local changes too, so that they propagate to other peers. */

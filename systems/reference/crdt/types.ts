@@ -7,7 +7,7 @@ import type { Bug } from './bugs.ts'
 import type { Added, CountsState, DotsState, Replicated, Stamp, State } from './lattice.ts'
 
 /** The replica that makes an update. */
-export interface Author {
+export interface UpdateContext {
   readonly bug: Bug | 'none'
   /** Unique to this process: a restarted node gets a new name. */
   readonly actor: string
@@ -33,7 +33,7 @@ interface Change {
 }
 
 interface DataType {
-  change(state: State | undefined, update: Update, author: Author): Change
+  change(state: State | undefined, update: Update, author: UpdateContext): Change
   read(state: State | undefined, bug: Bug | 'none'): Json
 }
 
@@ -41,7 +41,7 @@ export const applyUpdate = (
   type: string,
   before: Replicated | undefined,
   update: Update,
-  author: Author,
+  author: UpdateContext,
 ): { readonly delta: Replicated; readonly details: Json } => {
   const { state, details = {} } = types[type]!.change(before?.state, update, author)
   return { delta: { updates: [update.id], state }, details }

@@ -8,7 +8,7 @@ import type { QuorumCalls } from '../shared/quorum-calls.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Replica } from './replica.ts'
 import type { Ring } from './ring.ts'
-import { type Objects, type Stored, tagOf } from './versions.ts'
+import { type Objects, type Stored, versionTag } from './versions.ts'
 
 /** The average pause between two comparisons, and between two handoffs, ms. */
 const PERIOD_MS = 4000
@@ -75,10 +75,11 @@ export class AntiEntropy {
     const objects: Record<string, Stored> = {}
     const hinted = body.withHints === true ? this.replica.hinted : []
     for (const [key, stored] of [...hinted, ...this.replica.all])
-      if (this.ring.isHome(src, key) && tags[key] !== tagOf(stored)) objects[key] = stored
+      if (this.ring.isHome(src, key) && tags[key] !== versionTag(stored)) objects[key] = stored
     const wanted = Object.keys(tags).filter(
       (key) =>
-        this.ring.isHome(this.world.self, key) && tagOf(this.replica.all.get(key)) !== tags[key],
+        this.ring.isHome(this.world.self, key) &&
+        versionTag(this.replica.all.get(key)) !== tags[key],
     )
     this.replica.sync(() => reply({ type: 'compare_ok', objects, wanted }))
   }
@@ -88,7 +89,7 @@ export class AntiEntropy {
     const isShared = (key: string): boolean =>
       this.ring.isHome(peer, key) || this.ring.isHome(this.world.self, key)
     const shared = [...this.replica.all].filter(([key]) => isShared(key))
-    return Object.fromEntries(shared.map(([key, stored]) => [key, tagOf(stored)]))
+    return Object.fromEntries(shared.map(([key, stored]) => [key, versionTag(stored)]))
   }
 
   private compareWithRandomPeer(): void {
@@ -131,7 +132,7 @@ export class AntiEntropy {
       const done = (): void => {
         const had = this.handedOver.get(home) ?? new Set()
         this.handedOver.set(home, had)
-        for (const [key, stored] of due) had.add(`${key} ${tagOf(stored)}`)
+        for (const [key, stored] of due) had.add(`${key} ${versionTag(stored)}`)
         this.dropHandedOver(due)
       }
       this.store([home], due, done, { timeoutMs: TIMEOUT_MS })
@@ -145,6 +146,6 @@ export class AntiEntropy {
   }
 
   private wasHandedOver(home: string, [key, stored]: Hint): boolean {
-    return this.handedOver.get(home)?.has(`${key} ${tagOf(stored)}`) === true
+    return this.handedOver.get(home)?.has(`${key} ${versionTag(stored)}`) === true
   }
 }

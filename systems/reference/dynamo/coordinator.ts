@@ -17,7 +17,7 @@ import type { QuorumCall, QuorumCalls } from '../shared/quorum-calls.ts'
 import { refuse, reply } from '../shared/replies.ts'
 import type { Bug } from './bugs.ts'
 import type { Ring } from './ring.ts'
-import { dominates, merge, mergeClocks, type Objects, type Stored, tagOf } from './versions.ts'
+import { dominates, merge, mergeClocks, type Objects, type Stored, versionTag } from './versions.ts'
 
 /** Read and write quorums, out of N = 3 replicas. */
 const R = 2
@@ -113,7 +113,7 @@ export class Coordinator {
       homes.map((home) => {
         const known = (replies.get(home)?.objects ?? {}) as Objects
         const lacks = Object.entries(latest).filter(
-          ([one, it]) => known[one] !== it && tagOf(known[one]) !== tagOf(it),
+          ([one, it]) => known[one] !== it && versionTag(known[one]) !== versionTag(it),
         )
         return [home, Object.fromEntries(lacks)] as const
       }),

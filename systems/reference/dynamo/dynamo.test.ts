@@ -1,6 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import type { World } from '../../../harness/index.ts'
-import { complaints, drawRun, playRun, targetsOf } from '../../../harness/testing/trials.ts'
+import {
+  drawRun,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+} from '../../../harness/testing/trials.ts'
 import type { Bug } from './bugs.ts'
 import { Replica } from './replica.ts'
 import { Ring } from './ring.ts'
@@ -9,11 +14,11 @@ import { dominates, merge, type Stored } from './versions.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
-const target = targetsOf('dynamo', TIME_LIMIT_S)
+const target = huntFactory('dynamo', TIME_LIMIT_S)
 
 describe('dynamo', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   })
 
   test('DY3 is caught when nodes restart before they hand over their hinted writes', async () => {
@@ -24,7 +29,7 @@ describe('dynamo', () => {
     ]
     const played = async (bug: Bug | 'none') => {
       const hunted = target({ bug }, { workload: 'set', nodes: 5, timeLimitS: 4 })
-      return playRun({ ...drawRun(hunted, 1), schedule: { episodes } })
+      return simulateRun({ ...drawRun(hunted, 1), schedule: { episodes } })
     }
     expect((await played('DY3')).proof?.anomaly.type).toBe('lost')
     expect((await played('none')).outcome).toBe('valid')

@@ -11,7 +11,7 @@ import {
   type Objects,
   type Stored,
   type Supersedes,
-  tagOf,
+  versionTag,
 } from './versions.ts'
 
 /** Tombstones are kept for longer than any node stays unreachable, ms. */
@@ -93,7 +93,7 @@ export class Replica {
 
   /** Drops a hint that all home replicas have received, unless it has changed since. */
   dropHint(key: string, stored: Stored): void {
-    if (tagOf(this.hinted.get(key)) === tagOf(stored)) this.hints.drop(key)
+    if (versionTag(this.hinted.get(key)) === versionTag(stored)) this.hints.drop(key)
   }
 
   /** Calls back when everything written so far is durable. */
@@ -123,7 +123,7 @@ export class Replica {
   private merge(file: ObjectFile, key: string, stored: Stored, toDisk: boolean): boolean {
     const before = file.all.get(key)
     const after = merge(before, stored, this.supersedes)
-    if (tagOf(before) === tagOf(after)) return false
+    if (versionTag(before) === versionTag(after)) return false
     file.put(key, after, toDisk)
     return true
   }
@@ -131,7 +131,7 @@ export class Replica {
   private expireTombstone(key: string, stored: Stored): void {
     if (stored.kind !== 'latest' || stored.value !== null) return
     this.world.after(this.bug === 'DY6' ? SHORT_TOMBSTONE_MS : TOMBSTONE_MS, () => {
-      if (tagOf(this.all.get(key)) !== tagOf(stored)) return
+      if (versionTag(this.all.get(key)) !== versionTag(stored)) return
       this.objects.drop(key)
       this.safe.delete(key)
     })

@@ -42,7 +42,7 @@ const compareStamps = ({ stamp: a }: { stamp: Stamp }, { stamp: b }: { stamp: St
   a[0] - b[0] || (a[1] < b[1] ? -1 : a[1] > b[1] ? 1 : 0)
 
 /** A string that identifies a version of an object, so that replicas can compare versions without values. */
-export const tagOf = (stored: Stored | undefined): string => {
+export const versionTag = (stored: Stored | undefined): string => {
   if (stored === undefined) return ''
   if (stored.kind === 'latest') return stored.stamp.join()
   return stored.siblings

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Body } from '../../../harness/index.ts'
 import {
-  complaints,
   drawRun,
-  playRun,
-  playSeed,
-  targetsOf,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+  simulateSeed,
 } from '../../../harness/testing/trials.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Bug } from './bugs.ts'
@@ -15,17 +15,17 @@ import { SharedStorage } from './shared-storage.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('fault-tolerant-pair', TIME_LIMIT_S)
+const target = huntFactory('fault-tolerant-pair', TIME_LIMIT_S)
 
 describe('the correct build', () => {
   test('keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   }, 60_000)
 
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'partition', 'pause']
     for (let seed = 1; seed <= 10; seed++) {
-      const { outcome } = await playSeed(
+      const { outcome } = await simulateSeed(
         target({ 'snapshot-after': '10' }, { faults, workload: 'set' }),
         seed,
       )
@@ -38,7 +38,7 @@ describe('the correct build', () => {
       return { at: 1 + nth * 1.5, for: 1, fault: 'kill', plan: { targets: [target] } }
     })
     const run = drawRun(target({}, { workload: 'set' }), 1)
-    const { outcome, simulated } = await playRun({
+    const { outcome, simulated } = await simulateRun({
       ...run,
       rate: 100,
       schedule: { episodes: [...episodes] },
@@ -62,7 +62,7 @@ describe('a seeded bug', () => {
       }
       const run = drawRun(target({ bug }, { workload: 'register' }), 1)
       const episodes = [kill('n1', 1, 1), kill('s1', 1.6, 0.2)]
-      const { proof } = await playRun({ ...run, rate: 100, schedule: { episodes } })
+      const { proof } = await simulateRun({ ...run, rate: 100, schedule: { episodes } })
       if (bug === 'none') expect(proof?.anomaly.summary).toBeUndefined()
       else expect(disorder).toContain(proof?.anomaly.type)
     },

@@ -7,7 +7,7 @@ import { AtMostOnce } from '../shared/connection.ts'
 import { ServiceClient } from '../shared/replicated-service.ts'
 import { refuse } from '../shared/replies.ts'
 import { startTask, type Task, Tasks } from '../shared/tasks.ts'
-import { extract, uniqueName } from '../shared/world.ts'
+import { removeMatching, uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import { Cache, LeaseExpired, RENEW_MS } from './cache.ts'
 import { LEASE_MS } from './shared-state.ts'
@@ -50,7 +50,7 @@ export class FileServer implements Program {
     else if (this.requests.admits(message)) {
       queue.push(message)
       world.after(PATIENCE_MS, () => {
-        for (const late of extract(queue, (one) => one === message))
+        for (const late of removeMatching(queue, (one) => one === message))
           refuse(world, late, 'temporarily-unavailable', 'the server is busy')
       })
     }

@@ -6,7 +6,7 @@
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import type { Counts, Requests, Stamped } from './requests.ts'
+import type { Counts, Requests, TimestampedRequest } from './requests.ts'
 
 /** The interval between retransmissions of unacknowledged requests, ms. */
 const RESEND_MS = 40
@@ -17,7 +17,7 @@ const BATCH = 64
 interface RequestsMessage {
   /** How many of the sender's requests come before these. */
   readonly after: number
-  readonly requests: readonly Stamped[]
+  readonly requests: readonly TimestampedRequest[]
   /** The requests that the sender has on disk. `made` is the number of its own. */
   readonly acknowledged: Counts
   readonly made: number
@@ -67,7 +67,7 @@ export class Channels {
   }
 
   /** @returns the new requests that have arrived in order */
-  receive({ src, body }: Message): readonly Stamped[] {
+  receive({ src, body }: Message): readonly TimestampedRequest[] {
     const { after, requests, acknowledged, made } = body as unknown as RequestsMessage
     const progress = this.progress.get(src)!
     progress.arrived = Math.max(progress.arrived, acknowledged[this.world.self]!)

@@ -2,33 +2,33 @@ import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Body, World } from '../../../harness/index.ts'
 import {
-  complaints,
   drawRun,
-  playRun,
-  playSeed,
-  targetsOf,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+  simulateSeed,
 } from '../../../harness/testing/trials.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { LockOrStoreRequest } from '../shared/locks.ts'
 import type { Bug } from './bugs.ts'
 import { Channels } from './channels.ts'
 import { isBefore, LamportClock } from './clock.ts'
-import { Requests, type Stamped } from './requests.ts'
+import { Requests, type TimestampedRequest } from './requests.ts'
 
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('lamport', TIME_LIMIT_S)
+const target = huntFactory('lamport', TIME_LIMIT_S)
 
 describe('the correct build', () => {
   test('keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   }, 60_000)
 
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'restart', 'crash-loop']
     for (let seed = 1; seed <= 10; seed++) {
-      const { outcome } = await playSeed(
+      const { outcome } = await simulateSeed(
         target({ 'snapshot-after': '20' }, { faults, workload: 'set' }),
         seed,
       )
@@ -41,7 +41,7 @@ describe('the correct build', () => {
     for (let seed = 1; seed <= 4; seed++) {
       const run = drawRun(target({}, { workload: 'set', nodes: 3 }), seed)
       const busy = { ...run, rate: 300, schedule: { episodes } }
-      expect((await playRun(busy)).outcome, `seed ${seed}`).toBe('valid')
+      expect((await simulateRun(busy)).outcome, `seed ${seed}`).toBe('valid')
     }
   })
 })
@@ -75,7 +75,7 @@ describe('a clock', () => {
 
 describe('a channel', () => {
   const request: LockOrStoreRequest = { client: 'c', number: 1, command: { f: 'read', key: 'x' } }
-  const stamped = (time: number, node: string): Stamped => ({ time, node, request })
+  const stamped = (time: number, node: string): TimestampedRequest => ({ time, node, request })
 
   /** Node n1 of two; the test fires its timers. */
   const node = (bug: Bug | 'none' = 'none') => {

@@ -8,7 +8,7 @@ import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
 import type { Timestamp } from './clock.ts'
 
 /** A request, the node that made it, and when. */
-export interface Stamped extends Timestamp {
+export interface TimestampedRequest extends Timestamp {
   readonly request: LockOrStoreRequest
 }
 
@@ -21,15 +21,15 @@ interface RequestsSnapshot extends Snapshot {
 }
 
 export class Requests {
-  private readonly log: SnapshotLog<Stamped, RequestsSnapshot>
+  private readonly log: SnapshotLog<TimestampedRequest, RequestsSnapshot>
   /** Node → its requests since the snapshot. */
-  private readonly known: Map<string, Stamped[]>
+  private readonly known: Map<string, TimestampedRequest[]>
   private readonly executed: Map<string, number>
 
   /** @param empty the state of a node that starts for the first time */
   constructor(storage: Storage, nodes: readonly string[], empty: unknown) {
     const counts = Object.fromEntries(nodes.map((name) => [name, 0]))
-    this.log = new SnapshotLog<Stamped, RequestsSnapshot>(storage, {
+    this.log = new SnapshotLog<TimestampedRequest, RequestsSnapshot>(storage, {
       index: 0,
       state: empty,
       counts,
@@ -53,14 +53,14 @@ export class Requests {
   }
 
   /** @returns how many requests of that node are known now */
-  append(stamped: Stamped): number {
+  append(stamped: TimestampedRequest): number {
     this.known.get(stamped.node)!.push(stamped)
     this.log.append(stamped)
     return this.count(stamped.node)
   }
 
   /** At most `limit` requests of a node: those after the first `from`, up to `to`. */
-  from(node: string, from: number, to: number, limit: number): readonly Stamped[] {
+  from(node: string, from: number, to: number, limit: number): readonly TimestampedRequest[] {
     const inSnapshot = this.log.snapshot.counts[node]!
     // After a restart `to` is 0 until the first sync, and `slice` would count a negative end from the back.
     if (from < inSnapshot || to <= from) return []
@@ -70,8 +70,8 @@ export class Requests {
   /** The earliest unexecuted request by `isBefore`, and its number among its node's requests. */
   first(
     isBefore: (a: Timestamp, b: Timestamp) => boolean,
-  ): { readonly stamped: Stamped; readonly number: number } | undefined {
-    let first: Stamped | undefined
+  ): { readonly stamped: TimestampedRequest; readonly number: number } | undefined {
+    let first: TimestampedRequest | undefined
     for (const [node, requests] of this.known) {
       const next = requests[this.executedSinceSnapshotOf(node)]
       if (next !== undefined && (first === undefined || isBefore(next, first))) first = next

@@ -10,7 +10,7 @@ import {
   DefiniteError,
   type LockCall,
 } from '../../../harness/index.ts'
-import { findLeaders, followOneLeader, openLeader, openSet } from '../shared/client.ts'
+import { findLeaders, openLeader, openSet, requireSingleLeader } from '../shared/client.ts'
 import { NO_TIMEOUT_MS, throwIfError } from '../shared/connection.ts'
 import { defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
@@ -85,7 +85,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     const [storage] = namesWithRole(peers, 'storage')
     return new Server(world, { lockService: lockService!, storage: storage! })
   },
-  ready: followOneLeader,
+  ready: requireSingleLeader,
   primaries: findLeaders,
   clients: { lock: openLock, leader: openLeader, set: openSet },
   claims: () => claims,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Body } from '../../../harness/index.ts'
-import { complaints, playSeed, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns, simulateSeed } from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { LeaderLease } from './leader-lease.ts'
 import { LockService } from './lock-service.ts'
@@ -10,16 +10,16 @@ import { StorageNode } from './storage.ts'
 /** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('leases', TIME_LIMIT_S)
+const target = huntFactory('leases', TIME_LIMIT_S)
 
 describe('leases', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   }, 30_000)
 
   test('the correct build stays valid under pauses, which can stop a leader between its read and its write', async () => {
     const paused = { nodes: 5, workload: 'set', faults: ['pause'] }
-    expect((await playSeed(target({}, paused), 8)).outcome).toBe('valid')
+    expect((await simulateSeed(target({}, paused), 8)).outcome).toBe('valid')
   })
 })
 

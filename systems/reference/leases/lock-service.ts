@@ -15,12 +15,12 @@ import { reply } from '../shared/replies.ts'
 import type { Bug } from './bugs.ts'
 import {
   type Acquire,
-  type Asker,
   LEADER_LOCK,
   LEASE_MS,
   PING_MS,
   type Ping,
   type Release,
+  type ReplyAddress,
 } from './messages.ts'
 
 /** A server counts as failed after this many ticks without a ping. */
@@ -164,7 +164,7 @@ export class LockService implements Program {
     confirm()
   }
 
-  private answer(server: string, asker: Asker, answer: Body): void {
+  private answer(server: string, asker: ReplyAddress, answer: Body): void {
     this.world.send(server, { type: 'answer', asker, answer })
   }
 

@@ -20,26 +20,26 @@ export interface Pong extends Ping {
 }
 
 /** The client that a server passes an answer on to. */
-export interface Asker {
+export interface ReplyAddress {
   readonly client: string
   readonly id: number
 }
 
 export interface Acquire {
-  readonly asker: Asker
+  readonly asker: ReplyAddress
   readonly lock: string
   readonly owner: string
   readonly ttlMs: number
 }
 
 export interface Release {
-  readonly asker: Asker
+  readonly asker: ReplyAddress
   readonly lock: string
   readonly token: number
 }
 
 export interface Answer {
-  readonly asker: Asker
+  readonly asker: ReplyAddress
   readonly answer: Body
 }
 

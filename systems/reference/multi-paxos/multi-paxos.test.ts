@@ -1,6 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
-import { complaints, drawRun, playRun, targetsOf } from '../../../harness/testing/trials.ts'
+import {
+  drawRun,
+  huntFactory,
+  listInvalidRuns,
+  simulateRun,
+} from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { Acceptor } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
@@ -12,11 +17,11 @@ import { Proposer } from './proposer.ts'
 /** Long enough for a few faults, s. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('multi-paxos', TIME_LIMIT_S)
+const target = huntFactory('multi-paxos', TIME_LIMIT_S)
 
 describe('multi-paxos', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await complaints(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 20)).toEqual([])
   }, 30_000)
 
   test('MP1 is caught when a deposed leader reaches acceptors that have forgotten their promises', async () => {
@@ -27,7 +32,7 @@ describe('multi-paxos', () => {
     const played = async (bug: Bug | 'none') => {
       const hunted = target({ bug }, { workload: 'set', nodes: 3, timeLimitS: 4 })
       // With this seed n1 leads at first.
-      return playRun({ ...drawRun(hunted, 5), schedule: { episodes } })
+      return simulateRun({ ...drawRun(hunted, 5), schedule: { episodes } })
     }
     expect((await played('MP1')).proof?.anomaly.type).toBe('lost')
     expect((await played('none')).outcome).toBe('valid')

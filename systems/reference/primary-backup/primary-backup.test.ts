@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest'
 import type { Body } from '../../../harness/index.ts'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { Server } from './server.ts'
 
 /** Long enough for a few faults, s. */
 const TIME_LIMIT_S = 5
 
-const target = targetsOf('primary-backup', TIME_LIMIT_S)
+const target = huntFactory('primary-backup', TIME_LIMIT_S)
 
 describe('a primary with a backup', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await complaints(target({ bug: 'none' }, { nodes: 4 }), 20)).toEqual([])
+    expect(await listInvalidRuns(target({ bug: 'none' }, { nodes: 4 }), 20)).toEqual([])
   }, 60_000)
 })
 

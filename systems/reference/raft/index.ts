@@ -1,7 +1,13 @@
 /** Raft: a replicated key-value store. */
 
 import type { Body, MembershipProtocol, Messages } from '../../../harness/index.ts'
-import { askOnce, findLeaders, followOneLeader, openRegister, openSet } from '../shared/client.ts'
+import {
+  askOnce,
+  findLeaders,
+  openRegister,
+  openSet,
+  requireSingleLeader,
+} from '../shared/client.ts'
 import {
   defineReferenceSystem,
   electionOption,
@@ -51,7 +57,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   sizes: { default: 5, allowed: [1, 3, 4, 5, 7] },
   options: { 'snapshot-after': snapshotOption(3, 10, 100), 'election-ms': electionOption },
   program: (world, options) => new RaftServer(world, toElectionOptions(options)),
-  ready: followOneLeader,
+  ready: requireSingleLeader,
   primaries: findLeaders,
   membership,
   clients: { register: openRegister, set: openSet },

@@ -6,7 +6,7 @@
  * Example: a read arrives during round 7, when the commit index is 40. It is answered once a majority has acknowledged round
  * 8 and entry 40 is applied. All reads that wait for a round share its one round trip.
  */
-import { extract } from '../shared/world.ts'
+import { removeMatching } from '../shared/world.ts'
 import type { Completion } from './interfaces.ts'
 
 interface PendingRead {
@@ -40,7 +40,7 @@ export class PendingReads {
   }
 
   answerConfirmed(isMajority: IsMajority, lastApplied: number): void {
-    const confirmed = extract(
+    const confirmed = removeMatching(
       this.reads,
       ({ round, readIndex }) =>
         round <= this.round && readIndex <= lastApplied && isMajority(this.answeredBy(round)),

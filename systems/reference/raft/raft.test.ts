@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { type Entry, Log } from './log.ts'
 import { applyChange, type Configuration, isMajority, isVoter, promote } from './membership.ts'
 
-const target = targetsOf('raft', 5)
+const target = huntFactory('raft', 5)
 
 test('the correct build keeps its promises and recovers', async () => {
-  expect(await complaints(target({}), 10)).toEqual([])
+  expect(await listInvalidRuns(target({}), 10)).toEqual([])
 }, 60_000)
 
 test('the correct build keeps its promises while its members change', async () => {
   const faults = ['partition', 'shrink', 'replace', 'rival-changes', 'wipe']
-  expect(await complaints(target({}, { nodes: 5, faults }), 8)).toEqual([])
+  expect(await listInvalidRuns(target({}, { nodes: 5, faults }), 8)).toEqual([])
 }, 60_000)
 
 const three: Configuration = { voters: { n1: 'a', n2: 'b', n3: 'c' }, learners: [] }

@@ -98,7 +98,7 @@ const askStatus = (
 ): Promise<Body> => askOnce(messages!, node, { type: 'status' }, signal, ANSWER_MS)
 
 /** Readiness check: throws unless all nodes answer, exactly one server is leader, and all servers are in the same term. */
-export const followOneLeader = async (cluster: Cluster): Promise<void> => {
+export const requireSingleLeader = async (cluster: Cluster): Promise<void> => {
   const answers = await askStatuses(cluster)
   const servers = answers.filter((_, n) => cluster.nodes[n]!.serves)
   const leaders = servers.filter(({ leads }) => leads === true)

@@ -13,7 +13,7 @@ export const uniqueName = (world: World): string =>
   `${world.self}.${randomStart(world).toString(36)}`
 
 /** Removes the matching items from a list, such as requests that can now be answered. @returns the removed items, in order */
-export const extract = <T>(items: T[], fits: (item: T) => boolean): readonly T[] => {
+export const removeMatching = <T>(items: T[], fits: (item: T) => boolean): readonly T[] => {
   const found = items.filter(fits)
   if (found.length > 0)
     items.splice(0, items.length, ...items.filter((one) => !found.includes(one)))

@@ -10,14 +10,14 @@ import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
 import {
   type Access,
   groupKeys,
+  type ReadTarget,
   type TransactionRequest,
-  type Wanted,
   type Write,
 } from '../shared/transactions/messages.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { GroupClient } from './group-client.ts'
 import { readLocks } from './group-leader.ts'
-import type { Found, GroupRequest, Outcome, Part, ReadAnswer } from './messages.ts'
+import type { GroupRequest, Outcome, Part, ReadAnswer, ReadResult } from './messages.ts'
 import { groupOf } from './placement.ts'
 import type { TrueTime } from './true-time.ts'
 
@@ -120,12 +120,12 @@ export class ClientLibrary {
   /** Reads at several groups, and calls back when all have answered. */
   private readAll(
     message: Message,
-    wanted: readonly (readonly [group: string, Wanted])[],
-    then: (found: ReadonlyMap<string, Found>) => void,
+    wanted: readonly (readonly [group: string, ReadTarget])[],
+    then: (found: ReadonlyMap<string, ReadResult>) => void,
   ): void {
     const transaction = this.findOpen(message)
     if (transaction === undefined) return
-    const found = new Map<string, Found>()
+    const found = new Map<string, ReadResult>()
     for (const [group, one] of wanted)
       this.ask(transaction, group, readRequest(transaction, group, one), (json) => {
         const answer = json as ReadAnswer
@@ -141,7 +141,7 @@ export class ClientLibrary {
   private noteLocks(
     { access, held }: Transaction,
     group: string,
-    wanted: Wanted,
+    wanted: ReadTarget,
     term: number,
   ): boolean {
     if (access === 'read-only') return true
@@ -253,7 +253,7 @@ export class ClientLibrary {
 const readRequest = (
   { access, owner, stamp, held }: Transaction,
   group: string,
-  wanted: Wanted,
+  wanted: ReadTarget,
 ): GroupRequest =>
   access === 'read-only'
     ? { f: 'snapshot-read', stamp, wanted }

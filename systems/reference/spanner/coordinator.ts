@@ -7,7 +7,7 @@
  * client's commit request does not, the transaction times out and aborts.
  */
 import { locksFor } from '../shared/transactions/lock-table.ts'
-import type { Asker, LeaderContext } from './leader-context.ts'
+import type { LeaderContext, Requester } from './leader-context.ts'
 import type { Commit, Outcome, Vote } from './messages.ts'
 
 /** How long the coordinator waits for locks and votes, ms. */
@@ -20,7 +20,7 @@ interface Coordination {
   isDecided: boolean
   /** Participant → prepare timestamp. */
   readonly votes: Map<string, number>
-  readonly askers: Map<string, Asker>
+  readonly askers: Map<string, Requester>
 }
 
 export class Coordinator {
@@ -28,7 +28,7 @@ export class Coordinator {
 
   constructor(private readonly leader: LeaderContext) {}
 
-  commit(commit: Commit, asker: Asker): void {
+  commit(commit: Commit, asker: Requester): void {
     const { part, owner } = commit
     const one = this.findOpen(owner.name, 'client', asker)
     if (one === undefined || one.commit !== undefined) return
@@ -48,7 +48,7 @@ export class Coordinator {
       })
   }
 
-  vote({ transaction, group, stamp }: Vote, asker: Asker): void {
+  vote({ transaction, group, stamp }: Vote, asker: Requester): void {
     const one = this.findOpen(transaction, group, asker)
     if (one === undefined) return
     if (stamp === null) this.decide(one, null)
@@ -59,7 +59,7 @@ export class Coordinator {
   }
 
   /** Returns the transaction's state. If it is already decided, sends the outcome to `asker` and returns undefined. */
-  private findOpen(transaction: string, from: string, asker: Asker): Coordination | undefined {
+  private findOpen(transaction: string, from: string, asker: Requester): Coordination | undefined {
     const outcome = this.leader.tablet.outcomeOf(transaction)
     if (outcome !== undefined) {
       this.whenVisible(outcome, () => asker.answer(outcome))

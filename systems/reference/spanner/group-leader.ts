@@ -8,7 +8,7 @@ import { type LockRequest, locksFor } from '../shared/transactions/lock-table.ts
 import type { Bug } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import type { GroupClient } from './group-client.ts'
-import type { Asker, LeaderContext } from './leader-context.ts'
+import type { LeaderContext, Requester } from './leader-context.ts'
 import type { Leases } from './leases.ts'
 import { LockManager } from './lock-manager.ts'
 import type { GroupRequest, LockingRead, Outcome } from './messages.ts'
@@ -66,7 +66,7 @@ export class GroupLeader implements LeaderContext {
     return !this.isAbdicating && this.replica.leases.covers(Number.NEGATIVE_INFINITY)
   }
 
-  serve(request: GroupRequest, asker: Asker): void {
+  serve(request: GroupRequest, asker: Requester): void {
     if (request.f === 'snapshot-read') this.reads.add(request, asker)
     else if (request.f === 'locking-read') this.read(request, asker)
     else if (request.f === 'vote') this.coordinator.vote(request, asker)
@@ -104,7 +104,7 @@ export class GroupLeader implements LeaderContext {
     })
   }
 
-  private read({ owner, wanted, term }: LockingRead, asker: Asker): void {
+  private read({ owner, wanted, term }: LockingRead, asker: Requester): void {
     const aborted = (why: string): void => asker.answer({ aborted: why })
     const { tablet } = this
     const granted = (): void => asker.answer({ found: tablet.read(wanted), term: this.term })

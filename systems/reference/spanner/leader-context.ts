@@ -25,7 +25,7 @@ export interface LeaderContext {
 }
 
 /** The sender of a request. A retried request has the same key. */
-export interface Asker {
+export interface Requester {
   readonly key: string
   answer(answer: unknown): void
 }

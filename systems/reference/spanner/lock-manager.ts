@@ -5,12 +5,12 @@
  */
 import type { World } from '../../../harness/index.ts'
 import {
+  type LockEffects,
   type LockRequest,
   LockTable,
   type Owner,
-  type Turn,
 } from '../shared/transactions/lock-table.ts'
-import { extract } from '../shared/world.ts'
+import { removeMatching } from '../shared/world.ts'
 
 /** A client that is silent for this long is presumed dead, ms. */
 const IDLE_MS = 2500
@@ -90,7 +90,7 @@ export class LockManager {
     this.grantWaiting()
   }
 
-  private abortWounded({ wounded, prepared }: Turn): void {
+  private abortWounded({ wounded, prepared }: LockEffects): void {
     for (const name of prepared) this.woundPrepared(name)
     for (const name of wounded) this.end(name, 'wounded by an older transaction')
   }
@@ -98,7 +98,8 @@ export class LockManager {
   private end(owner: string, why: string): void {
     this.ended.set(owner, why)
     this.lastAsked.delete(owner)
-    for (const { aborted } of extract(this.waiting, (one) => one.owner === owner)) aborted(why)
+    for (const { aborted } of removeMatching(this.waiting, (one) => one.owner === owner))
+      aborted(why)
   }
 
   /** Grants one request at a time, because each callback may change the locks. */

@@ -1,7 +1,7 @@
 /** Requests to a group's leader, and its replies. Any request may arrive twice. A `stamp` is a TrueTime timestamp, ms. */
 import type { Json } from '../../../harness/index.ts'
 import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
-import type { Wanted, Write } from '../shared/transactions/messages.ts'
+import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 
 /** The part of a transaction at one group. */
 export interface Part {
@@ -26,7 +26,7 @@ export interface Commit {
 export interface LockingRead {
   readonly f: 'locking-read'
   readonly owner: Owner
-  readonly wanted: Wanted
+  readonly wanted: ReadTarget
   readonly term: number | null
 }
 
@@ -34,7 +34,7 @@ export interface LockingRead {
 export interface SnapshotRead {
   readonly f: 'snapshot-read'
   readonly stamp: number
-  readonly wanted: Wanted
+  readonly wanted: ReadTarget
 }
 
 /** A participant's vote: its prepare timestamp, or null to abort. The reply is the outcome. */
@@ -59,11 +59,11 @@ export interface Outcome {
 }
 
 /** The values of the wanted keys in their order, or the rows of the partition. */
-export type Found =
+export type ReadResult =
   | { readonly values: readonly Json[]; readonly rows?: never }
   | { readonly values?: never; readonly rows: readonly Write[] }
 
 /** The answer to a read: `aborted` is the reason if the transaction was aborted. */
 export type ReadAnswer =
-  | { readonly found: Found; readonly term: number; readonly aborted?: never }
+  | { readonly found: ReadResult; readonly term: number; readonly aborted?: never }
   | { readonly aborted: string }

@@ -5,7 +5,7 @@
  */
 import type { LockRequest } from '../shared/transactions/lock-table.ts'
 import { writeLocks } from './coordinator.ts'
-import type { Asker, LeaderContext } from './leader-context.ts'
+import type { LeaderContext, Requester } from './leader-context.ts'
 import type { Commit, Outcome } from './messages.ts'
 import type { Prepared } from './tablet.ts'
 
@@ -13,7 +13,7 @@ import type { Prepared } from './tablet.ts'
 const TIMEOUT_MS = 400
 
 interface Preparing {
-  asker: Asker
+  asker: Requester
   readonly coordinator: string
   /** Whether the prepare record has been proposed. After that, the participant can no longer refuse. */
   isProposed: boolean
@@ -40,7 +40,7 @@ export class Participant {
     for (const cancel of this.cancels) cancel()
   }
 
-  prepare(commit: Commit, asker: Asker): void {
+  prepare(commit: Commit, asker: Requester): void {
     const { owner, part } = commit
     const { name } = owner
     const { locks, tablet, term } = this.leader

@@ -8,7 +8,7 @@
  * prepared at 110, or for one that writes only y.
  */
 import { affects } from '../shared/transactions/messages.ts'
-import type { Asker, LeaderContext } from './leader-context.ts'
+import type { LeaderContext, Requester } from './leader-context.ts'
 import type { Leases } from './leases.ts'
 import type { SnapshotRead } from './messages.ts'
 
@@ -17,7 +17,7 @@ const CHECK_MS = 3
 const TIMEOUT_MS = 1000
 
 interface WaitingRead extends SnapshotRead {
-  readonly asker: Asker
+  readonly asker: Requester
   readonly since: number
 }
 
@@ -30,7 +30,7 @@ export class SnapshotReads {
     private readonly leases: Leases,
   ) {}
 
-  add(read: SnapshotRead, asker: Asker): void {
+  add(read: SnapshotRead, asker: Requester): void {
     this.waiting.set(asker.key, { asker, since: this.leader.world.steady(), ...read })
     this.answerSafe()
   }

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import type { Write } from '../shared/transactions/messages.ts'
 import { Tablet } from './tablet.ts'
 
-const target = targetsOf('spanner', 5)
+const target = huntFactory('spanner', 5)
 
 test('the correct build keeps its promises and recovers', async () => {
-  expect(await complaints(target({ bug: 'none' }), 10)).toEqual([])
+  expect(await listInvalidRuns(target({ bug: 'none' }), 10)).toEqual([])
 }, 60_000)
 
 test('the correct build keeps its promises with wrong clocks', async () => {
   const faults = ['clock-jump', 'clock-drift', 'clock-strobe', 'kill', 'partition']
-  expect(await complaints(target({ bug: 'none' }, { faults }), 8)).toEqual([])
+  expect(await listInvalidRuns(target({ bug: 'none' }, { faults }), 8)).toEqual([])
 }, 60_000)
 
 test('reads as of a timestamp find the right version, whatever the order of the commits', () => {

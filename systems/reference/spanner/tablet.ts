@@ -6,9 +6,9 @@
 import type { Json } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
 import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
-import type { Wanted, Write } from '../shared/transactions/messages.ts'
+import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
-import type { Found, Outcome } from './messages.ts'
+import type { Outcome, ReadResult } from './messages.ts'
 
 /** How long old versions are kept for readers, ms. */
 const KEPT_MS = 10_000
@@ -88,7 +88,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
   }
 
   /** Reads what was committed up to a timestamp; by default the latest values. */
-  read({ keys, partition }: Wanted, stamp = Number.POSITIVE_INFINITY): Found {
+  read({ keys, partition }: ReadTarget, stamp = Number.POSITIVE_INFINITY): ReadResult {
     const lookUp = (key: string): Json | undefined => {
       const version = this.versions.asOf(key, stamp)
       return version === 'truncated' ? undefined : version?.value

@@ -7,14 +7,14 @@ import type { Json, Message, World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
 import {
   groupKeys,
+  type ReadTarget,
   type TransactionRequest,
-  type Wanted,
   type Write,
 } from '../shared/transactions/messages.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { HasBug } from './bugs.ts'
 import type { Fetched, Outcome, Part } from './commands.ts'
-import { Footprint } from './footprint.ts'
+import { ReadSet } from './footprint.ts'
 import { coordinatorOf, homeOf, numberOf, shardOf, transactionName } from './placement.ts'
 import type { ShardClient } from './shard-client.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
@@ -42,7 +42,7 @@ export interface CoordinatorOptions {
 interface OpenTransaction {
   readonly name: string
   readonly began: number
-  readonly footprint: Footprint
+  readonly footprint: ReadSet
   /** Functions that cancel the transaction's pending requests to shards. */
   readonly cancels: Set<() => void>
   /** Commit requests that wait for the outcome. */
@@ -99,7 +99,7 @@ export class ClientCoordinator {
       this.open.set(name, {
         name,
         began,
-        footprint: new Footprint(),
+        footprint: new ReadSet(),
         cancels: new Set(),
         waiting: [],
         abort: undefined,
@@ -135,7 +135,7 @@ export class ClientCoordinator {
     message: Message,
     open: OpenTransaction,
     shard: string,
-    wanted: Wanted,
+    wanted: ReadTarget,
     then: (fetched: Fetched) => void,
   ): void {
     const { name: transaction, began, cancels, footprint } = open

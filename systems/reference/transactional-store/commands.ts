@@ -1,9 +1,9 @@
 /** A shard's requests, log commands and replies. All are plain JSON. */
 import type { Json } from '../../../harness/index.ts'
-import type { Wanted, Write } from '../shared/transactions/messages.ts'
+import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 
 /** A key that was read, and the transaction that wrote the version; null if the key was never written. */
-export type Seen = readonly [key: string, writer: string | null]
+export type ReadVersion = readonly [key: string, writer: string | null]
 
 /** A transaction that reads. */
 export interface Reader {
@@ -16,9 +16,9 @@ export interface Reader {
 export interface Part extends Reader {
   /** The epoch in which the transaction got its locks; 0 if it has none. */
   readonly lockEpoch: number
-  readonly reads: readonly Seen[]
+  readonly reads: readonly ReadVersion[]
   /** The partitions that were scanned, each with the rows that the scan found. */
-  readonly scans: readonly (readonly [partition: string, rows: readonly Seen[]])[]
+  readonly scans: readonly (readonly [partition: string, rows: readonly ReadVersion[]])[]
   readonly writes: readonly Write[]
 }
 
@@ -43,9 +43,9 @@ export type Command =
   | ({ readonly f: 'finish' } & Ended)
   | { readonly f: 'timestamp' }
 
-export type Question =
+export type ShardRequest =
   | Command
-  | ({ readonly f: 'fetch'; readonly wanted: Wanted } & Reader)
+  | ({ readonly f: 'fetch'; readonly wanted: ReadTarget } & Reader)
   /** Validates the reads of a read-only transaction, and ends the transaction at this shard. */
   | { readonly f: 'confirm'; readonly part: Part }
 
@@ -63,7 +63,7 @@ export interface Answers {
 export interface Fetched {
   readonly lockEpoch: number
   readonly values: readonly Json[]
-  readonly seen: readonly Seen[]
+  readonly seen: readonly ReadVersion[]
 }
 
 export type Answer = Answers[keyof Answers]

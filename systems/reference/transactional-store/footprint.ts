@@ -1,14 +1,14 @@
 /** A transaction's read set, by shard. */
-import type { Wanted, Write } from '../shared/transactions/messages.ts'
-import type { Fetched, Part, Seen } from './commands.ts'
+import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
+import type { Fetched, Part, ReadVersion } from './commands.ts'
 
 interface Visit {
   readonly lockEpoch: number
-  readonly reads: Seen[]
-  readonly scans: (readonly [partition: string, rows: readonly Seen[]])[]
+  readonly reads: ReadVersion[]
+  readonly scans: (readonly [partition: string, rows: readonly ReadVersion[]])[]
 }
 
-export class Footprint {
+export class ReadSet {
   private readonly visits = new Map<string, Visit>()
 
   get shards(): readonly string[] {
@@ -16,7 +16,7 @@ export class Footprint {
   }
 
   /** @returns false when the transaction has lost its earlier locks at this shard */
-  add(shard: string, { keys, partition }: Wanted, { lockEpoch, seen }: Fetched): boolean {
+  add(shard: string, { keys, partition }: ReadTarget, { lockEpoch, seen }: Fetched): boolean {
     const visit = this.visits.get(shard) ?? { lockEpoch, reads: [], scans: [] }
     this.visits.set(shard, visit)
     if (keys !== undefined) visit.reads.push(...seen)

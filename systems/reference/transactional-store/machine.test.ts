@@ -7,7 +7,7 @@ import type { Bug } from './bugs.ts'
 import type { Command, Outcome, Part, Result } from './commands.ts'
 import { isFirstCommitter } from './controls/multiversion.ts'
 import { isSerializable } from './controls/optimistic.ts'
-import { Footprint } from './footprint.ts'
+import { ReadSet } from './footprint.ts'
 import { Machine, type Validate, type WrittenVersion } from './machine.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
 import { shardOf } from './placement.ts'
@@ -142,7 +142,7 @@ test('transactions that have ended on all nodes are forgotten', () => {
 })
 
 test('a footprint reports lost locks when the lock epoch at a shard changes', () => {
-  const footprint = new Footprint()
+  const footprint = new ReadSet()
   const fetched = (lockEpoch: number) => ({ lockEpoch, values: [], seen: [] })
   expect(footprint.add('n1', { keys: ['x'] }, fetched(4))).toBe(true)
   expect(footprint.add('n2', { keys: ['y'] }, fetched(5))).toBe(true)

@@ -6,7 +6,7 @@
 import type { StateMachine } from '../shared/logged-machine.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
 import type { HasBug } from './bugs.ts'
-import type { Command, Outcome, Part, Result, Seen } from './commands.ts'
+import type { Command, Outcome, Part, ReadVersion, Result } from './commands.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
 
 /** How many recent outcomes are kept per coordinator, for clients that ask again after the coordinator has restarted. */
@@ -64,7 +64,7 @@ export class Machine implements StateMachine<Command, Result> {
 
   /** Whether every read and every scan would still return the same versions. */
   isCurrent({ reads, scans }: Pick<Part, 'reads' | 'scans'>): boolean {
-    const isLatest = ([key, writer]: Seen): boolean =>
+    const isLatest = ([key, writer]: ReadVersion): boolean =>
       writer === (this.versions.latest(key)?.writer ?? null)
     return (
       reads.every(isLatest) &&

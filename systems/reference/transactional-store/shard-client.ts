@@ -4,7 +4,7 @@
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomStart } from '../shared/world.ts'
-import type { Answer, Answers, Question } from './commands.ts'
+import type { Answer, Answers, ShardRequest } from './commands.ts'
 
 /** Exponential backoff: the retry interval starts at `first` and doubles up to `last`, ms. */
 const RETRY_MS = { first: 40, last: 320 }
@@ -15,7 +15,7 @@ const REDIRECT_MS = 20
 
 interface OpenQuestion {
   readonly shard: string
-  readonly question: Question
+  readonly question: ShardRequest
   readonly answered: (answer: Answer) => void
   /** The node that was asked last. */
   node: string
@@ -38,7 +38,7 @@ export class ShardClient {
   }
 
   /** @returns a function that cancels the request */
-  ask<Q extends Question>(
+  ask<Q extends ShardRequest>(
     shard: string,
     question: Q,
     answered: (answer: Answers[Q['f']]) => void,

@@ -12,10 +12,10 @@ import type {
   Fetched,
   Outcome,
   Part,
-  Question,
   Reader,
+  ReadVersion,
   Result,
-  Seen,
+  ShardRequest,
 } from './commands.ts'
 import type { ConcurrencyControl } from './controls/concurrency-control.ts'
 import type { Machine } from './machine.ts'
@@ -81,7 +81,7 @@ export class Shard {
     const name = nameOf(message)
     if (this.unanswered.has(name)) return
     this.unanswered.set(name, message)
-    const question = message.body.question as Question
+    const question = message.body.question as ShardRequest
     const { control } = this
     if (control === undefined) this.redirect(message)
     else if (question.f === 'fetch') this.fetch(message, question, control)
@@ -93,7 +93,7 @@ export class Shard {
 
   private fetch(
     message: Message,
-    { transaction, began, wanted }: Extract<Question, { readonly f: 'fetch' }>,
+    { transaction, began, wanted }: Extract<ShardRequest, { readonly f: 'fetch' }>,
     control: ConcurrencyControl,
   ): void {
     const reader = { transaction, began }
@@ -116,7 +116,7 @@ export class Shard {
     control: ConcurrencyControl,
   ): Fetched | null {
     const values: Json[] = []
-    const seen: Seen[] = []
+    const seen: ReadVersion[] = []
     for (const key of keys) {
       const version = control.read(reader, key)
       if (version === 'truncated') return null

@@ -1,13 +1,15 @@
 import { describe, expect, test } from 'vitest'
-import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
+import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { controls, replications } from './options.ts'
 
 describe('the correct build keeps its promises', () => {
-  const target = targetsOf('transactional-store', 2)
+  const target = huntFactory('transactional-store', 2)
   for (const control of controls)
     for (const replication of replications)
       test(`with ${control}, replication ${replication}`, async () => {
         for (const workload of ['list-append', 'predicate'])
-          expect(await complaints(target({ control, replication }, { workload }), 1)).toEqual([])
+          expect(await listInvalidRuns(target({ control, replication }, { workload }), 1)).toEqual(
+            [],
+          )
       }, 60_000)
 })

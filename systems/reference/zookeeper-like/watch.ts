@@ -11,7 +11,7 @@ import {
   type WatchValue,
 } from '../../../harness/index.ts'
 import type { Perform } from '../../shared/clients.ts'
-import { changesIn, nameOf } from '../../shared/watches.ts'
+import { decodeChanges, nameOf } from '../../shared/watches.ts'
 import type { MovingSession } from './session.ts'
 
 const WATCHED = '/watch'
@@ -24,7 +24,8 @@ export const performWatches = (
     | { readonly connection: string | undefined; readonly start: number; next: number }
     | undefined
   let notices: WatchNotice[] = []
-  session.onChange = (path, zxid) => notices.push([zxid, changesIn(path.slice(WATCHED.length + 1))])
+  session.onChange = (path, zxid) =>
+    notices.push([zxid, decodeChanges(path.slice(WATCHED.length + 1))])
   const watch = async (value: WatchValue): Promise<WatchValue> => {
     if (value.from !== undefined) {
       const start = (await session.request({ type: 'addWatch', path: WATCHED })).revision! + 1

@@ -1,10 +1,10 @@
-import { itTellsOutcomes } from '../testing/outcomes.ts'
+import { testErrorClassification } from '../testing/outcomes.ts'
 import { classifyError } from './errors.ts'
 
 const said = (errno: number, sqlState = 'HY000'): Error =>
   Object.assign(new Error(`error ${errno}`), { errno, sqlState })
 
-itTellsOutcomes({
+testErrorClassification({
   database: 'MariaDB',
   classifyError,
   definite: [

@@ -5,7 +5,7 @@
 
 import type { ClusterNode } from '../../../harness/index.ts'
 import { clientsOf } from '../clients.ts'
-import { Connection, type Habits } from '../postgres/connection.ts'
+import { Connection, type ConnectionOptions } from '../postgres/connection.ts'
 import { dialect, dialectOf } from '../postgres/dialect.ts'
 import { levelOf } from '../postgres/isolation.ts'
 import type { patroniOptions } from './options.ts'
@@ -19,7 +19,7 @@ export const clients = clientsOf<typeof patroniOptions>(
     const own = cluster.nodes.findIndex(({ name }) => name === node.name)
     const nodes = [...cluster.nodes.slice(own), ...cluster.nodes.slice(0, own)]
     const isolation = levelOf(options)
-    const habits: Habits = {
+    const habits: ConnectionOptions = {
       limitMs: CONNECT_LIMIT_MS,
       isolation,
       cancelAfterMs: options['cancel-after-ms'],
@@ -51,7 +51,7 @@ export const clients = clientsOf<typeof patroniOptions>(
 const openOne = async (
   nodes: readonly ClusterNode[],
   wanted: 'primary' | 'standby',
-  habits: Habits,
+  habits: ConnectionOptions,
 ): Promise<Connection> => {
   for (const node of nodes) {
     try {

@@ -47,7 +47,7 @@ class GuardedSocket extends Socket {
   }
 }
 
-export interface Habits {
+export interface ConnectionOptions {
   readonly limitMs?: number
   /** The isolation level of every transaction, as PostgreSQL names it. */
   readonly isolation?: string
@@ -73,7 +73,7 @@ export class Connection implements SqlConnection {
     private readonly client: Client,
     private readonly socket: Socket,
     private readonly endpoint: Endpoint,
-    private readonly habits: Habits,
+    private readonly habits: ConnectionOptions,
   ) {
     // Without a listener, a connection that breaks between two statements would end the process.
     client.on('error', () => {})
@@ -83,7 +83,7 @@ export class Connection implements SqlConnection {
   }
 
   /** Connects to a server. @throws what the driver throws; no statement was sent then */
-  static async open(node: ClusterNode, habits: Habits = {}): Promise<Connection> {
+  static async open(node: ClusterNode, habits: ConnectionOptions = {}): Promise<Connection> {
     const { limitMs = CONNECT_LIMIT_MS, isolation = 'read committed', login = superuser } = habits
     const settings = {
       default_transaction_isolation: isolation,

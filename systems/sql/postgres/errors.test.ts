@@ -1,11 +1,11 @@
 import { DatabaseError } from 'pg'
-import { itTellsOutcomes } from '../testing/outcomes.ts'
+import { testErrorClassification } from '../testing/outcomes.ts'
 import { classifyError } from './errors.ts'
 
 const said = (severity: string, code: string | undefined): Error =>
   Object.assign(new DatabaseError(`${severity} ${code}`, 0, 'error'), { severity, code })
 
-itTellsOutcomes({
+testErrorClassification({
   database: 'PostgreSQL',
   classifyError,
   definite: [

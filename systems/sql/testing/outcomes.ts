@@ -11,7 +11,7 @@ interface Table {
   readonly code: string | number
 }
 
-export const itTellsOutcomes = ({
+export const testErrorClassification = ({
   database,
   classifyError,
   definite,

@@ -3,7 +3,7 @@
  * on the isolation level to prevent concurrent changes.
  */
 import { type BankCall, DefiniteError } from '../../../harness/index.ts'
-import { parseWhole } from '../../shared/clients.ts'
+import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
@@ -30,7 +30,7 @@ export const bank = ({ orNothing, update }: Dialect): Operation<BankCall> => {
           return transaction(reads, async () => {
             const rows = await reads.run(readAll)
             return Object.fromEntries(
-              rows.map(([account, amount]) => [account, parseWhole(amount)]),
+              rows.map(([account, amount]) => [account, parseInteger(amount)]),
             )
           })
         case 'transfer':
@@ -49,5 +49,5 @@ export const bank = ({ orNothing, update }: Dialect): Operation<BankCall> => {
 const balanceOf = async (connection: Connection, account: string): Promise<number> => {
   const [row] = await connection.run(balance, [account])
   if (row === undefined) throw new DefiniteError(`there is no account ${account}`)
-  return parseWhole(row[0])
+  return parseInteger(row[0])
 }

@@ -1,6 +1,6 @@
 /** Transactions that search two tables for the rows of an owner, and insert one if there is none. */
 import { DefiniteError, type PredicateCall } from '../../../harness/index.ts'
-import { parseWhole } from '../../shared/clients.ts'
+import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
 
 const select = (table: 'a' | 'b'): Statement => ({
@@ -39,5 +39,5 @@ const rowsOf = async (connection: Connection, owner: number): Promise<readonly n
     ...(await connection.run(select('a'), [owner])),
     ...(await connection.run(select('b'), [owner])),
   ]
-  return rows.map(([row]) => parseWhole(row))
+  return rows.map(([row]) => parseInteger(row))
 }

@@ -3,7 +3,7 @@
  * it is atomic at every isolation level.
  */
 import type { RegisterCall, SetCall } from '../../../harness/index.ts'
-import { onRegisters, onSet, parseWhole, wholeOrNull } from '../../shared/clients.ts'
+import { integerOrNull, onRegisters, onSet, parseInteger } from '../../shared/clients.ts'
 import { alone, type Operation, type Statement, transaction } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
@@ -13,7 +13,7 @@ const selectAll: Statement = { name: 'read-all', text: 'SELECT value FROM elemen
 
 export const set: Operation<SetCall> = ({ reads, writes }) =>
   onSet({
-    read: async () => (await alone(reads, selectAll)).map(([value]) => parseWhole(value)),
+    read: async () => (await alone(reads, selectAll)).map(([value]) => parseInteger(value)),
     add: (element) => alone(writes, insert, [element]),
   })
 
@@ -27,11 +27,11 @@ export const register = ({ upsert, update }: Dialect): Operation<RegisterCall> =
   const change: Statement = { name: 'update', text: update('registers', 'value') }
   return ({ reads, writes }) =>
     onRegisters({
-      read: async (key) => wholeOrNull((await alone(reads, select, [key]))[0]?.[0]),
+      read: async (key) => integerOrNull((await alone(reads, select, [key]))[0]?.[0]),
       write: (key, value) => alone(writes, set, [key, value]),
       compareAndSet: (key, from, to) =>
         transaction(writes, async () => {
-          const saw = wholeOrNull((await writes.run(lock, [key]))[0]?.[0])
+          const saw = integerOrNull((await writes.run(lock, [key]))[0]?.[0])
           if (saw === from) await writes.run(change, [to, key])
           return saw
         }),

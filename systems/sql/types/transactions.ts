@@ -5,7 +5,7 @@
  * exist yet.
  */
 import type { ListAppendCall, RwRegisterCall } from '../../../harness/index.ts'
-import { parseWhole, wholeOrNull } from '../../shared/clients.ts'
+import { integerOrNull, parseInteger } from '../../shared/clients.ts'
 import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
@@ -38,7 +38,7 @@ export const rwRegister = ({ upsert }: Dialect): Operation<RwRegisterCall> => {
   const set: Statement = { name: 'w', text: upsert('txn_registers', 'value') }
   return transactionOf({
     read: async (connection, register) =>
-      wholeOrNull((await connection.run(select, [register]))[0]?.[0]),
+      integerOrNull((await connection.run(select, [register]))[0]?.[0]),
     write: (connection, register, value) => connection.run(set, [register, value]),
   })
 }
@@ -52,7 +52,7 @@ export const listsAsText = ({ upsert }: Dialect): Operation<ListAppendCall> => {
   return transactionOf({
     read: async (connection, list) => {
       const [row] = await connection.run(select, [list])
-      return row === undefined ? [] : String(row[0]).split(',').map(parseWhole)
+      return row === undefined ? [] : String(row[0]).split(',').map(parseInteger)
     },
     write: (connection, list, element) => connection.run(append, [list, String(element)]),
   })
@@ -72,6 +72,6 @@ const appendRow: Statement = {
 
 export const listsAsRows: Operation<ListAppendCall> = transactionOf({
   read: async (connection, list) =>
-    (await connection.run(selectRows, [list])).map(([element]) => parseWhole(element)),
+    (await connection.run(selectRows, [list])).map(([element]) => parseInteger(element)),
   write: (connection, list, element) => connection.run(appendRow, [list, element, list]),
 })

@@ -19,8 +19,8 @@ import { indicesWhere } from '../../../shared/sorting.ts'
 import { decidePriorityQueue, findPriorityQueueDeadlines } from './decide-priority-queue.ts'
 import { decideQueue, findQueueDeadlines } from './decide-queue.ts'
 import { decideStack, findStackDeadlines } from './decide-stack.ts'
-import { type Lifetimes, NOBODY, readLifetimes, type Suspects } from './lifetimes.ts'
-import { LeastAfter } from './trees.ts'
+import { computeLifetimes, type Lifetimes, NO_OPERATION, type Suspects } from './lifetimes.ts'
+import { SuffixMinTree } from './trees.ts'
 
 /** Checks the limits between steps; `bytes` is the size of the tables. @throws OutOfLimits */
 export type Poll = (bytes: number) => void
@@ -56,12 +56,12 @@ export const decideOrdered = (
 ): Decision => {
   const order = orders[kind]
   poll(part.ops.length * 80)
-  const all = readLifetimes(part)
+  const all = computeLifetimes(part)
   if (all === undefined) return 'undecided'
   if ('impossible' in all) return { units: [all.impossible], takes: false }
   const strict = order.decide(all, poll)
   if (strict === undefined) return 'linearizable'
-  const left = indicesWhere(all.size, (i) => all.remove[i] === NOBODY)
+  const left = indicesWhere(all.size, (i) => all.remove[i] === NO_OPERATION)
   if (all.takes.length === 0 || left.length === 0) return toViolation(all, strict)
   const generous = withRemovals(all, left, () => all.takes[0]!)
   const suspects = order.decide(generous, poll)
@@ -73,7 +73,7 @@ export const decideOrdered = (
 /** Assigns the elements with the earliest deadlines to the earliest removals of unknown outcome. */
 const assignRemovals = (all: Lifetimes, left: readonly number[], order: Order): Lifetimes => {
   const deadlines = order.deadlines(all)
-  const empties = new LeastAfter(all.span + 1, NEVER)
+  const empties = new SuffixMinTree(all.span + 1, NEVER)
   all.emptyFrom.forEach((from, d) => {
     empties.put(from, all.emptyTo[d]!)
   })
@@ -101,8 +101,8 @@ const toViolation = (all: Lifetimes, { elements, empties }: Suspects): OrderedVi
   units: [
     ...elements
       .toSorted((a, b) => a - b)
-      .map((i) => [all.insert[i]!, all.remove[i]!].filter((op) => op !== NOBODY)),
+      .map((i) => [all.insert[i]!, all.remove[i]!].filter((op) => op !== NO_OPERATION)),
     ...empties.map((d) => [all.empties[d]!]),
   ],
-  takes: elements.some((i) => all.remove[i] === NOBODY),
+  takes: elements.some((i) => all.remove[i] === NO_OPERATION),
 })

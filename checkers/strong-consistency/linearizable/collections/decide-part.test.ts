@@ -5,15 +5,15 @@ import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import type { Model } from '../../../core/model.ts'
 import { splitIntoParts } from '../../../shared/part.ts'
-import { bruteForce, only } from '../../../testing/histories.ts'
-import { runsOf } from '../../../testing/runs.ts'
+import { bruteForce, restrictToOperations } from '../../../testing/histories.ts'
+import { propertyRuns } from '../../../testing/runs.ts'
 import { collectionKinds } from '../../../testing/subjects-collections.ts'
 import { uniqueHistories } from '../../../testing/unique-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
 const seed = 20261121
-const numRuns = runsOf(1200)
+const numRuns = propertyRuns(1200)
 
 const searched = (history: History, model: Model): boolean =>
   splitIntoParts(history, model).every(
@@ -41,7 +41,9 @@ for (const kind of collectionKinds)
               if ('prove' in settled) {
                 seen.wrong++
                 expect(expected).toBe(false)
-                expect(searched(only(history, settled.prove().ops), model)).toBe(false)
+                expect(searched(restrictToOperations(history, settled.prove().ops), model)).toBe(
+                  false,
+                )
               } else if (settled.left.length === 0) {
                 seen.right++
                 expect(expected).toBe(true)
@@ -66,8 +68,8 @@ for (const kind of collectionKinds)
             if (!('prove' in settled)) return
             proofs++
             const { ops } = settled.prove()
-            const [proof] = splitIntoParts(only(history, ops), model)
-            expect(bruteForce(only(history, ops), model)).toBe(false)
+            const [proof] = splitIntoParts(restrictToOperations(history, ops), model)
+            expect(bruteForce(restrictToOperations(history, ops), model)).toBe(false)
             for (const [gone, op] of proof!.ops.entries()) {
               const explains = proof!.ops.some(
                 (other, kept) =>
@@ -78,7 +80,7 @@ for (const kind of collectionKinds)
               )
               if (explains) continue
               const rest = ops.filter((_, number) => number !== gone)
-              expect(bruteForce(only(history, rest), model)).toBe(true)
+              expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
             }
           }),
           { numRuns, seed },

@@ -18,8 +18,8 @@ import { findPartOrderError } from '../verify-order.ts'
 import { type CollectionKind, decideOrdered } from './decide-ordered.ts'
 import { describeCollectionViolation } from './describe-violation.ts'
 import { Peeks } from './peeks.ts'
-import { decideElements, type Remainder } from './set-elements.ts'
-import { decideWholeReads } from './set-reads.ts'
+import { decideElements, type SetDecision } from './set-elements.ts'
+import { decideGrowOnlySet } from './set-reads.ts'
 import { splitByObject } from './split-by-object.ts'
 
 /** Either a violation, proved on demand, or the parts left for the search (none if the part is linearizable). */
@@ -153,7 +153,7 @@ const decideSetPart = (
   limits: Limits,
 ): PartDecision<SetOp> => {
   const whole = part.ops.some(({ f }) => f === 'read')
-  const remainder: Remainder<SetOp> = whole ? decideWholeReads(part) : decideElements(part)
+  const remainder: SetDecision<SetOp> = whole ? decideGrowOnlySet(part) : decideElements(part)
   if ('undecided' in remainder) return { left: remainder.undecided }
   const prove = (): Anomaly => {
     const proof = minimizeBySearch(restrictPart(part, remainder.impossible), model, limits)

@@ -15,7 +15,7 @@
  */
 import { NEVER } from '../../../shared/part.ts'
 import type { Lifetimes, Suspects } from './lifetimes.ts'
-import { LeastAfter, NextFree } from './trees.ts'
+import { NextFree, SuffixMinTree } from './trees.ts'
 
 export const decidePriorityQueue = (
   all: Lifetimes,
@@ -83,7 +83,7 @@ const findCoverers = (
 
 /** Returns each number's deadline: it must be gone before a larger number is extracted. NEVER if there is no deadline. */
 export const findPriorityQueueDeadlines = (all: Lifetimes): Int32Array => {
-  const larger = new LeastAfter(all.span + 1, NEVER)
+  const larger = new SuffixMinTree(all.span + 1, NEVER)
   const deadlines = new Int32Array(all.size).fill(NEVER)
   for (const i of sortElements(all).reverse()) {
     if (all.insertTo[i] !== NEVER) deadlines[i] = larger.from(all.insertTo[i]!)

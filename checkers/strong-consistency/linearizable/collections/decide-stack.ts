@@ -16,7 +16,7 @@
 import { NEVER } from '../../../shared/part.ts'
 import { findFalseEmpty } from './false-empty.ts'
 import type { Lifetimes, Suspects } from './lifetimes.ts'
-import { LeastAfter, LeastOfRange } from './trees.ts'
+import { RangeMinTree, SuffixMinTree } from './trees.ts'
 
 const NOTHING = 2 ** 30
 
@@ -27,9 +27,9 @@ class StackDecision {
   /** By the rank at which a push completes: its element, or -1 if the element's core is empty. */
   private readonly at: Int32Array
   /** By the same rank: when the push began; NOTHING elsewhere and for removed elements. */
-  private readonly begun: LeastOfRange
+  private readonly begun: RangeMinTree
   /** By gap: how many cores cover it. */
-  private readonly cover: LeastOfRange
+  private readonly cover: RangeMinTree
   /** Runs of covered gaps that are still to be decided, as pairs from, to. */
   private readonly runs: number[] = []
 
@@ -49,8 +49,8 @@ class StackDecision {
       cover[removeFrom[i]!]!--
     }
     for (let gap = 1; gap <= span; gap++) cover[gap]! += cover[gap - 1]!
-    this.begun = new LeastOfRange(begun)
-    this.cover = new LeastOfRange(cover)
+    this.begun = new RangeMinTree(begun)
+    this.cover = new RangeMinTree(cover)
     this.split(0, span)
   }
 
@@ -103,7 +103,7 @@ export const findStackDeadlines = (all: Lifetimes): Int32Array => {
   const { size, span, insertFrom, insertTo, removeFrom, removeTo } = all
   const endsAt = new Int32Array(span).fill(-1)
   for (let i = 0; i < size; i++) if (insertTo[i] !== NEVER) endsAt[insertTo[i]!] = i
-  const below = new LeastAfter(span + 1, NEVER)
+  const below = new SuffixMinTree(span + 1, NEVER)
   let rank = 0
   return Int32Array.from({ length: size }, (_, i) => {
     for (; rank < insertFrom[i]!; rank++)

@@ -12,7 +12,7 @@ import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { NEVER } from '../../../shared/part.ts'
 
 /** In `remove`: no operation returned the element. */
-export const NOBODY = -1
+export const NO_OPERATION = -1
 
 export interface Lifetimes {
   /** Number of elements. Elements are numbered in the order in which their insertions were invoked. */
@@ -51,7 +51,7 @@ export interface Impossible {
 }
 
 /** Undefined if an element was inserted twice. O(n). */
-export const readLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible | undefined => {
+export const computeLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible | undefined => {
   const pairs = pairOperations(part)
   if (pairs === undefined) return undefined
   const { insertOf, removeOf, twice } = pairs
@@ -59,8 +59,8 @@ export const readLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible 
   for (let name = 0; name < insertOf.length; name++) {
     const insert = insertOf[name]!
     const remove = removeOf[name]!
-    const early = insert === NOBODY || part.start[insert]! > part.end[remove]!
-    if (remove !== NOBODY && early) return { impossible: [remove] }
+    const early = insert === NO_OPERATION || part.start[insert]! > part.end[remove]!
+    if (remove !== NO_OPERATION && early) return { impossible: [remove] }
   }
   return fillColumns(part, pairs)
 }
@@ -79,26 +79,26 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
   const names = new Map<Primitive, number>()
   const insertOf: number[] = []
   const removeOf: number[] = []
-  const nameOf = new Int32Array(part.ops.length).fill(NOBODY)
-  let second = NOBODY
+  const nameOf = new Int32Array(part.ops.length).fill(NO_OPERATION)
+  let second = NO_OPERATION
   for (let number = 0; number < nameOf.length; number++) {
     const op = part.ops[number]!
     if (!('value' in op)) continue
     const name = numberFor(names, op.value)
     if (name === insertOf.length) {
-      insertOf.push(NOBODY)
-      removeOf.push(NOBODY)
+      insertOf.push(NO_OPERATION)
+      removeOf.push(NO_OPERATION)
     }
     nameOf[number] = name
     if (op.f === 'insert') {
-      if (insertOf[name] !== NOBODY) return undefined
+      if (insertOf[name] !== NO_OPERATION) return undefined
       insertOf[name] = number
-    } else if (removeOf[name] === NOBODY) removeOf[name] = number
-    else if (second === NOBODY) second = number
+    } else if (removeOf[name] === NO_OPERATION) removeOf[name] = number
+    else if (second === NO_OPERATION) second = number
   }
-  const name = second === NOBODY ? NOBODY : nameOf[second]!
+  const name = second === NO_OPERATION ? NO_OPERATION : nameOf[second]!
   const all = [insertOf[name], removeOf[name], second].filter((op) => op !== undefined && op >= 0)
-  const twice = name === NOBODY ? undefined : (all as number[]).sort((a, b) => a - b)
+  const twice = name === NO_OPERATION ? undefined : (all as number[]).sort((a, b) => a - b)
   return { insertOf, removeOf, nameOf, twice }
 }
 
@@ -122,15 +122,15 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
     if (op.f === 'take') takes.push(from[number]!)
     if (op.f !== 'insert') continue
     const remove = removeOf[nameOf[number]!]!
-    if (to[number] === NEVER && remove === NOBODY) continue
+    if (to[number] === NEVER && remove === NO_OPERATION) continue
     const i = element.length
     element.push(op.value)
     all.insert[i] = number
     all.remove[i] = remove
     all.insertFrom[i] = from[number]!
     all.insertTo[i] = to[number]!
-    all.removeFrom[i] = remove === NOBODY ? span : from[remove]!
-    all.removeTo[i] = remove === NOBODY ? NEVER : to[remove]!
+    all.removeFrom[i] = remove === NO_OPERATION ? span : from[remove]!
+    all.removeTo[i] = remove === NO_OPERATION ? NEVER : to[remove]!
   }
   return {
     size: element.length,

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
-import { bruteForce, only } from '../../../testing/histories.ts'
-import { runsOf } from '../../../testing/runs.ts'
+import { bruteForce, restrictToOperations } from '../../../testing/histories.ts'
+import { propertyRuns } from '../../../testing/runs.ts'
 import { type CollectionKind, collectionKinds } from '../../../testing/subjects-collections.ts'
 import { uniqueHistories } from '../../../testing/unique-collections.ts'
 import { linearizable } from '../index.ts'
@@ -56,9 +56,11 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
         seen[`${expected}`]++
         expect(verdict.valid).toBe(expected)
         if (verdict.valid === false)
-          expect(bruteForce(only(history, verdict.anomalies[0].ops), kind.model)).toBe(false)
+          expect(
+            bruteForce(restrictToOperations(history, verdict.anomalies[0].ops), kind.model),
+          ).toBe(false)
       }),
-      { numRuns: runsOf(250), seed },
+      { numRuns: propertyRuns(250), seed },
     )
     expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12)
   })

@@ -9,7 +9,7 @@ import { NEVER } from '../../../shared/part.ts'
 import { indicesWhere } from '../../../shared/sorting.ts'
 import type { CollectionKind } from './decide-ordered.ts'
 import { rankEvents } from './lifetimes.ts'
-import { LeastAfter } from './trees.ts'
+import { SuffixMinTree } from './trees.ts'
 
 /** Operations are referred to by number; times are event ranks. */
 interface Element {
@@ -74,7 +74,7 @@ export class Peeks {
     const arrivals = [...ranked.keys()].sort(
       (a, b) => this.since(ranked[a]!) - this.since(ranked[b]!),
     )
-    const present = new LeastAfter(span + 1, NEVER)
+    const present = new SuffixMinTree(span + 1, NEVER)
     let arrived = 0
     for (const [sight, op] of this.part.ops.entries()) {
       if (op.f === 'insert' || op.f === 'take') continue

@@ -17,7 +17,7 @@ import type { SetOp } from '../../../models/set.ts'
 import { NEVER, splitByGroup } from '../../../shared/part.ts'
 
 /** Either operations that no order can explain, or the parts that are still undecided. */
-export type Remainder<O> =
+export type SetDecision<O> =
   | { readonly impossible: readonly number[] }
   | { readonly undecided: readonly Part<O>[] }
 
@@ -25,7 +25,7 @@ const NOBODY = -1
 /** In `add`: the element is left to the search. */
 const UNDECIDED = -2
 
-export const decideElements = (part: Part<SetOp>): Remainder<SetOp> => {
+export const decideElements = (part: Part<SetOp>): SetDecision<SetOp> => {
   const group = new Int32Array(part.ops.length)
   const numbers = new Map<Primitive, number>()
   part.ops.forEach((op, number) => {

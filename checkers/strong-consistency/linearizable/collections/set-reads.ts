@@ -14,11 +14,11 @@
 import type { Part, Primitive } from '../../../core/model.ts'
 import type { SetOp } from '../../../models/set.ts'
 import { NEVER } from '../../../shared/part.ts'
-import type { Remainder } from './set-elements.ts'
+import type { SetDecision } from './set-elements.ts'
 
 type Read = Extract<SetOp, { f: 'read' }>
 
-export const decideWholeReads = (part: Part<SetOp>): Remainder<SetOp> => {
+export const decideGrowOnlySet = (part: Part<SetOp>): SetDecision<SetOp> => {
   const adds = new Map<Primitive, number>()
   const reads: number[] = []
   for (let number = 0; number < part.ops.length; number++) {

@@ -7,14 +7,19 @@ import type { Model } from '../../../core/model.ts'
 import multiRegister from '../../../models/multi-register.ts'
 import set from '../../../models/set.ts'
 import { splitIntoParts } from '../../../shared/part.ts'
-import { bruteForce, only, randomHistories, type Subject } from '../../../testing/histories.ts'
-import { runsOf } from '../../../testing/runs.ts'
+import {
+  bruteForce,
+  randomHistories,
+  restrictToOperations,
+  type Subject,
+} from '../../../testing/histories.ts'
+import { propertyRuns } from '../../../testing/runs.ts'
 import { collectionSubjects } from '../../../testing/subjects-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
 const seed = 20261121
-const numRuns = runsOf(1500)
+const numRuns = propertyRuns(1500)
 
 /** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
 const settled = (
@@ -98,7 +103,7 @@ describe('decidePart agrees with brute force on', () => {
           expect(valid).toBe(linear)
           if (ops.length === 0) return
           seen.atOnce++
-          expect(bruteForce(only(history, ops), set)).toBe(false)
+          expect(bruteForce(restrictToOperations(history, ops), set)).toBe(false)
         }),
         { numRuns, seed },
       )

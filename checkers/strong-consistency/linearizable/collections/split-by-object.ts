@@ -3,7 +3,7 @@
  * The elements of a set are independent unless a read returns the whole set; registers are independent unless a
  * transaction accesses both.
  */
-import { numberFor, rootOf } from '../../../core/maps.ts'
+import { findRoot, numberFor } from '../../../core/maps.ts'
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import { splitByGroup } from '../../../shared/part.ts'
 
@@ -40,7 +40,7 @@ class TiedObjects {
   }
 
   root(object: number): number {
-    return rootOf(this.parent, object)
+    return findRoot(this.parent, object)
   }
 
   private number(name: Primitive | symbol): number {

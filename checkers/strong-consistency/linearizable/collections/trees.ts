@@ -1,7 +1,7 @@
 /** Index structures over event ranks, in typed arrays: range minimum, next free index, and suffix minimum. */
 
 /** A segment tree for range addition and range minimum. Every operation takes O(log size). */
-export class LeastOfRange {
+export class RangeMinTree {
   private readonly base: number
   private readonly least: Int32Array
   /** By node: the amount added to its whole range. */
@@ -80,7 +80,7 @@ export class NextFree {
 }
 
 /** Suffix minimum: the smallest value stored at or after an index (a reversed Fenwick tree). */
-export class LeastAfter {
+export class SuffixMinTree {
   private readonly least: Int32Array
 
   constructor(

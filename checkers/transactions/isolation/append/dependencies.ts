@@ -11,12 +11,12 @@ import { FAIL, NONE } from '../../../core/history/history.ts'
 import { Edges } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
-import { cross } from '../ranges.ts'
+import { linkAll } from '../ranges.ts'
 import {
   eachAppend,
   eachRead,
   isUnread,
-  itemBehind,
+  itemAfter,
   lastElement,
   type Versions,
 } from './versions.ts'
@@ -49,7 +49,7 @@ export const dependenciesOf = (versions: Versions, meter: Meter): Edges => {
   eachRead(transactions, (read, reader, length) => {
     meter.step()
     const list = key[read]!
-    const next = itemBehind(versions, read, length)
+    const next = itemAfter(versions, read, length)
     if (length > 0) {
       const known = next === NONE ? NONE : following[next - 1]!
       const append =
@@ -64,6 +64,6 @@ export const dependenciesOf = (versions: Versions, meter: Meter): Edges => {
     if (after !== NONE) edges.add(reader, owner[after]!, RW)
     else unread.get(list)?.readers.add(reader)
   })
-  for (const { readers, by } of unread.values()) cross(edges, [...readers], [...by], RW)
+  for (const { readers, by } of unread.values()) linkAll(edges, [...readers], [...by], RW)
   return edges
 }

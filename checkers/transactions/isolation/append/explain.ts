@@ -5,7 +5,7 @@ import { APPEND, ofKind, READ, readCodes } from '../columns.ts'
 import type { Reason } from '../cycles.ts'
 import { formatKey, formatList, formatRead, formatValue } from '../describe.ts'
 import type { Step } from '../paths.ts'
-import { isUnread, itemBehind, lastElement, type Versions } from './versions.ts'
+import { isUnread, itemAfter, lastElement, type Versions } from './versions.ts'
 
 export const reasonOf = (versions: Versions, step: Step): Reason | undefined => {
   if (step.relation === WR) return seen(versions, step)
@@ -34,7 +34,7 @@ const unseen = (versions: Versions, { from, to }: Step): Reason | undefined => {
   const { transactions, following, end } = versions
   for (const read of ofKind(transactions, from, READ)) {
     const key = transactions.key[read]!
-    const next = itemBehind(versions, read, readCodes(transactions, read).length)
+    const next = itemAfter(versions, read, readCodes(transactions, read).length)
     if (next === NONE) continue
     const after = next < end[key]! ? following[next]! : NONE
     for (const append of ofKind(transactions, to, APPEND)) {

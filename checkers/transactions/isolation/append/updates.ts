@@ -6,7 +6,7 @@ import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Tally } from '../anomaly-tally.ts'
 import { READ } from '../columns.ts'
 import { formatKey, formatRead, formatValue, indexesOf, operation } from '../describe.ts'
-import { eachAppend, itemBehind, type Versions } from './versions.ts'
+import { eachAppend, itemAfter, type Versions } from './versions.ts'
 
 /** O(micro-operations) */
 export const findLostUpdates = (versions: Versions, tally: Tally): void => {
@@ -20,7 +20,7 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
     const read = firstRead(versions, append)
     if (read === NONE) return
     const elements = Math.max(0, length[read]!)
-    const next = itemBehind(versions, read, elements)
+    const next = itemAfter(versions, read, elements)
     // // If the read already contains this append, it is a future read and not a lost update.
     if (next === NONE || (item[append] !== NONE && item[append]! < next)) return
     const last = next === end[key[read]!]

@@ -141,7 +141,7 @@ export const lastElement = ({ names, value }: Transactions, read: number, length
   names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
 
 /** The item after a read's last element, which may be the key's `end`. NONE if the read is not a prefix of the version order. */
-export const itemBehind = (
+export const itemAfter = (
   { transactions: { key, value }, begin, common }: Versions,
   read: number,
   length: number,

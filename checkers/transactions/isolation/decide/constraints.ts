@@ -78,7 +78,7 @@ export class Constraints {
   private addGivenOrder(one: number, other: number): void {
     const { part, level, facts } = this
     if (!precedes(part, level.given, one, other)) return
-    const [first, second] = [name(one), name(other)]
+    const [first, second] = [transactionName(one), transactionName(other)]
     facts.push(
       precedes(part, SESSION, one, other)
         ? this.follows(
@@ -134,8 +134,8 @@ export class Constraints {
         from: numbers.begin(reader),
         to: numbers.commit(overwriter),
         relation: RW,
-        why: `${saw}, and ${name(overwriter)} later ${wrote}`,
-        assumed: `${name(overwriter)} wrote ${key} after ${name(reader)} had read it`,
+        why: `${saw}, and ${transactionName(overwriter)} later ${wrote}`,
+        assumed: `${transactionName(overwriter)} wrote ${key} after ${transactionName(reader)} had read it`,
         isNoEdge: this.level.view === 'parallel',
       }
       if (writer === NONE) return { question: saw, alternatives: [unseen] }
@@ -143,10 +143,10 @@ export class Constraints {
         from: numbers.commit(overwriter),
         to: numbers.commit(writer),
         relation: WW,
-        why: `${saw}, although ${name(overwriter)} ${wrote} before that read`,
-        assumed: `${name(overwriter)} wrote ${key} before ${name(writer)} did`,
+        why: `${saw}, although ${transactionName(overwriter)} ${wrote} before that read`,
+        assumed: `${transactionName(overwriter)} wrote ${key} before ${transactionName(writer)} did`,
       }
-      const question = `${saw}, so ${name(overwriter)} did not write ${key} between them`
+      const question = `${saw}, so ${transactionName(overwriter)} did not write ${key} between them`
       return { question, alternatives: [older, unseen] }
     })
     const begin = numbers.begin(reader)
@@ -161,7 +161,7 @@ export class Constraints {
       const ordered = [version, otherVersion].sort((a, b) => rank[a]! - rank[b]!)
       const [one, other] = [writer[ordered[0]!]!, writer[ordered[1]!]!]
       const where = rank[ordered[1]!] === NEVER ? 'without' : 'before'
-      const why = `a read of ${this.formatKey(version)} shows ${name(one)}'s append ${where} ${name(other)}'s`
+      const why = `a read of ${this.formatKey(version)} shows ${transactionName(one)}'s append ${where} ${transactionName(other)}'s`
       const fact = this.follows(one, other, WW, why)
       this.facts.push(level.view === 'prefix' ? { ...fact, to: numbers.commit(other) } : fact)
       return
@@ -169,19 +169,22 @@ export class Constraints {
     if (level.view !== 'snapshot' && level.view !== 'parallel') return
     const key = this.formatKey(version)
     const sees = (one: number, other: number): Alternative => {
-      const why = `both wrote ${key}, so that one of them had to see the other, and ${name(one)} did not see ${name(other)}`
-      return { ...this.follows(one, other, WW, why), assumed: `${name(other)} saw ${name(one)}` }
+      const why = `both wrote ${key}, so that one of them had to see the other, and ${transactionName(one)} did not see ${transactionName(other)}`
+      return {
+        ...this.follows(one, other, WW, why),
+        assumed: `${transactionName(other)} saw ${transactionName(one)}`,
+      }
     }
     const [one, other] = [writer[version]!, writer[otherVersion]!]
     this.choices.push({
-      question: `${name(one)} and ${name(other)} both wrote ${key}, so one of them saw the other`,
+      question: `${transactionName(one)} and ${transactionName(other)} both wrote ${key}, so one of them saw the other`,
       alternatives: [sees(one, other), sees(other, one)],
     })
   }
 
   private nameVersion(version: number): string {
     const writer = this.part.writer[version]!
-    return writer === NONE ? 'the initial state' : name(writer)
+    return writer === NONE ? 'the initial state' : transactionName(writer)
   }
 
   private formatKey(version: number): string {
@@ -193,8 +196,8 @@ export class Constraints {
     const at = this.part.readAt[read]!
     const key = this.formatKey(this.part.readKey[read]!)
     return at < 0
-      ? `${name(reader)}'s read of ${scans[~at]!.text} did not return row ${key}`
-      : `${name(reader)} read ${key} = ${formatRead(transactions, at)}`
+      ? `${transactionName(reader)}'s read of ${scans[~at]!.text} did not return row ${key}`
+      : `${transactionName(reader)} read ${key} = ${formatRead(transactions, at)}`
   }
 
   private describeWrite(version: number): string {
@@ -206,4 +209,4 @@ export class Constraints {
   }
 }
 
-export const name = (transaction: number): string => `T${transaction + 1}`
+export const transactionName = (transaction: number): string => `T${transaction + 1}`

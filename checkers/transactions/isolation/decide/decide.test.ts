@@ -4,10 +4,10 @@ import { unlimited, type Verdict } from '../../../core/checker.ts'
 import { History } from '../../../core/history/history.ts'
 import { Meter } from '../../../shared/limits.ts'
 import { type Database, eventsOf, FOUR_CASES, type Step } from '../../../testing/databases.ts'
-import { only } from '../../../testing/histories.ts'
-import { keeps } from '../../../testing/isolation-oracle.ts'
-import { hasRun, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
-import { diceOf } from '../../../testing/stores.ts'
+import { restrictToOperations } from '../../../testing/histories.ts'
+import { satisfiesLevel } from '../../../testing/isolation-oracle.ts'
+import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
+import { seededRandom } from '../../../testing/stores.ts'
 import { historiesOf } from '../../../testing/transactions.ts'
 import { listAppend } from '../../list-append.ts'
 import { rwRegister } from '../../rw-register.ts'
@@ -18,7 +18,7 @@ import { restrict } from './footprints.ts'
 import { levels } from './levels.ts'
 import { type Problem, readProblem } from './read-footprints.ts'
 import { replays } from './replay.ts'
-import { Attempt, type Findings, searchOrder } from './search.ts'
+import { Attempt, type SearchResult, searchOrder } from './search.ts'
 
 const RUNS = Number(process.env.SCHISM_RUNS ?? 300)
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
@@ -27,7 +27,7 @@ const names = Object.keys(storeLevels) as StoreLevel[]
 const historyOf = (database: Database): History => History.from(eventsOf(database))
 
 const smallHistory = (seed: number, more: Partial<Database> = {}): History => {
-  const dice = diceOf(~seed)
+  const dice = seededRandom(~seed)
   return historyOf({
     seed,
     transactions: 3 + dice(6),
@@ -59,9 +59,14 @@ describe('short histories', () => {
     const verdicts = seeds(RUNS).map((seed) => {
       const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
       const verdict = rwRegister(level)(history, unlimited)
-      if (!isVacuous(verdict)) expect([seed, verdict.valid]).toEqual([seed, hasRun(history, level)])
+      if (!isVacuous(verdict))
+        expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
       const ops = proofOf(verdict)?.ops
-      if (ops) expect([seed, hasRun(only(history, ops), level)]).toEqual([seed, false])
+      if (ops)
+        expect([seed, hasValidExecution(restrictToOperations(history, ops), level)]).toEqual([
+          seed,
+          false,
+        ])
       return verdict.valid
     })
     expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
@@ -77,7 +82,7 @@ describe('short histories', () => {
       const history = smallHistory(seed, { values: 3, transactions: 5 })
       const verdict = rwRegister(level)(history, unlimited)
       if (isVacuous(verdict)) continue
-      expect([seed, verdict.valid]).toEqual([seed, keeps(history, { kind, given })])
+      expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
     }
   })
 
@@ -88,9 +93,9 @@ describe('short histories', () => {
       const { footprints, ignored } = problemOf(history)
       if (ignored.size > 0) continue
       const level = levels.get(name)!
-      const findings: Findings = { cores: new Map(), steps: 0 }
+      const findings: SearchResult = { cores: new Map(), steps: 0 }
       new Attempt(footprints, level, level.given, findings, new Budget(meter, 1e9)).run(true)
-      expect([seed, findings.order !== undefined]).toEqual([seed, hasRun(history, name)])
+      expect([seed, findings.order !== undefined]).toEqual([seed, hasValidExecution(history, name)])
       for (const core of findings.cores.values())
         expect(
           searchOrder(restrict(footprints, core, level), level, 1e9, meter).order,
@@ -112,7 +117,7 @@ describe('short histories', () => {
       if ([...history.operations()].some(({ outcome }) => outcome !== 'ok')) continue
       const problem = problemOf(history)
       const isAccepted = all.some((events) => replays(problem, levels.get(name)!, events, meter))
-      expect([seed, isAccepted]).toEqual([seed, hasRun(history, name)])
+      expect([seed, isAccepted]).toEqual([seed, hasValidExecution(history, name)])
     }
   })
 })
@@ -141,7 +146,7 @@ describe('long histories', () => {
       )
       const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
       const { valid } = rwRegister(level)(history, unlimited)
-      expect([seed, valid]).toEqual([seed, hasRun(drawn, level)])
+      expect([seed, valid]).toEqual([seed, hasValidExecution(drawn, level)])
       return valid
     })
     expect(new Set(verdicts)).toEqual(new Set([true, false]))

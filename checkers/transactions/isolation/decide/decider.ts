@@ -1,5 +1,5 @@
 /** Decides levels one at a time, and remembers what each search implies for the other levels. */
-import { impossible, weakerThan } from '../../../shared/isolation-lattice.ts'
+import { violatedLevels, weakerThan } from '../../../shared/isolation-lattice.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import type { Tally } from '../anomaly-tally.ts'
 import { anomalyType, explain, type Refutation } from './explain.ts'
@@ -7,7 +7,7 @@ import { type Footprints, restrict } from './footprints.ts'
 import { type Level, levels, Moments, NO_ORDER, readsLatest } from './levels.ts'
 import type { Problem } from './read-footprints.ts'
 import { replays } from './replay.ts'
-import { type Findings, searchOrder } from './search.ts'
+import { type SearchResult, searchOrder } from './search.ts'
 
 export class Decider {
   /** The levels for which an order was found, and those that they imply. */
@@ -41,7 +41,7 @@ export class Decider {
       if (!this.proven.has('read-committed')) return
     }
     const level = this.normalize(declared)
-    const findings: Findings = { cores: new Map(), steps: 0 }
+    const findings: SearchResult = { cores: new Map(), steps: 0 }
     try {
       searchOrder(this.footprintsFor(level), level, steps, this.meter, findings)
     } finally {
@@ -65,10 +65,10 @@ export class Decider {
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: Tally): void {
-    const strength = ({ level }: Refutation): number => -impossible([anomalyType(level)]).size
+    const strength = ({ level }: Refutation): number => -violatedLevels([anomalyType(level)]).size
     for (const refutation of this.unreported.toSorted((a, b) => strength(a) - strength(b))) {
-      const broken = impossible([...known, ...tally.found.keys()])
-      if ([...impossible([anomalyType(refutation.level)])].every((name) => broken.has(name)))
+      const broken = violatedLevels([...known, ...tally.found.keys()])
+      if ([...violatedLevels([anomalyType(refutation.level)])].every((name) => broken.has(name)))
         continue
       const { type, ...anomaly } = explain(this.problem, refutation, this.meter)
       tally.add(type, () => anomaly)
@@ -91,7 +91,7 @@ export class Decider {
     // // These views have no session or real-time variant, so this refutes only an assumption of the search.
     if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
     this.unreported.push({ level, core })
-    this.refuted = new Set([...this.refuted, ...impossible([anomalyType(level)])])
+    this.refuted = new Set([...this.refuted, ...violatedLevels([anomalyType(level)])])
   }
 
   /** Replays the order. Views in which a transaction does not read from one snapshot cannot be replayed, and pass unchecked. */

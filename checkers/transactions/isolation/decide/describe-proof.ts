@@ -1,7 +1,7 @@
 /** Formats a proof as a one-sentence summary, plus numbered steps if one conclusion depends on another. */
 import { PASS } from '../../../shared/relations.ts'
-import { shortened } from '../describe.ts'
-import { name } from './constraints.ts'
+import { elideMiddle } from '../describe.ts'
+import { transactionName } from './constraints.ts'
 import type { Moments } from './levels.ts'
 import type { Claim, Proof } from './refute.ts'
 
@@ -19,11 +19,11 @@ export const summarizeProof = (proof: Proof | undefined, moments: Moments): stri
     if (count === 0) return proof.question
     return count === 1 ? general : `${general}: each of ${count} cases ends in a contradiction`
   }
-  const who = (moment: number): string => name(moments.transaction(moment))
+  const who = (moment: number): string => transactionName(moments.transaction(moment))
   const steps = proof.cycle
     .filter(needsWords)
     .map(({ from, to, why }) => `${who(from)} < ${who(to)}, because ${why}`)
-  return `${shortened(steps, 0).join('; ')}: a contradiction`
+  return `${elideMiddle(steps, 0).join('; ')}: a contradiction`
 }
 
 /** The lines of `Anomaly.reasoning`. None if the summary says it all. */
@@ -82,9 +82,10 @@ class Writer {
   private describeOrder({ from, to }: Claim): string {
     const { moments } = this
     const [one, other] = [moments.transaction(from), moments.transaction(to)]
-    if (moments.begin(one) === moments.commit(one)) return `${name(one)} < ${name(other)}`
+    if (moments.begin(one) === moments.commit(one))
+      return `${transactionName(one)} < ${transactionName(other)}`
     const verb = (moment: number, of: number) =>
       moment === moments.begin(of) ? 'begins' : 'commits'
-    return `${name(one)} ${verb(from, one)} before ${name(other)} ${verb(to, other)}`
+    return `${transactionName(one)} ${verb(from, one)} before ${transactionName(other)} ${verb(to, other)}`
   }
 }

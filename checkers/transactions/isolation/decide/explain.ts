@@ -5,9 +5,9 @@ import { type Meter, OutOfLimits, unlessOutOfLimits } from '../../../shared/limi
 import { minimize } from '../../../shared/minimize.ts'
 import { PASS, relationName } from '../../../shared/relations.ts'
 import { indexOf, READ, type Transactions } from '../columns.ts'
-import { indexesOf, operation, shortened } from '../describe.ts'
+import { elideMiddle, indexesOf, operation } from '../describe.ts'
 import { Budget } from './budget.ts'
-import { Constraints, name } from './constraints.ts'
+import { Constraints, transactionName } from './constraints.ts'
 import { listReasoning, summarizeProof } from './describe-proof.ts'
 import { type Footprints, restrict } from './footprints.ts'
 import { type Level, Moments, NO_ORDER, REAL_TIME, SESSION, type View } from './levels.ts'
@@ -76,7 +76,9 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   else if (level.view !== 'committed') weaken([{ view: 'committed' }])
 
   const originals = members.map((one) => footprints.original[one]!)
-  const names = originals.map((one, at) => `${name(at)} is ${operation(transactions, one)}`)
+  const names = originals.map(
+    (one, at) => `${transactionName(at)} is ${operation(transactions, one)}`,
+  )
   const reasoning = listReasoning(proof, moments)
   const indexAt = (moment: number): number =>
     indexOf(transactions, originals[moments.transaction(moment)]!)
@@ -91,7 +93,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   const part = restrict(footprints, members, level)
   return {
     type: findWrongRead(part, level) ?? anomalyType(level),
-    summary: `${summarizeProof(proof, moments)} (${shortened(names, 1).join(', ')})`,
+    summary: `${summarizeProof(proof, moments)} (${elideMiddle(names, 1).join(', ')})`,
     ops: indexesOf(transactions, [...originals, ...findListReaders(transactions, part)]),
     ...(reasoning.length === 0 ? {} : { reasoning }),
     ...(edges.length === 0 ? {} : { edges }),

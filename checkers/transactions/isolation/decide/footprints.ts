@@ -7,7 +7,7 @@
  */
 import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo, numberFor } from '../../../core/maps.ts'
-import { type Given, type Level, REAL_TIME, SESSION } from './levels.ts'
+import { type Level, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
 
 /** The completion time of a transaction of unknown outcome, and the rank of a version that no list read shows. */
 export const NEVER = 2 ** 31 - 1
@@ -52,7 +52,7 @@ export interface Footprints {
 /** Whether `one` precedes `other` in the given order (session or real time). */
 export const precedes = (
   { process, invoked, completed }: Footprints,
-  given: Given,
+  given: RequiredOrder,
   one: number,
   other: number,
 ): boolean =>
@@ -65,7 +65,7 @@ export const precedes = (
  */
 export const isHidden = (
   footprints: Footprints,
-  given: Given,
+  given: RequiredOrder,
   version: number,
   reader: number,
   others: readonly number[],

@@ -4,10 +4,17 @@ import { appendTo } from '../../../core/maps.ts'
 import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
 import type { Budget } from './budget.ts'
 import { type Footprints, NEVER } from './footprints.ts'
-import { type Given, Moments, REAL_TIME, readsLatest, SESSION, type View } from './levels.ts'
+import {
+  Moments,
+  REAL_TIME,
+  type RequiredOrder,
+  readsLatest,
+  SESSION,
+  type View,
+} from './levels.ts'
 import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
-export interface Start {
+export interface InitialGraph {
   /** The nodes are the moments, then the points in time, then the hubs (see `findCrowdedVersions`). Not sorted yet. */
   readonly graph: OrderedGraph
   /** All nodes, in the order in which the database probably executed them. */
@@ -17,9 +24,9 @@ export interface Start {
 export const buildGraph = (
   footprints: Footprints,
   view: View,
-  given: Given,
+  given: RequiredOrder,
   budget: Budget,
-): Start => {
+): InitialGraph => {
   const { size, source, writer, rank } = footprints
   const moments = new Moments(view)
   const events = sortEvents(footprints)

@@ -14,11 +14,11 @@ export type View = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializa
 export const NO_ORDER = 0
 export const SESSION = 1
 export const REAL_TIME = 2
-export type Given = typeof NO_ORDER | typeof SESSION | typeof REAL_TIME
+export type RequiredOrder = typeof NO_ORDER | typeof SESSION | typeof REAL_TIME
 
 export interface Level {
   readonly view: View
-  readonly given: Given
+  readonly given: RequiredOrder
   /** If set, the rows that a predicate read did not return are not checked. */
   readonly allowsPhantoms?: true
 }

@@ -10,7 +10,7 @@
  *
  * An insertion is linear in the nodes between the two positions and their edges. Removing the newest edge is O(1).
  */
-import { doubled, NONE } from '../../../core/history/typed-arrays.ts'
+import { growArray, NONE } from '../../../core/history/typed-arrays.ts'
 import type { Budget } from './budget.ts'
 
 /** Edge labels >= 0 are solver literals. KNOWN marks an edge that follows from the reads alone. */
@@ -220,10 +220,10 @@ export class OrderedGraph {
 
   private grow(): void {
     this.budget.hold(this.from.length * BYTES_AN_EDGE)
-    this.from = doubled(this.from, Int32Array)
-    this.to = doubled(this.to, Int32Array)
-    this.label = doubled(this.label, Int32Array)
-    this.nextIn = doubled(this.nextIn, Int32Array)
-    this.nextOut = doubled(this.nextOut, Int32Array)
+    this.from = growArray(this.from, Int32Array)
+    this.to = growArray(this.to, Int32Array)
+    this.label = growArray(this.label, Int32Array)
+    this.nextIn = growArray(this.nextIn, Int32Array)
+    this.nextOut = growArray(this.nextOut, Int32Array)
   }
 }

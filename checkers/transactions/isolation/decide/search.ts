@@ -19,11 +19,11 @@ import { Budget } from './budget.ts'
 import type { Footprints } from './footprints.ts'
 import { buildGraph } from './known-edges.ts'
 import {
-  type Given,
   type Level,
   Moments,
   NO_ORDER,
   REAL_TIME,
+  type RequiredOrder,
   readsLatest,
   SESSION,
 } from './levels.ts'
@@ -40,11 +40,11 @@ const LEAST_LINEAR_STEPS = 15
 const DETOUR_STEPS = 10_000
 
 /** The result of a search. If it has neither an order nor a core for the level, the search ran out of steps. */
-export interface Findings {
+export interface SearchResult {
   /** All moments in an order that explains the reads, and the strongest given order that it respects. */
-  order?: { readonly moments: Int32Array; readonly given: Given }
+  order?: { readonly moments: Int32Array; readonly given: RequiredOrder }
   /** Unsatisfiable cores: sets of transactions with no valid order, keyed by the given order assumed. They are not minimal. */
-  readonly cores: Map<Given, readonly number[]>
+  readonly cores: Map<RequiredOrder, readonly number[]>
   /** The steps that all attempts have taken. */
   steps: number
 }
@@ -59,12 +59,17 @@ export const searchOrder = (
   level: Level,
   steps: number | 'linear',
   meter: Meter,
-  findings: Findings = { cores: new Map(), steps: 0 },
-): Findings => {
+  findings: SearchResult = { cores: new Map(), steps: 0 },
+): SearchResult => {
   const length = footprints.size + footprints.key.length + footprints.source.length
-  const isRefuted = (given: Given): boolean =>
+  const isRefuted = (given: RequiredOrder): boolean =>
     [...findings.cores.keys()].some((refuted) => refuted <= given)
-  const attempt = (required: Given, assumed: Given, most: number, prunes: boolean): void => {
+  const attempt = (
+    required: RequiredOrder,
+    assumed: RequiredOrder,
+    most: number,
+    prunes: boolean,
+  ): void => {
     if (findings.order !== undefined || isRefuted(required)) return
     const budget = new Budget(meter, most)
     budget.run(() =>
@@ -108,8 +113,8 @@ export class Attempt {
   constructor(
     private readonly footprints: Footprints,
     private readonly level: Level,
-    private kept: Given,
-    private readonly findings: Findings,
+    private kept: RequiredOrder,
+    private readonly findings: SearchResult,
     private readonly budget: Budget,
   ) {
     const { graph, preferred } = buildGraph(footprints, level.view, kept, budget)
@@ -149,7 +154,7 @@ export class Attempt {
     if (!findings.cores.has(given)) findings.cores.set(given, this.withSources(transactions))
     if (given <= this.level.given) return false
     this.solver.reset()
-    this.kept = Math.min(this.kept, given - 1) as Given
+    this.kept = Math.min(this.kept, given - 1) as RequiredOrder
     for (const one of assumptions[given]) {
       this.givenOf[one] = Math.min(this.givenOf[one]!, given - 1)
       for (const moment of [moments.begin(one), moments.commit(one)]) {
@@ -163,7 +168,7 @@ export class Attempt {
   private findCore(refutation: Clause): Core {
     const { graph, solver } = this
     const core: Core = { transactions: new Set(), assumptions: [new Set(), new Set(), new Set()] }
-    const add = (moment: number, given: Given = NO_ORDER): void => {
+    const add = (moment: number, given: RequiredOrder = NO_ORDER): void => {
       const one = this.moments.transaction(moment)
       if (moment === NONE || one >= this.footprints.size) return
       core.transactions.add(one)

@@ -13,7 +13,7 @@
  */
 import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
 import type { Budget } from './budget.ts'
-import type { Given } from './levels.ts'
+import type { RequiredOrder } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 
 /** A disjunction of literals. The other fields record its origin, so that a refutation can name its transactions. */
@@ -26,7 +26,7 @@ export interface Clause {
   /** Transactions that it depends on, besides those in its literals. */
   readonly transactions?: readonly number[]
   /** The clause holds only if this given order applies to `transactions[0]`. */
-  readonly given?: Given
+  readonly given?: RequiredOrder
 }
 
 const BYTES_A_VARIABLE = 100

@@ -12,7 +12,7 @@ import { NONE } from '../../../core/history/typed-arrays.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
 import type { Budget } from './budget.ts'
 import { FEW_CANDIDATES, type Footprints, isHidden, precedes } from './footprints.ts'
-import { type Given, Moments, type View } from './levels.ts'
+import { Moments, type RequiredOrder, type View } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 import type { Clause, Solver } from './solver.ts'
 
@@ -151,7 +151,7 @@ export class Sweep {
   private listCandidates(read: number, reader: number): Clause {
     const { footprints, moments, graph } = this
     const { candidates, source, readKey, writer, keys } = footprints
-    const given = this.givenOf[reader] as Given
+    const given = this.givenOf[reader] as RequiredOrder
     const earlier: number[] = []
     let version = this.current[readKey[read]!]!
     for (

@@ -7,7 +7,7 @@ import { Edges } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
-import { cross, Ranges } from '../ranges.ts'
+import { linkAll, Ranges } from '../ranges.ts'
 import type { Order } from './order.ts'
 import { readsOf } from './shown-versions.ts'
 import { writerOf } from './versions.ts'
@@ -26,7 +26,7 @@ export const dependenciesOf = (order: Order, meter: Meter): Edges => {
   meter.poll()
   /** Adds rw edges from every reader of version `one` to every transaction in `writers`. */
   const readBefore = (one: number, writers: readonly number[]): void =>
-    cross(
+    linkAll(
       edges,
       Array.from(readsOf(shown, one), (read) => owner[read]!),
       writers,

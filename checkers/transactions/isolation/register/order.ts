@@ -13,7 +13,7 @@ import { cyclicComponents } from '../../../shared/components.ts'
 import { digraph, Edges } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { Ranges } from '../ranges.ts'
-import { type Shown, shownBy } from './shown-versions.ts'
+import { indexVersions, type VersionIndex } from './shown-versions.ts'
 import { eachInteraction, keyOfVersion, type Versions } from './versions.ts'
 import { Zones } from './zones.ts'
 
@@ -23,7 +23,7 @@ export type Source = (typeof sources)[number]
 
 export interface Order {
   readonly versions: Versions
-  readonly shown: Shown
+  readonly shown: VersionIndex
   /** The version pairs ordered by `wfr-keys` and `sequential-keys`. */
   readonly pairs: readonly (readonly [before: number, after: number])[]
   /** The real-time order, if `linearizable-keys` was chosen. `timed` says whether it applies to a register. */
@@ -41,7 +41,7 @@ export interface Contradiction {
 
 /** O(n log n) for n versions. @throws OutOfLimits */
 export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Meter): Order => {
-  const shown = shownBy(versions)
+  const shown = indexVersions(versions)
   meter.hold(shown.all.length * 8 + shown.reads.length * 4 + versions.size * 8)
   const claims = sources
     .filter((source) => chosen.includes(source))
@@ -78,7 +78,7 @@ interface Claim {
   readonly except: ReadonlySet<number>
 }
 
-const claimOf = (source: Source, versions: Versions, shown: Shown): Claim => {
+const claimOf = (source: Source, versions: Versions, shown: VersionIndex): Claim => {
   const except = new Set<number>()
   if (source === 'wfr-keys') return { source, pairs: updates(versions, shown), except }
   if (source === 'sequential-keys') return { source, pairs: sequences(versions), except }
@@ -91,7 +91,7 @@ const without = (versions: Versions, claim: Claim, except: ReadonlySet<number>):
   except,
 })
 
-const updates = ({ version }: Versions, { update }: Shown): [number, number][] => {
+const updates = ({ version }: Versions, { update }: VersionIndex): [number, number][] => {
   const pairs: [number, number][] = []
   for (let read = 0; read < update.length; read++) {
     const [found, left] = [version[read]!, update[read]!]
@@ -125,7 +125,7 @@ const BEFORE = 1
 /** The cyclic components of the version order that the claims imply together. */
 const tangled = (
   versions: Versions,
-  shown: Shown,
+  shown: VersionIndex,
   claims: readonly Claim[],
 ): readonly Omit<Contradiction, 'sources'>[] => {
   if (claims.length === 0) return []

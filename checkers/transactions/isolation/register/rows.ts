@@ -3,7 +3,7 @@ import { NONE } from '../../../core/history/history.ts'
 import { binarySearch, bucketSort } from '../../../shared/sorting.ts'
 import { keyOfVersion, type Versions } from './versions.ts'
 
-export class Rows {
+export class SortedVersions {
   /** Sorted by register, then by position. */
   readonly versions: Int32Array
   private readonly start: Int32Array

@@ -4,7 +4,7 @@ import { bucketSort } from '../../../shared/sorting.ts'
 import { READ } from '../columns.ts'
 import { keyOfVersion, type Versions } from './versions.ts'
 
-export interface Shown {
+export interface VersionIndex {
   /** The versions of a register are at [start[key], start[key + 1]), with the initial version first. */
   readonly all: Int32Array
   readonly start: Int32Array
@@ -18,7 +18,7 @@ export interface Shown {
 }
 
 /** O(micro-operations + registers) */
-export const shownBy = (versions: Versions): Shown => {
+export const indexVersions = (versions: Versions): VersionIndex => {
   const { transactions, version, size, previous } = versions
   const { kind, keys, owner, outcome } = transactions
   // // This includes aborted and intermediate writes if a transaction read them.
@@ -50,5 +50,5 @@ export const shownBy = (versions: Versions): Shown => {
 }
 
 /** The external reads of a version. */
-export const readsOf = ({ place, reads, readsFrom }: Shown, version: number): Int32Array =>
+export const readsOf = ({ place, reads, readsFrom }: VersionIndex, version: number): Int32Array =>
   reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)

@@ -6,8 +6,8 @@
  * Example: w(x, 1) and w(x, 2) overlap. After both complete, a read returns 2, so version 1 precedes version 2.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
-import { Rows } from './rows.ts'
-import type { Shown } from './shown-versions.ts'
+import { SortedVersions } from './rows.ts'
+import type { VersionIndex } from './shown-versions.ts'
 import { eachInteraction, type Versions } from './versions.ts'
 
 export class Zones {
@@ -36,9 +36,9 @@ export class Zones {
   }
 
   /** The wanted versions, sorted by the last invocation that found them. O(versions) */
-  found(wanted: (version: number) => boolean): Rows {
+  found(wanted: (version: number) => boolean): SortedVersions {
     const { invoked } = this.versions.transactions
-    return new Rows(
+    return new SortedVersions(
       this.versions,
       this.began.map((one, version) => (one === NONE || !wanted(version) ? NONE : invoked[one]!)),
     )
@@ -49,9 +49,9 @@ export class Zones {
    * versions from which they follow it in real time.
    */
   eachLeft(
-    { all, start }: Shown,
+    { all, start }: VersionIndex,
     key: number,
-    found: Rows,
+    found: SortedVersions,
     visit: (version: number, low: number) => void,
   ): void {
     const { completed } = this.versions.transactions

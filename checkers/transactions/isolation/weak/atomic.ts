@@ -13,7 +13,7 @@
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
-import { Implied } from '../../../weak-consistency/causality/implied.ts'
+import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
@@ -31,7 +31,7 @@ export const atomicOrder = (
   lists: Lists | undefined,
   sessions: boolean,
   meter: Meter,
-): Implied => {
+): OrderConstraints => {
   const view = new View(dependencies, lists)
   if (sessions) view.ownSessions(meter)
   eachReader(dependencies, meter, (one, from, end) => view.reader(one, from, end))
@@ -39,7 +39,7 @@ export const atomicOrder = (
 }
 
 class View {
-  readonly implied = new Implied()
+  readonly implied = new OrderConstraints()
   /** By key: the most recently visited read. */
   private readonly readOf: Int32Array
   /** By writer: the last reader for which it was processed. */

@@ -7,9 +7,9 @@ import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
 import {
+  groupIntoSessions,
   INITIAL,
   type SessionHistory,
-  sessionsBy,
 } from '../../../weak-consistency/causality/session-history.ts'
 import { initialElements, READ, SCALAR, type Transactions, WRITE } from '../columns.ts'
 import type { Writers } from '../writers.ts'
@@ -97,7 +97,7 @@ class Reading {
     this.meetElements()
     const writes = this.writes()
     const known = { transactions, happened, observed, ambiguous }
-    return { ...known, ...sessionsBy(process, happened), ...reads, ...writes }
+    return { ...known, ...groupIntoSessions(process, happened), ...reads, ...writes }
   }
 
   private reads(): Pick<Dependencies, 'firstRead' | 'read' | 'source'> {

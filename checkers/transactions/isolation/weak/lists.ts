@@ -4,7 +4,7 @@
  */
 import { FAIL } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import { Implied } from '../../../weak-consistency/causality/implied.ts'
+import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
 import type { Writers } from '../writers.ts'
 import type { Dependencies } from './dependencies.ts'
@@ -129,11 +129,11 @@ export class Lists {
  * The ww edges of lists: from each writer to the writer of the next element. Unread appends follow all appends that were
  * read, as in Elle. Registers yield no edges. O(elements + writes)
  */
-export const versionsOf = (dependencies: Dependencies, writers: Writers): Implied => {
+export const listWriteOrder = (dependencies: Dependencies, writers: Writers): OrderConstraints => {
   const { transactions, write, observed } = dependencies
   const { names, key, value, owner, outcome } = transactions
   const { items, start, key: keyOf } = names.lists
-  const pairs = new Implied()
+  const pairs = new OrderConstraints()
   const longest = longestSpines(dependencies)
   /** By key: the writer of the last element that was read. */
   const last = new Int32Array(transactions.keys).fill(NONE)

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
 import { by, historiesOf, info } from '../../../testing/transactions.ts'
-import { judged, typesOf } from '../../../testing/verdicts.ts'
+import { summarizeVerdict, typesOf } from '../../../testing/verdicts.ts'
 import { listAppend } from '../../list-append.ts'
 import { rwRegister } from '../../rw-register.ts'
 
@@ -93,7 +93,7 @@ test('a level without its own search is unknown if every stronger level is viola
 
 test('a long fork violates prefix consistency, but not parallel snapshot isolation', () => {
   const fork = oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')
-  expect(judged(rwRegister('prefix')(fork, unlimited)).types).toEqual(['long-fork'])
+  expect(summarizeVerdict(rwRegister('prefix')(fork, unlimited)).types).toEqual(['long-fork'])
   expect(rwRegister('parallel-snapshot-isolation')(fork, unlimited).valid).toBe(true)
 })
 

@@ -11,7 +11,7 @@
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { Implied } from '../../../weak-consistency/causality/implied.ts'
+import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
 
@@ -20,14 +20,14 @@ export const monotonicOrder = (
   dependencies: Dependencies,
   lists: Lists | undefined,
   meter: Meter,
-): Implied => {
+): OrderConstraints => {
   const view = new View(dependencies, lists)
   eachReader(dependencies, meter, (_, from, end) => view.reader(from, end))
   return view.implied
 }
 
 class View {
-  readonly implied = new Implied()
+  readonly implied = new OrderConstraints()
   /** By key: the next read after the current one, and the next read after that from a different writer. */
   private readonly near: Int32Array
   private readonly next: Int32Array

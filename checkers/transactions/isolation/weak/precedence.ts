@@ -4,8 +4,8 @@
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import {
+  causalGraph,
   INITIAL,
-  orderOfReads,
   type Precedence,
 } from '../../../weak-consistency/causality/session-history.ts'
 import type { Dependencies } from './dependencies.ts'
@@ -13,7 +13,7 @@ import type { Lists } from './lists.ts'
 
 /** O(reads + elements) */
 export const precedenceOf = (dependencies: Dependencies, lists: Lists | undefined): Precedence => {
-  if (lists === undefined) return orderOfReads(dependencies)
+  if (lists === undefined) return causalGraph(dependencies)
   const { previous, firstRead, source } = dependencies
   const { size } = dependencies.transactions
   const { writer, begin, end } = lists

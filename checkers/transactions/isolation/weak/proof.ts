@@ -7,7 +7,7 @@ import { OK } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { Meter } from '../../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR, WW } from '../../../shared/relations.ts'
-import { Implied } from '../../../weak-consistency/causality/implied.ts'
+import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import {
   findPath,
   INITIAL,
@@ -16,16 +16,16 @@ import {
 } from '../../../weak-consistency/causality/session-history.ts'
 import type { Transactions } from '../columns.ts'
 import type { DataType } from '../initial.ts'
-import { minimizeTransactions, restricted } from '../minimize-transactions.ts'
+import { minimizeTransactions, restrictTransactions } from '../minimize-transactions.ts'
 import { implies, type Level, writesTo } from './dependencies.ts'
 import { precedenceOf } from './precedence.ts'
-import { type Finding, type Found, search } from './search.ts'
+import { type Finding, search, type WeakSearchResult } from './search.ts'
 
 export interface Proof {
   readonly type: string
   /** The weakest level that the proof violates. */
   readonly level: Level
-  readonly found: Found
+  readonly found: WeakSearchResult
   readonly finding: Finding
   /** By implied step: the path by which its reader had seen the step's `from` transaction. */
   readonly seen: ReadonlyMap<Step, readonly Step[]>
@@ -36,14 +36,14 @@ const FEW = 100
 
 /** Takes a few rounds of O(m) searches over m transactions. If m is large or a limit is reached, the proof is not minimal. */
 export const proofOf = (
-  found: Found,
+  found: WeakSearchResult,
   finding: Finding,
   type: DataType,
   level: Level,
   meter: Meter,
 ): Proof => {
   const all = found.dependencies.transactions
-  let kept = restricted(all, involved(found, finding, level), type)
+  let kept = restrictTransactions(all, involved(found, finding, level), type)
   const breaks = (some: Transactions): boolean =>
     search(some, level, new Meter(unlimited)).total > 0
   const isWrong = (less: Transactions): boolean => {
@@ -90,7 +90,7 @@ const adya = (finding: Finding): string => {
 }
 
 /** All transactions that are needed to prove a finding. */
-const involved = (found: Found, finding: Finding, level: Level): readonly number[] => {
+const involved = (found: WeakSearchResult, finding: Finding, level: Level): readonly number[] => {
   const all = new Set<number>()
   for (const step of finding) {
     all.add(step.from)
@@ -108,7 +108,7 @@ const involved = (found: Found, finding: Finding, level: Level): readonly number
 }
 
 /** The transactions with the longest read of each list that both ends of the step appended to. They show the append order. */
-const readersOf = ({ dependencies }: Found, { from, to }: Step): readonly number[] => {
+const readersOf = ({ dependencies }: WeakSearchResult, { from, to }: Step): readonly number[] => {
   const { key, length, owner, outcome } = dependencies.transactions
   const longest = new Map<number, number>()
   for (let at = 0; at < owner.length; at++) {
@@ -123,7 +123,7 @@ const readersOf = ({ dependencies }: Found, { from, to }: Step): readonly number
 
 /** How the step's reader had seen `from`: by a direct read, or else by the shortest causal path. O(n) */
 const chainOf = (
-  { dependencies, lists }: Found,
+  { dependencies, lists }: WeakSearchResult,
   { from, read }: Step,
   { view }: Level,
 ): readonly Step[] => {
@@ -137,5 +137,5 @@ const chainOf = (
   const path = findPath(precedenceOf(dependencies, lists), from, to)
   if (path === undefined) throw new Error(`transaction ${to} has not seen ${from}`)
   const members = path.filter((node) => node < transactions.size)
-  return stepsAlong(dependencies, new Implied(), members, shows)
+  return stepsAlong(dependencies, new OrderConstraints(), members, shows)
 }

@@ -5,7 +5,7 @@
  */
 import type { Meter } from '../../../shared/limits.ts'
 import { CausalPast } from '../../../weak-consistency/causality/causal-past.ts'
-import { Implied } from '../../../weak-consistency/causality/implied.ts'
+import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import {
   findCycles,
   INITIAL,
@@ -21,14 +21,14 @@ import {
   dependenciesOf,
   type Level,
 } from './dependencies.ts'
-import { Lists, versionsOf } from './lists.ts'
+import { Lists, listWriteOrder } from './lists.ts'
 import { monotonicOrder } from './monotonic.ts'
 import { precedenceOf } from './precedence.ts'
 
 /** A cycle of steps, or one step to INITIAL. */
 export type Finding = readonly Step[]
 
-export interface Found {
+export interface WeakSearchResult {
   readonly dependencies: Dependencies
   /** Undefined for registers. */
   readonly lists: Lists | undefined
@@ -39,10 +39,14 @@ export interface Found {
 }
 
 /** How many findings are shown. */
-export const most = 10
+export const MAX_FINDINGS = 10
 
 /** @throws OutOfLimits */
-export const search = (transactions: Transactions, level: Level, meter: Meter): Found => {
+export const search = (
+  transactions: Transactions,
+  level: Level,
+  meter: Meter,
+): WeakSearchResult => {
   const held = meter.bytes
   const writers = new Writers(transactions)
   meter.hold(bytesOf(transactions) + writers.bytes)
@@ -50,7 +54,7 @@ export const search = (transactions: Transactions, level: Level, meter: Meter): 
   meter.hold(bytesOfDependencies(dependencies))
   const lists = transactions.names.lists.size === 0 ? undefined : new Lists(dependencies, writers)
   meter.hold(lists?.bytes ?? 0)
-  const pairs = versionsOf(dependencies, writers)
+  const pairs = listWriteOrder(dependencies, writers)
   pairs.addAll(orderOf(dependencies, lists, level, meter))
   // // Account for the edge list and for the graph that is built from it.
   meter.hold(pairs.bytes + (transactions.size + dependencies.source.length + pairs.length) * 20)
@@ -65,28 +69,32 @@ const orderOf = (
   lists: Lists | undefined,
   { view, sessions }: Level,
   meter: Meter,
-): Implied => {
+): OrderConstraints => {
   switch (view) {
     case 'read-committed':
-      return new Implied()
+      return new OrderConstraints()
     case 'monotonic-atomic-view':
       return monotonicOrder(dependencies, lists, meter)
     case 'read-atomic':
       return atomicOrder(dependencies, lists, sessions, meter)
     case 'causal': {
       const past = new CausalPast(dependencies, precedenceOf(dependencies, lists), meter)
-      return past.visitAll() ? past.implied : new Implied()
+      return past.visitAll() ? past.implied : new OrderConstraints()
     }
   }
 }
 
 const findingsIn = (
   dependencies: Dependencies,
-  pairs: Implied,
-): Pick<Found, 'findings' | 'total'> => {
+  pairs: OrderConstraints,
+): Pick<WeakSearchResult, 'findings' | 'total'> => {
   const alone: Finding[] = []
   for (let at = 0; at < pairs.length; at++)
     if (pairs.to[at] === INITIAL) alone.push([impliedStep(pairs, at)])
-  const { cycles, total } = findCycles(dependencies, pairs, Math.max(0, most - alone.length))
-  return { findings: [...alone.slice(0, most), ...cycles], total: alone.length + total }
+  const { cycles, total } = findCycles(
+    dependencies,
+    pairs,
+    Math.max(0, MAX_FINDINGS - alone.length),
+  )
+  return { findings: [...alone.slice(0, MAX_FINDINGS), ...cycles], total: alone.length + total }
 }

@@ -20,11 +20,11 @@ import type { WallTime } from '../../../plugin/system.ts'
 import { oneAtATime } from '../../../promises.ts'
 import { findNode } from '../../cluster.ts'
 import type { Agent } from '../agent.ts'
-import type { Memory } from '../memory.ts'
+import type { VdsoAccess } from '../memory.ts'
 import type { DockerNode } from '../node.ts'
 import { decodeHeader, type Shifts, shiftTime } from './header.ts'
 import { type VdsoPatch, vdsoPatch } from './image.ts'
-import { Installer, type Place } from './installer.ts'
+import { type ClockTarget, Installer } from './installer.ts'
 import { headerOf, isSkewed, type NodeSkews, replaceSkew, type SetSkew, unskewed } from './skews.ts'
 
 const WATCH_MS = 30
@@ -55,7 +55,7 @@ export const nodeClocks = (parts: ClockParts): RunningClocks => new NodeClocks(p
 
 class NodeClocks implements RunningClocks {
   readonly #parts: ClockParts
-  readonly #memory: Memory
+  readonly #memory: VdsoAccess
   readonly #names: readonly string[]
   readonly #skews = new Map<string, NodeSkews>()
   #patch: Promise<VdsoPatch> | undefined
@@ -187,7 +187,7 @@ class NodeClocks implements RunningClocks {
   #places(
     names: readonly string[],
     previous: ReadonlyMap<string, NodeSkews> = new Map(),
-  ): readonly Place[] {
+  ): readonly ClockTarget[] {
     return names.map((node) => ({
       node,
       container: describeContainer(findNode(this.#parts.nodes, node)),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Change, Memory, Outcomes, Scanned } from '../memory.ts'
+import type { Change, Outcomes, Scanned, VdsoAccess } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
 import { Installer } from './installer.ts'
 import { headerOf, type NodeSkews, replaceSkew, unskewed } from './skews.ts'
@@ -26,27 +26,28 @@ interface Toy {
   answers?: string[]
 }
 
-class ToyMemory implements Memory {
+class ToyMemory implements VdsoAccess {
   readonly done: string[] = []
   constructor(
     readonly processes: Map<number, Toy>,
     private readonly pokes = true,
   ) {}
   vdso = async () => Buffer.alloc(0)
-  scan: Memory['scan'] = async (_, containers) =>
+  scan: VdsoAccess['scan'] = async (_, containers) =>
     [...this.processes].flatMap(([pid, { bytes, name = 'toy', base = 1 }]): Scanned[] =>
       containers.get(C)?.equals(bytes) ? [] : [{ container: C, pid, base, name, bytes }],
     )
-  findUnshiftable: Memory['findUnshiftable'] = async () => undefined
-  poke: Memory['poke'] = async (changes, processes) =>
+  findUnshiftable: VdsoAccess['findUnshiftable'] = async () => undefined
+  poke: VdsoAccess['poke'] = async (changes, processes) =>
     this.pokes
       ? this.write('poke', changes, processes)
       : new Map(processes.map(({ pid }) => [pid, 'cannot write: Input/output error']))
-  patch: Memory['patch'] = async (changes, _, processes) => this.write('patch', changes, processes)
+  patch: VdsoAccess['patch'] = async (changes, _, processes) =>
+    this.write('patch', changes, processes)
   private write(
     how: string,
     changes: readonly Change[],
-    processes: Parameters<Memory['poke']>[1],
+    processes: Parameters<VdsoAccess['poke']>[1],
   ): Outcomes {
     return new Map(
       processes.map(({ pid }) => {

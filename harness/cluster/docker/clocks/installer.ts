@@ -5,7 +5,7 @@
  */
 import { monotonicMs } from '../../../clock.ts'
 import { EnvironmentError } from '../../../errors.ts'
-import type { Mapped, Memory, Outcomes, Scanned } from '../memory.ts'
+import type { Mapped, Outcomes, Scanned, VdsoAccess } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
 import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 
@@ -13,7 +13,7 @@ import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 const CONVERGE_MS = 15_000
 
 /** A node with its container, as `vdso.pl` expects it. */
-export interface Place {
+export interface ClockTarget {
   readonly node: string
   readonly container: string
   readonly skews: NodeSkews
@@ -23,12 +23,12 @@ export interface Place {
 
 export class Installer {
   constructor(
-    private readonly memory: Memory,
+    private readonly memory: VdsoAccess,
     private readonly patch: VdsoPatch,
   ) {}
 
   /** Lists all processes of these nodes, with the current bytes of their patch ranges. */
-  scan(places: readonly Place[]): Promise<readonly Scanned[]> {
+  scan(places: readonly ClockTarget[]): Promise<readonly Scanned[]> {
     return this.memory.scan(
       this.patch.ranges,
       new Map(places.map(({ container }) => [container, undefined])),
@@ -36,7 +36,7 @@ export class Installer {
   }
 
   /** Returns when every process has the wanted shifts. @throws EnvironmentError naming a process that cannot be patched */
-  async converge(places: readonly Place[]): Promise<void> {
+  async converge(places: readonly ClockTarget[]): Promise<void> {
     const deadline = monotonicMs() + CONVERGE_MS
     for (let pause = 1; ; pause = Math.min(2 * pause, 20)) {
       const wrong = await this.step(places)
@@ -50,7 +50,7 @@ export class Installer {
   }
 
   /** Makes one pass: patches every process that differs from the wanted state, and returns the outcome for each. */
-  async step(places: readonly Place[]): Promise<readonly Correction[]> {
+  async step(places: readonly ClockTarget[]): Promise<readonly Correction[]> {
     const known = places.map(
       ({ container, skews }) =>
         [container, isUniform(skews) ? this.wanted(skews, '') : undefined] as const,
@@ -77,7 +77,7 @@ export class Installer {
       : this.patch.untouched
   }
 
-  private how({ base, bytes, name }: Scanned, { skews, previous }: Place): Batch['how'] {
+  private how({ base, bytes, name }: Scanned, { skews, previous }: ClockTarget): Batch['how'] {
     if (base === 0 || bytes.length < this.patch.untouched.length) return 'cannot'
     if (!isSkewed(skews, name)) return 'remove'
     const holdsPrevious =
@@ -134,7 +134,7 @@ interface Correction {
 /** Outcomes that lead to another pass instead of an error. */
 const transient = ['ok', 'gone', 'busy', 'changed']
 
-const complaint = ({ process, reason }: Correction, places: readonly Place[]): string => {
+const complaint = ({ process, reason }: Correction, places: readonly ClockTarget[]): string => {
   const node = places.find(({ container }) => container === process.container)?.node
   const why = { busy: 'never stops', changed: 'holds a changed vDSO' }[reason] ?? reason
   return `${node}: the clock of process ${process.pid} (${process.name}) cannot be shifted: it ${why}`

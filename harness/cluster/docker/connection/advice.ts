@@ -6,7 +6,7 @@ import { findProduct } from './products.ts'
 import { SshFailure } from './ssh.ts'
 
 /** A server answered, but not like a Docker engine. */
-export class WrongAnswer extends Error {
+export class UnexpectedResponse extends Error {
   constructor(
     readonly firstLine: string,
     readonly status: number | undefined,
@@ -18,7 +18,7 @@ export class WrongAnswer extends Error {
 export const codeOf = (error: unknown): string => String(Object(error).code ?? '')
 
 /** The address, and the setting that names it. */
-export const placeOf = ({ address, source }: Endpoint): string =>
+export const describeEndpoint = ({ address, source }: Endpoint): string =>
   source === undefined ? address : `${address} (${source})`
 
 export const explain = (endpoint: Endpoint, error: unknown, platform: NodeJS.Platform): string => {
@@ -41,10 +41,10 @@ const explainSocket = (
 ): string => {
   const code = codeOf(error)
   if (code === 'EACCES' || code === 'EPERM')
-    return `permission denied on ${placeOf(endpoint)}: ${howToGetAccess(endpoint, platform)}`
+    return `permission denied on ${describeEndpoint(endpoint)}: ${howToGetAccess(endpoint, platform)}`
   const start = findProduct(endpoint.path)?.howToStart
   const isAbsent = code === 'ENOENT' || code === 'ECONNREFUSED'
-  const place = `no Docker engine answers at ${placeOf(endpoint)}`
+  const place = `no Docker engine answers at ${describeEndpoint(endpoint)}`
   if (!isAbsent) return `${place}: ${messageOf(error)}; ${start ?? 'restart the engine'}`
   const { source } = endpoint
   if (source === undefined) return `${place}: ${start ?? howToInstall(platform)}`
@@ -64,10 +64,10 @@ const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): st
 }
 
 const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
-  const place = placeOf(endpoint)
+  const place = describeEndpoint(endpoint)
   const { tls } = endpoint
   const code = codeOf(error)
-  if (error instanceof WrongAnswer && tls === undefined && error.status === 400)
+  if (error instanceof UnexpectedResponse && tls === undefined && error.status === 400)
     return (
       `the server at ${place} seems to expect TLS: ` +
       'set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem'
@@ -95,14 +95,14 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
 }
 
 const explainSsh = (endpoint: SshEndpoint, error: unknown): string => {
-  const place = placeOf(endpoint)
+  const place = describeEndpoint(endpoint)
   if (codeOf(error) === 'ENOENT')
     return `cannot reach ${place}: there is no ssh program in PATH; install OpenSSH's client`
   const login = ['ssh', ...endpoint.destination.filter((word) => word !== '--')].join(' ')
   const reason = messageOf(error).replace(/\.$/, '')
   if (error instanceof SshFailure && error.exitCode === 255)
     return `cannot log in to ${place}: ${reason}; "${login}" must work without a question`
-  if (error instanceof WrongAnswer && error.status === undefined)
+  if (error instanceof UnexpectedResponse && error.status === undefined)
     return `no Docker engine answers at ${place}: ${reason}; the shell on the server must print nothing when it starts`
   const check = [login, ...endpoint.command.slice(0, -2), 'version'].join(' ')
   return `no Docker engine answers at ${place}: ${reason}; "${check}" must work`

@@ -43,7 +43,7 @@ export interface Machine {
 }
 
 /** An empty variable counts as unset, as it does for `docker`. */
-export const thisMachine = (): Machine => ({
+export const currentHost = (): Machine => ({
   env: Object.fromEntries(VARIABLES.map((name) => [name, process.env[name] || undefined])),
   platform: process.platform,
   home: findHome(),

@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { attempt, engineAddress, openEngine, whyNoEngine } from '../engine.ts'
 import { explain } from './advice.ts'
-import { listCandidates, type Machine, thisMachine } from './choose.ts'
+import { currentHost, listCandidates, type Machine } from './choose.ts'
 import { parseAddress } from './endpoint.ts'
 import { Pool } from './pool.ts'
 
@@ -17,7 +17,7 @@ const servers: Server[] = []
 
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'home-'))
-  for (const name of Object.keys(thisMachine().env)) vi.stubEnv(name, '')
+  for (const name of Object.keys(currentHost().env)) vi.stubEnv(name, '')
   vi.stubEnv('HOME', home)
 })
 

@@ -3,7 +3,7 @@ import { connect, isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
-import { placeOf, WrongAnswer } from './advice.ts'
+import { describeEndpoint, UnexpectedResponse } from './advice.ts'
 import { type Endpoint, NoEngine, type TcpEndpoint } from './endpoint.ts'
 import { SshFailure, SshStream } from './ssh.ts'
 
@@ -98,14 +98,17 @@ const findObjection = (endpoint: Endpoint, head: string): Error | undefined => {
   const api = /^api-version: *(\S+)/im.exec(head)?.[1]
   if (api !== undefined && api.localeCompare(OLDEST_API, 'en', { numeric: true }) < 0)
     return new NoEngine(
-      `the engine at ${placeOf(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
+      `the engine at ${describeEndpoint(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
         'upgrade to Docker 20.10, Podman 4, or later',
     )
   if (/^ostype: *windows/im.test(head))
     return new NoEngine(
-      `the engine at ${placeOf(endpoint)} runs Windows containers, but schism needs Linux containers: ` +
+      `the engine at ${describeEndpoint(endpoint)} runs Windows containers, but schism needs Linux containers: ` +
         'choose "Switch to Linux containers" in the menu of Docker Desktop',
     )
   if (status === '200') return undefined
-  return new WrongAnswer(head.split(/\r?\n/)[0]!, status === undefined ? undefined : Number(status))
+  return new UnexpectedResponse(
+    head.split(/\r?\n/)[0]!,
+    status === undefined ? undefined : Number(status),
+  )
 }

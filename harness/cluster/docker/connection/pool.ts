@@ -8,7 +8,7 @@
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { inspect } from 'node:util'
-import { codeOf, explain, placeOf } from './advice.ts'
+import { codeOf, describeEndpoint, explain } from './advice.ts'
 import type { Candidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngine } from './endpoint.ts'
@@ -110,7 +110,7 @@ export class Pool extends Agent {
 
   giveUp(): NoEngine {
     this.silence = new NoEngine(
-      `the engine at ${placeOf(this.endpoint!)} has not answered for ${MAX_SILENCE_MS / 1000} s; restart it`,
+      `the engine at ${describeEndpoint(this.endpoint!)} has not answered for ${MAX_SILENCE_MS / 1000} s; restart it`,
     )
     setTimeout(() => {
       this.silence = undefined

@@ -8,7 +8,7 @@
  */
 import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import type { Agent, AgentStorage } from '../agent.ts'
-import { type Labels, labelOf } from '../labels.ts'
+import { type Labels, labelKeys } from '../labels.ts'
 import { jailOf, makeJail, mountPointOf } from './jail.ts'
 
 /** `plain`: ordinary volumes. `visible`: volumes that the agent mounts too. `own`: a separate file system for each node. */
@@ -42,7 +42,7 @@ export const agentStorage = (
     VolumeOptions: {
       // Only the node's own mount may copy the image's content into the volume.
       NoCopy: true,
-      Labels: { ...labels, [labelOf.member]: node },
+      Labels: { ...labels, [labelKeys.member]: node },
       DriverConfig: { Name: 'local', Options: {} },
     },
   }))

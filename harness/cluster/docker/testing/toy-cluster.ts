@@ -11,7 +11,7 @@ import { succeeds } from '../../../promises.ts'
 import type { ClusterRequest, RunningCluster } from '../../cluster.ts'
 import { dockerCluster } from '../docker.ts'
 import { openEngine } from '../engine.ts'
-import { labelOf } from '../labels.ts'
+import { labelKeys } from '../labels.ts'
 
 export const counting = [
   '$| = 1; print "start\\n"; open(my $data, ">>", "/data/bytes"); $data->autoflush(1);',
@@ -86,7 +86,7 @@ const addressOf = async (cluster: Cluster, node: string, family: 'ipv4' | 'ipv6'
 /** The names of the containers, networks and volumes that a run has left in the engine. */
 export const leftOf = async (runId: string): Promise<readonly string[]> => {
   const engine = openEngine()
-  const filters = JSON.stringify({ label: [`${labelOf.run}=${runId}`] })
+  const filters = JSON.stringify({ label: [`${labelKeys.run}=${runId}`] })
   const [containers, networks, volumes] = await Promise.all([
     engine.listContainers({ all: true, filters }),
     engine.listNetworks({ filters }),

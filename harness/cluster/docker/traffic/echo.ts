@@ -7,12 +7,12 @@ import {
 } from '../../../plugin/capabilities/traffic.ts'
 import { programCommand } from '../programs.ts'
 import type { AgentOf } from './places.ts'
-import { byNode, departureOf, type Ends } from './places.ts'
+import { byNode, departureOf, type Topology } from './places.ts'
 
 /** For a link from the clients, the node sends the request and the answer crosses the link. */
 export const echo = async (
   agentOf: AgentOf,
-  ends: Ends,
+  ends: Topology,
   links: readonly Link[],
   options: EchoOptions,
 ): Promise<readonly Echo[]> => {
@@ -51,7 +51,7 @@ const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
 /** The `InCsumErrors` of all protocols in both IP families, by node. */
 export const badChecksums = async (
   agentOf: AgentOf,
-  { members }: Ends,
+  { members }: Topology,
 ): Promise<Readonly<Record<string, number>>> =>
   Object.fromEntries(
     await Promise.all(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { arrivalOf, byNode, departureOf, type Ends } from './places.ts'
+import { arrivalOf, byNode, departureOf, type Topology } from './places.ts'
 
-const ends: Ends = {
+const ends: Topology = {
   members: ['n1', 'n2'].map((name, n) => ({
     name,
     addresses: { ipv4: `198.18.0.1${n + 1}`, ipv6: undefined },

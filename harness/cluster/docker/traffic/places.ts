@@ -21,7 +21,7 @@ export interface NetworkMember {
 /** The agent on the host of a node. */
 export type AgentOf = (member: NetworkMember) => Agent
 
-export interface Place {
+export interface ShapingPoint {
   readonly link: Link
   /** The node whose network namespace holds the rules for this link. */
   readonly at: NetworkMember
@@ -31,7 +31,7 @@ export interface Place {
   readonly addresses: Addresses
 }
 
-export interface Ends {
+export interface Topology {
   readonly members: readonly NetworkMember[]
   /** The addresses that clients come from. */
   readonly host: Addresses
@@ -40,16 +40,18 @@ export interface Ends {
 }
 
 /** @throws EnvironmentError if both ends of the link are the same, or it names an unknown node */
-export const arrivalOf = (link: Link, ends: Ends): Place =>
+export const arrivalOf = (link: Link, ends: Topology): ShapingPoint =>
   link.to === CLIENTS ? at(link, ends, 'out') : at(link, ends, 'in')
 
 /** The sending end of a link; for a link from the clients, the receiving node. */
-export const departureOf = (link: Link, ends: Ends): Place =>
+export const departureOf = (link: Link, ends: Topology): ShapingPoint =>
   link.from === CLIENTS ? at(link, ends, 'in') : at(link, ends, 'out')
 
 /** Groups places by node, each link once. */
-export const byNode = (places: readonly Place[]): ReadonlyMap<NetworkMember, readonly Place[]> => {
-  const found = new Map<NetworkMember, Place[]>()
+export const byNode = (
+  places: readonly ShapingPoint[],
+): ReadonlyMap<NetworkMember, readonly ShapingPoint[]> => {
+  const found = new Map<NetworkMember, ShapingPoint[]>()
   for (const place of places) {
     const there = found.get(place.at)
     if (there === undefined) found.set(place.at, [place])
@@ -61,9 +63,10 @@ export const byNode = (places: readonly Place[]): ReadonlyMap<NetworkMember, rea
 export const addressesIn = ({ ipv4, ipv6 }: Addresses): readonly string[] =>
   ipv6 === undefined ? [ipv4] : [ipv4, ipv6]
 
-const isSame = (a: Place, b: Place): boolean => a.direction === b.direction && a.peer === b.peer
+const isSame = (a: ShapingPoint, b: ShapingPoint): boolean =>
+  a.direction === b.direction && a.peer === b.peer
 
-const at = (link: Link, { members, host }: Ends, direction: 'in' | 'out'): Place => {
+const at = (link: Link, { members, host }: Topology, direction: 'in' | 'out'): ShapingPoint => {
   const { from, to } = link
   if (from === to) throw new EnvironmentError(`no link leads from ${from} to itself`)
   const [own, peer] = direction === 'in' ? [to, from] : [from, to]

@@ -6,7 +6,7 @@
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
 import { programCommand } from '../programs.ts'
 import type { AgentOf } from './places.ts'
-import { addressesIn, type NetworkMember, type Place } from './places.ts'
+import { addressesIn, type NetworkMember, type ShapingPoint } from './places.ts'
 
 export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
 
@@ -14,7 +14,7 @@ export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 
 export const setQueue = (
   agentOf: AgentOf,
   node: NetworkMember,
-  places: readonly Place[],
+  places: readonly ShapingPoint[],
   queued: Queued,
 ): Promise<string> =>
   command(agentOf, node, `set ${queued.kind} ${valuesOf(queued).join(' ')} ${endsOf(places)}`)
@@ -57,7 +57,7 @@ const valuesOf = (queued: Queued): readonly (string | number)[] => {
   }
 }
 
-const endsOf = (places: readonly Place[]): string =>
+const endsOf = (places: readonly ShapingPoint[]): string =>
   places
     .flatMap(({ direction, addresses }) =>
       addressesIn(addresses).map((address) => `${direction}:${address}`),

@@ -1,18 +1,18 @@
 /** Lists and cuts TCP connections with `ss` at one end. The other end gets a reset. */
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { AgentOf } from './places.ts'
-import { addressesIn, arrivalOf, byNode, type Ends, type Place } from './places.ts'
+import { addressesIn, arrivalOf, byNode, type ShapingPoint, type Topology } from './places.ts'
 
-export const connections = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
+export const connections = (agentOf: AgentOf, ends: Topology, links: readonly Link[]) =>
   ask(agentOf, ends, links, [])
 
 /** Resets the connections on these links, and returns them. */
-export const reset = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
+export const reset = (agentOf: AgentOf, ends: Topology, links: readonly Link[]) =>
   ask(agentOf, ends, links, ['-K'])
 
 const ask = async (
   agentOf: AgentOf,
-  ends: Ends,
+  ends: Topology,
   links: readonly Link[],
   action: readonly string[],
 ): Promise<readonly string[]> => {
@@ -31,7 +31,7 @@ const oneWay = ({ from, to }: Link): Link =>
 
 const options = ['-tnHO', 'state', 'established', 'state', 'close-wait']
 
-const filterOf = (places: readonly Place[]): string =>
+const filterOf = (places: readonly ShapingPoint[]): string =>
   places
     .flatMap(({ addresses }) => [`::ffff:${addresses.ipv4}`, ...addressesIn(addresses)])
     .map((address) => `dst ${address.includes(':') ? `[${address}]` : address}`)

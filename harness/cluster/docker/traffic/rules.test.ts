@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { arrivalOf, type Ends, type Place } from './places.ts'
+import { arrivalOf, type ShapingPoint, type Topology } from './places.ts'
 import { duplicateScript, lossScript, lossTable, parseCounts } from './rules.ts'
 
 const member = (n: number) => ({
@@ -7,11 +7,11 @@ const member = (n: number) => ({
   addresses: { ipv4: `198.18.0.1${n}`, ipv6: n === 3 ? undefined : `fd53::${n}` },
   pid: n,
 })
-const ends: Ends = {
+const ends: Topology = {
   members: [member(1), member(2), member(3)],
   host: { ipv4: '198.18.0.1', ipv6: undefined },
 }
-const place = (from: string, to: string): Place => arrivalOf({ from, to }, ends)
+const place = (from: string, to: string): ShapingPoint => arrivalOf({ from, to }, ends)
 
 describe('lossScript', () => {
   it('drops a percentage of packets in both IP families, and counts seen and dropped packets', () => {

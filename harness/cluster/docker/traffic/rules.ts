@@ -7,7 +7,7 @@
  */
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
 import { deleteTables, parseCounters, passNeighbours, replaceTable } from '../nft.ts'
-import { addressesIn, type NetworkMember, type Place } from './places.ts'
+import { addressesIn, type NetworkMember, type ShapingPoint } from './places.ts'
 
 export const lossTable = 'schism_loss'
 export const duplicateTable = 'schism_duplicate'
@@ -15,7 +15,7 @@ export const duplicateTable = 'schism_duplicate'
 type Loss = Omit<Extract<Shaping, { kind: 'loss' }>, 'kind'>
 
 /** The script that drops packets at a node. */
-export const lossScript = (places: readonly Place[], loss: Loss): string =>
+export const lossScript = (places: readonly ShapingPoint[], loss: Loss): string =>
   replaceTable(
     lossTable,
     hooks.flatMap(({ direction, name }) => [
@@ -48,7 +48,7 @@ const chance = ({ percent, burst = 1 }: Loss): string => {
  * `eth0` only; that of a departing one goes to the same next hop.
  */
 export const duplicateScript = (
-  places: readonly Place[],
+  places: readonly ShapingPoint[],
   at: NetworkMember,
   percent: number,
 ): string =>
@@ -56,7 +56,7 @@ export const duplicateScript = (
     .filter((family) => family === 'ip' || at.addresses.ipv6 !== undefined)
     .map((family) => {
       const self = family === 'ip' ? at.addresses.ipv4 : at.addresses.ipv6
-      const rules = (direction: Place['direction'], to: (address: string) => string) =>
+      const rules = (direction: ShapingPoint['direction'], to: (address: string) => string) =>
         rulesOf(places, direction, ({ match, address, link }) => {
           if (!match.startsWith(`${family} `)) return []
           const met = direction === 'in' ? `iifname "eth0" ${match}` : match
@@ -82,7 +82,7 @@ export const duplicateScript = (
     })
     .join('')
 
-export const deleteDuplicate: string = (['ip', 'ip6'] as const)
+export const deleteDuplicateTablesScript: string = (['ip', 'ip6'] as const)
   .map((family) => deleteTables([duplicateTable], family))
   .join('')
 
@@ -95,8 +95,8 @@ interface RuleParts {
 
 /** The rules for one direction, for every address of every peer. */
 const rulesOf = (
-  places: readonly Place[],
-  direction: Place['direction'],
+  places: readonly ShapingPoint[],
+  direction: ShapingPoint['direction'],
   rules: (parts: RuleParts) => readonly string[],
 ): readonly string[] =>
   places

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { departureOf, type Ends } from './places.ts'
+import { departureOf, type Topology } from './places.ts'
 import { needsClientsDevice, netemArguments, shapeScript } from './shaper.ts'
 
-const ends: Ends = {
+const ends: Topology = {
   members: [
     { name: 'n1', addresses: { ipv4: '198.18.0.11', ipv6: 'fd53::b' }, pid: 1 },
     { name: 'n2', addresses: { ipv4: '198.18.0.12', ipv6: 'fd53::c' }, pid: 2 },

@@ -7,7 +7,7 @@
  * The tests in this folder also run on kernels without netem. There they only check that `tc` parses its arguments.
  */
 import type { Shaping } from '../../../plugin/capabilities/traffic.ts'
-import { addressesIn, type Place } from './places.ts'
+import { addressesIn, type ShapingPoint } from './places.ts'
 
 /** The shaping to apply to one link. */
 export interface LinkShape {
@@ -18,7 +18,7 @@ export interface LinkShape {
 }
 
 export interface ShapedLink {
-  readonly place: Place
+  readonly place: ShapingPoint
   readonly shape: LinkShape
 }
 
@@ -73,7 +73,7 @@ const tree = (device: string, links: readonly ShapedLink[], side: 'src' | 'dst')
 const branch = (
   device: string,
   id: string,
-  { addresses }: Place,
+  { addresses }: ShapingPoint,
   shape: LinkShape,
   side: 'src' | 'dst',
 ): readonly string[] => {
@@ -99,7 +99,7 @@ const branch = (
   ]
 }
 
-const redirects = ({ addresses }: Place): readonly string[] =>
+const redirects = ({ addresses }: ShapingPoint): readonly string[] =>
   addressesIn(addresses).map((address) =>
     match(
       `filter add dev ${nodeDevice} ingress`,

@@ -8,11 +8,11 @@ import { runCommand } from '../channel.ts'
 import { dockerCluster } from '../docker.ts'
 import { openEngine } from '../engine.ts'
 import { answers, leftOf, measured, toyRequest } from '../testing/toy-cluster.ts'
-import { departureOf, type Ends } from './places.ts'
+import { departureOf, type Topology } from './places.ts'
 import { type LinkShape, shapeScript } from './shaper.ts'
 
 /** Fake nodes, used only to generate scripts. */
-const ends: Ends = {
+const ends: Topology = {
   members: [1, 2].map((n) => ({
     name: `n${n}`,
     addresses: { ipv4: `198.18.0.1${n}`, ipv6: `fd53::${n}` },

@@ -14,14 +14,14 @@ import {
   arrivalOf,
   byNode,
   departureOf,
-  type Ends,
   type NetworkMember,
-  type Place,
+  type ShapingPoint,
+  type Topology,
 } from './places.ts'
 import { clearQueue, type Queued, queueCounts, setQueue } from './queue.ts'
 import { connections, reset } from './reset.ts'
 import {
-  deleteDuplicate,
+  deleteDuplicateTablesScript,
   duplicateScript,
   duplicateTable,
   lossScript,
@@ -37,7 +37,7 @@ import {
   unshapeScript,
 } from './shaper.ts'
 
-export const nodeTraffic = (agentOf: AgentOf, ends: Ends): Traffic => {
+export const nodeTraffic = (agentOf: AgentOf, ends: Topology): Traffic => {
   const rules = shapeByRules(agentOf, ends)
   const queues = shapeByQueue(agentOf, ends)
   const disciplines = shapeByDisciplines(agentOf, ends)
@@ -73,9 +73,9 @@ const hasNetem = (agents: readonly Agent[]): Promise<boolean> => {
 
 /** Runs `work` on all nodes concurrently, passing the links that are shaped at each node (possibly none). */
 const onEach = async (
-  { members }: Ends,
-  places: readonly Place[],
-  work: (member: NetworkMember, there: readonly Place[]) => Promise<unknown>,
+  { members }: Topology,
+  places: readonly ShapingPoint[],
+  work: (member: NetworkMember, there: readonly ShapingPoint[]) => Promise<unknown>,
 ): Promise<void> => {
   const there = byNode(places)
   await Promise.all(members.map((member) => work(member, there.get(member) ?? [])))
@@ -83,12 +83,16 @@ const onEach = async (
 
 type Ruled = Extract<Shaping, { kind: 'loss' | 'duplicate' }>
 
-const shapeByRules = (agentOf: AgentOf, ends: Ends) => {
+const shapeByRules = (agentOf: AgentOf, ends: Topology) => {
   const load = (member: NetworkMember, script: string): Promise<string> =>
     agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
   const removal = (kind: Ruled['kind']): string =>
-    kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicate
-  const scriptOf = (shaping: Ruled, member: NetworkMember, there: readonly Place[]): string => {
+    kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicateTablesScript
+  const scriptOf = (
+    shaping: Ruled,
+    member: NetworkMember,
+    there: readonly ShapingPoint[],
+  ): string => {
     if (there.length === 0) return removal(shaping.kind)
     return shaping.kind === 'loss'
       ? lossScript(there, shaping)
@@ -110,16 +114,16 @@ const shapeByRules = (agentOf: AgentOf, ends: Ends) => {
   }
 }
 
-const arrivalsOf = (links: readonly Link[], ends: Ends): readonly Place[] =>
+const arrivalsOf = (links: readonly Link[], ends: Topology): readonly ShapingPoint[] =>
   links.map((link) => arrivalOf(link, ends))
 
 /** Returns a function that serializes work per node. */
-const oneAtATimeOn = ({ members }: Ends) => {
+const oneAtATimeOn = ({ members }: Topology) => {
   const turns = new Map(members.map((member) => [member, oneAtATime()]))
   return <T>(member: NetworkMember, work: () => Promise<T>): Promise<T> => turns.get(member)!(work)
 }
 
-const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
+const shapeByQueue = (agentOf: AgentOf, ends: Topology) => {
   const inTurn = oneAtATimeOn(ends)
   // Each partition clears "hold" several times, which would take longer than all its other work, so redundant clears are
   // skipped. An earlier process may have set any kind, so a kind is known to be absent only after this process has cleared
@@ -131,7 +135,7 @@ const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
       await clearQueue(agentOf, member, kind)
       cleared.add(`${member.name} ${kind}`)
     })
-  const set = (queued: Queued, member: NetworkMember, there: readonly Place[]) =>
+  const set = (queued: Queued, member: NetworkMember, there: readonly ShapingPoint[]) =>
     inTurn(member, () => {
       cleared.delete(`${member.name} ${queued.kind}`)
       return setQueue(agentOf, member, there, queued)
@@ -161,7 +165,7 @@ const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
 }
 
 /** Every link that can be shaped at this node. */
-const linksAt = (member: NetworkMember, ends: Ends): readonly Place[] => {
+const linksAt = (member: NetworkMember, ends: Topology): readonly ShapingPoint[] => {
   const peers = ends.members.filter((peer) => peer !== member).map(({ name }) => name)
   return [
     ...[...peers, 'clients'].map((from) => arrivalOf({ from, to: member.name }, ends)),
@@ -172,11 +176,11 @@ const linksAt = (member: NetworkMember, ends: Ends): readonly Place[] => {
 type Disciplined = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
 
 /** A node has one tree of disciplines for all kinds, so this remembers which are set. */
-const shapeByDisciplines = (agentOf: AgentOf, ends: Ends) => {
+const shapeByDisciplines = (agentOf: AgentOf, ends: Topology) => {
   const inTurn = oneAtATimeOn(ends)
-  const shapings = new Map<string, { places: readonly Place[]; shaping: Disciplined }>()
+  const shapings = new Map<string, { places: readonly ShapingPoint[]; shaping: Disciplined }>()
   const shapesAt = (member: NetworkMember): readonly ShapedLink[] => {
-    const links = new Map<string, { place: Place; shape: LinkShape }>()
+    const links = new Map<string, { place: ShapingPoint; shape: LinkShape }>()
     for (const { places, shaping } of shapings.values())
       for (const place of byNode(places).get(member) ?? []) {
         const key = `${place.direction} ${place.peer}`
@@ -195,7 +199,7 @@ const shapeByDisciplines = (agentOf: AgentOf, ends: Ends) => {
     const command = `${unshapeScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`
     return agentOf(member).runIn(member.pid, ['sh', '-c', command], shapeScript(links))
   }
-  const rebuildAt = async (places: readonly Place[]): Promise<void> => {
+  const rebuildAt = async (places: readonly ShapingPoint[]): Promise<void> => {
     const members = [...byNode(places).keys()]
     await Promise.all(members.map((member) => inTurn(member, () => rebuild(member))))
   }
@@ -215,5 +219,5 @@ const shapeByDisciplines = (agentOf: AgentOf, ends: Ends) => {
   }
 }
 
-const linksOfAll = (ends: Ends): readonly Place[] =>
+const linksOfAll = (ends: Topology): readonly ShapingPoint[] =>
   ends.members.flatMap((member) => linksAt(member, ends).filter(({ at }) => at === member))

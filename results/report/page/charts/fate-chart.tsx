@@ -1,7 +1,7 @@
 /** Charts element fates (ok, late, unknown, lost) by time of add, as stacked areas. */
 import type uPlot from 'uplot'
 import type { Fate, FatePlot } from '../../fates.ts'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import { colour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
 import { type ChartContext, fromZero, lineStyle } from './line-chart.tsx'
@@ -31,12 +31,12 @@ interface FateChartProps extends ChartContext {
 
 export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => {
   const options = (place: HTMLElement): uPlot.Options => ({
-    ...timeOptions(place, timeline, { format: count, scale: fromZero, height }),
+    ...timeOptions(place, timeline, { format: formatCount, scale: fromZero, height }),
     series: [{}, ...groups.toReversed().map(areaStyle)],
   })
   const legend = groups.flatMap(({ name, fates: some }) => {
     const total = some.reduce((sum, fate) => sum + fates.totals[fate], 0)
-    return total === 0 ? [] : [{ name, text: `${name} ${count(total)}` }]
+    return total === 0 ? [] : [{ name, text: `${name} ${formatCount(total)}` }]
   })
   return (
     <TimeChart

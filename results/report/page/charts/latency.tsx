@@ -4,12 +4,18 @@
  */
 import type uPlot from 'uplot'
 import type { Operations } from '../../operations/operations.ts'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import { addShape, colour } from '../canvas.ts'
-import { Legend, OUTCOMES, type Outcome, Sign } from '../elements.tsx'
+import { Legend, OUTCOMES, type Outcome, OutcomeIcon } from '../elements.tsx'
 import type { ChartContext } from './line-chart.tsx'
 import { timeOptions } from './plot.ts'
-import { latencyMs, matchesKind, type OperationsOfKind, outcomeOf, placesIn } from './series.ts'
+import {
+  findRowsInWindow,
+  latencyMs,
+  matchesKind,
+  type OperationsOfKind,
+  outcomeOf,
+} from './series.ts'
 import { TimeChart } from './time-chart.tsx'
 
 /** `0.5 ms`, `20 ms`, `3 s`. */
@@ -45,7 +51,7 @@ export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => 
     }
   }
   const totals = countOutcomes(shown)
-  const texts = OUTCOMES.map((outcome) => `${outcome} ${count(totals[outcome])}`)
+  const texts = OUTCOMES.map((outcome) => `${outcome} ${formatCount(totals[outcome])}`)
   return (
     <TimeChart
       id="latency"
@@ -59,7 +65,9 @@ export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => 
         [null, null],
       ]}
     >
-      <Legend entries={OUTCOMES.map((outcome, at) => [<Sign outcome={outcome} />, texts[at]])} />
+      <Legend
+        entries={OUTCOMES.map((outcome, at) => [<OutcomeIcon outcome={outcome} />, texts[at]])}
+      />
     </TimeChart>
   )
 }
@@ -101,7 +109,7 @@ const addPoints = (plot: uPlot, shown: OperationsOfKind, outcome: Outcome): void
   const steepness = height / Math.log(high / low)
   const [across, down] = [Math.ceil(width) + 1, Math.ceil(height) + 1]
   const taken = new Uint8Array(across * down)
-  const [start, end] = placesIn(columns, { from: min * 1e9, to: max * 1e9 })
+  const [start, end] = findRowsInWindow(columns, { from: min * 1e9, to: max * 1e9 })
   for (let place = start; place < end; place++) {
     if (outcomeOf(columns, place) !== outcome || !matchesKind(shown, place)) continue
     const x = (columns.from[place]! / 1e9 - min) * scale

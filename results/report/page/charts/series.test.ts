@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import type { Operations } from '../../operations/operations.ts'
 import { operationsOf } from '../../testing/operations.ts'
-import { answered, latencyQuantiles, placesIn, rates, type Series } from './series.ts'
+import { answered, findRowsInWindow, latencyQuantiles, rates, type Series } from './series.ts'
 
 const ms = 1e6
 const all = ({ columns }: Operations, f?: number) => ({ columns, f, endNs })
@@ -129,6 +129,6 @@ test('the operations of a window are those invoked in it, its ends included', ()
     (at) => ({ at, took: 1, end: 'ok', f: 'read' }) as const,
   )
   const { columns } = operationsOf(historyOf(drawn))
-  expect(placesIn(columns, { from: 100 * ms, to: 250 * ms })).toEqual([1, 4])
-  expect(placesIn(columns, { from: 901 * ms, to: 2000 * ms })).toEqual([5, 5])
+  expect(findRowsInWindow(columns, { from: 100 * ms, to: 250 * ms })).toEqual([1, 4])
+  expect(findRowsInWindow(columns, { from: 901 * ms, to: 2000 * ms })).toEqual([5, 5])
 })

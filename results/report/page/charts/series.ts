@@ -53,7 +53,7 @@ class Bins {
   visit(shown: OperationsOfKind, visitor: (place: number, bin: number) => void): void {
     const { first, size, stepS } = this
     const window = { from: first * stepS * 1e9, to: (first + size) * stepS * 1e9 }
-    const [start, end] = placesIn(shown.columns, window)
+    const [start, end] = findRowsInWindow(shown.columns, window)
     for (let place = start; place < end; place++) {
       const bin = this.at(shown.columns.from[place]!)
       if (bin >= 0 && bin < size && matchesKind(shown, place)) visitor(place, bin)
@@ -121,7 +121,7 @@ export const latencyQuantiles = (
 }
 
 /** Returns the rows [first, end) of the operations invoked in a window. O(log operations). */
-export const placesIn = ({ from }: OperationColumns, window: Window): [number, number] => [
+export const findRowsInWindow = ({ from }: OperationColumns, window: Window): [number, number] => [
   lowerBound(from, window.from),
   lowerBound(from, window.to + 1),
 ]

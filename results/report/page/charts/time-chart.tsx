@@ -5,7 +5,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
-import { onLookChange } from '../canvas.ts'
+import { onResizeOrThemeChange } from '../canvas.ts'
 import { moveByKey } from '../keys.ts'
 import type { View, Window } from '../view-state.ts'
 import './time-chart.css'
@@ -106,7 +106,7 @@ const connect = (
       if (isInView) showWindow()
     }),
     view.subscribeSettled(fill),
-    onLookChange(place, () => {
+    onResizeOrThemeChange(place, () => {
       plot.setSize({ width: place.clientWidth, height: plot.height })
       plot.redraw(false)
     }),

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Operations } from '../../operations/operations.ts'
 import type { PageData } from '../../page-data.ts'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import type { Loading, RunData } from '../run-data.ts'
 import type { WorkerMessage, WorkerRequest } from '../worker.ts'
 import { blocksOf } from './attachments.ts'
@@ -34,7 +34,7 @@ const startWorker = (expected: number, hear: (history: History) => void): Worker
   const worker = new Worker(URL.createObjectURL(new Blob([code], { type: 'text/javascript' })))
   const damaged = (read: number, why: string): Loading => ({
     state: 'damaged',
-    missing: `${count(expected - read)} of ${count(expected)} operations cannot be read: ${why}`,
+    missing: `${formatCount(expected - read)} of ${formatCount(expected)} operations cannot be read: ${why}`,
   })
   worker.addEventListener('error', ({ message }) => {
     const why = message || 'the browser does not allow workers'

@@ -1,7 +1,7 @@
 /** The charts panel: latency, throughput and availability, plus clocks, replicas and elements if the run has them. */
 import { useMemo, useState } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
-import { count, line } from '../../text.ts'
+import { formatCount, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
 import { LatencyChart, latencyRange, latencyText } from '../charts/latency.tsx'
 import { type ChartContext, ClockChart, LineChart } from '../charts/line-chart.tsx'
@@ -33,7 +33,7 @@ export const Charts = ({ data: { page, operations, loading }, view }: PanelProps
           title="Elements that the reads of each node returned"
           says="replicas have converged where the lines meet."
           names={replicas.nodes.map(({ name }) => name)}
-          format={count}
+          format={formatCount}
           inputs={[replicas]}
           data={() => ({ x: replicas.x, y: replicas.nodes.map(({ values }) => values) })}
         >
@@ -59,7 +59,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
   const { endNs } = context.timeline
   const [kind, setKind] = useState('')
   const [outcome, setOutcome] = useState<Outcome>('ok')
-  const kinds = useMemo(() => operations.fs.map((f) => line(f, 60)), [operations])
+  const kinds = useMemo(() => operations.fs.map((f) => printableLine(f, 60)), [operations])
   const range = useMemo(() => latencyRange(operations, endNs), [operations, endNs])
   const shown = useMemo(() => {
     const f = kinds.indexOf(kind)
@@ -96,7 +96,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         title="Completions per second"
         says="ok, fail and info."
         names={OUTCOMES}
-        format={count}
+        format={formatCount}
         inputs={[shown]}
         data={(window) => rates(shown, window)}
       />

@@ -1,7 +1,7 @@
 /** Lists the fate of each element and when it was added, acknowledged and read. Wrong and lost elements come first. */
 import './element-fates.css'
 import type { Fate } from '../../fates.ts'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import { Legend, Table } from '../elements.tsx'
 import { OperationButton } from '../proof/operation-button.tsx'
 import type { PanelProps } from '../run-data.ts'
@@ -13,7 +13,9 @@ export const ElementFates = ({ data: { page }, view }: PanelProps) => {
   const time = (s: number | undefined) => (s === undefined ? 'never' : `${s.toFixed(3)} s`)
   return (
     <>
-      <Legend entries={found.map((fate) => ['', `${fateTexts[fate]}: ${count(totals[fate])}`])} />
+      <Legend
+        entries={found.map((fate) => ['', `${fateTexts[fate]}: ${formatCount(totals[fate])}`])}
+      />
       <div class="fates-table">
         <Table
           heads={['element', 'fate', 'add', 'added', 'acknowledged', 'first read', 'last read']}
@@ -31,7 +33,7 @@ export const ElementFates = ({ data: { page }, view }: PanelProps) => {
         />
       </div>
       {rows.length < all ? (
-        <p class="quiet">{`${count(rows.length)} of ${count(all)} elements are listed.`}</p>
+        <p class="quiet">{`${formatCount(rows.length)} of ${formatCount(all)} elements are listed.`}</p>
       ) : null}
     </>
   )

@@ -1,7 +1,7 @@
 /** Lists the errors of fail and info operations. Errors that differ only in numbers or IDs share a row. */
 import type { ErrorGroup } from '../../errors.ts'
-import { count, line, seconds } from '../../text.ts'
-import { Sign, Table } from '../elements.tsx'
+import { formatCount, printableLine, seconds } from '../../text.ts'
+import { OutcomeIcon, Table } from '../elements.tsx'
 import { OperationButton } from '../proof/operation-button.tsx'
 import type { PanelProps } from '../run-data.ts'
 import type { View } from '../view-state.ts'
@@ -15,11 +15,11 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
       rows={page.errors.map((group) => [
         group.f,
         <>
-          <Sign outcome={group.outcome} />
+          <OutcomeIcon outcome={group.outcome} />
           {group.outcome}
         </>,
         <bdi title={group.example}>{group.error}</bdi>,
-        count(group.count),
+        formatCount(group.count),
         ...[group.first, group.last].map((operation) => (
           <OperationButton view={view} {...operation} text={`${seconds(operation.fromNs)} s`} />
         )),
@@ -33,6 +33,6 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
 /** Filters the timeline by the longest fixed part of the group's error message. */
 const showAll = (view: View, { f, outcome, error }: ErrorGroup): void => {
   const [longest = ''] = error.split('…').sort((a, b) => b.length - a.length)
-  const query = line(longest.trim(), 80)
+  const query = printableLine(longest.trim(), 80)
   view.narrow({ f, outcome, ...(query === '' ? {} : { query }) })
 }

@@ -1,7 +1,7 @@
 /** A line of a node's log: its time, the node, and the text as it was printed. */
 import './log-row.css'
 import type { LogLine } from '../../log-excerpt.ts'
-import { counted, seconds } from '../../text.ts'
+import { pluralize, seconds } from '../../text.ts'
 
 interface LogRowProps extends LogLine {
   /** How many of this node's lines were omitted just before this one. */
@@ -13,7 +13,7 @@ interface LogRowProps extends LogLine {
 export const LogRow = ({ node, at, text, trouble, omitted = 0, onTime }: LogRowProps) => (
   <>
     {omitted > 0 ? (
-      <div class="log-mark quiet">{`… ${counted(omitted, 'line')} of ${node} left out`}</div>
+      <div class="log-mark quiet">{`… ${pluralize(omitted, 'line')} of ${node} left out`}</div>
     ) : null}
     <div class={trouble ? 'log-line trouble' : 'log-line'}>
       {at === undefined || onTime === undefined ? (

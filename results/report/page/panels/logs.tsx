@@ -4,7 +4,7 @@
  */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { LogLine } from '../../log-excerpt.ts'
-import { count, counted, seconds } from '../../text.ts'
+import { formatCount, pluralize, seconds } from '../../text.ts'
 import { attachmentText } from '../data/attachments.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
@@ -71,7 +71,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
           onChange={setOnlyTrouble}
         />
         <span class="quiet" aria-live="polite">
-          {counted(rows.filter((row) => 'node' in row).length, 'line')}
+          {pluralize(rows.filter((row) => 'node' in row).length, 'line')}
           {view.showsAll ? '' : ` from ${seconds(window.from, 2)} to ${seconds(window.to, 2)} s`}
         </span>
       </p>
@@ -93,7 +93,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
       </div>
       {left > 0 ? (
         <button type="button" onClick={() => setRowsMax(rowsMax + ROWS)}>
-          {`Show more (${count(left)} left)`}
+          {`Show more (${formatCount(left)} left)`}
         </button>
       ) : null}
       <p class="quiet">
@@ -163,8 +163,8 @@ const describeOmissions = (
 ): string => {
   const omissions = logs.flatMap(({ node, total, unreadBytes }) => {
     const left = total - kept.filter((line) => line.node === node).length
-    const unread = unreadBytes === 0 ? '' : ` and ${counted(unreadBytes, 'byte')} before them`
-    return left === 0 && unreadBytes === 0 ? [] : [`${counted(left, 'line')}${unread} of ${node}`]
+    const unread = unreadBytes === 0 ? '' : ` and ${pluralize(unreadBytes, 'byte')} before them`
+    return left === 0 && unreadBytes === 0 ? [] : [`${pluralize(left, 'line')}${unread} of ${node}`]
   })
   return omissions.length === 0
     ? 'All lines that the nodes printed are here. '

@@ -5,7 +5,7 @@
 import './messages.css'
 import { useEffect, useState } from 'preact/hooks'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../../message-lines.ts'
-import { line, seconds } from '../../text.ts'
+import { printableLine, seconds } from '../../text.ts'
 import { blocksOf } from '../data/attachments.ts'
 import { inflate } from '../data/inflate.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
@@ -150,7 +150,7 @@ const Heads = ({ columns }: { readonly columns: readonly string[] }) => (
     <svg width={columns.length * widthOf(columns)} aria-hidden="true">
       {columns.map((name) => (
         <text key={name} x={xOf(columns, name)} y={13}>
-          {line(name, 8)}
+          {printableLine(name, 8)}
         </text>
       ))}
     </svg>
@@ -181,9 +181,11 @@ const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowPr
       </svg>
       <bdi class="log-text">
         <span class="log-node">
-          {line(to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`)}
+          {printableLine(
+            to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`,
+          )}
         </span>{' '}
-        {line(text, 2000)}
+        {printableLine(text, 2000)}
       </bdi>
     </div>
   )

@@ -14,7 +14,7 @@ import { logExcerpt } from '../../log-excerpt.ts'
 import type { PageInput } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { reportBrowser } from '../../testing/browser.ts'
-import { patience } from '../../testing/chromium.ts'
+import { pollOptions } from '../../testing/chromium.ts'
 import { type Recorded, recordedRun } from '../../testing/recorded-runs.ts'
 
 const opened = reportBrowser()
@@ -38,7 +38,7 @@ const address = (): URLSearchParams => new URLSearchParams(new URL(page.url()).h
 /** Brings a chart into view and waits for its lines. */
 const shown = async (chart: string): Promise<void> => {
   await page.locator(`#${chart}`).scrollIntoViewIfNeeded()
-  await expect.poll(() => pixels(chart, 'ok'), patience).toBeGreaterThan(100)
+  await expect.poll(() => pixels(chart, 'ok'), pollOptions).toBeGreaterThan(100)
 }
 
 /** Counts a chart's pixels that are close to a colour from the style sheet. */
@@ -85,7 +85,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
           const name = await boxOf('#verdict .contradicts .bar-name')
           const right = frame.x + frame.width
           return [cross, name].every((box) => box.x + box.width <= right && box.y < 900)
-        }, patience)
+        }, pollOptions)
         .toBe(true)
       const chart = await boxOf('#verdict #fate-plot')
       expect(chart.y + chart.height).toBeLessThan(900)
@@ -105,7 +105,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     await page.locator('#fate-plot').scrollIntoViewIfNeeded()
     expect(await count('#verdict #fate-plot')).toBe(1)
     expect(await texts('figure:has(#fate-plot) .legend li')).toEqual(['ok 218', 'lost 615'])
-    await expect.poll(() => pixels('fate-plot', 'ok'), patience).toBeGreaterThan(500)
+    await expect.poll(() => pixels('fate-plot', 'ok'), pollOptions).toBeGreaterThan(500)
     expect(await pixels('fate-plot', 'bad')).toBeGreaterThan(500)
     for (const chart of ['latency', 'quantiles', 'rate', 'availability']) await shown(chart)
     expect(await texts('#availability .band')).toEqual(['partition #1\nr1'])
@@ -115,7 +115,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     const [first] = await texts('#fates tbody tr')
     expect(first).toMatch(/^218\t✕ lost\t#\d+\t8\.774 s\t8\.790 s\t\S+ s\t\S+ s$/)
     await page.click('#fates tbody tr:first-child button')
-    await expect.poll(() => address().get('op'), patience).toMatch(/^\d+$/)
+    await expect.poll(() => address().get('op'), pollOptions).toMatch(/^\d+$/)
   })
 
   test('shows node logs on the clock of the run, filtered by text, node and window', async () => {
@@ -124,21 +124,21 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     const lines = () => count('#logs .log-line')
     const all = await lines()
     await page.fill('#logs input[type=search]', '+sdown')
-    await expect.poll(lines, patience).toBeLessThan(all)
+    await expect.poll(lines, pollOptions).toBeLessThan(all)
     const [said] = await texts('#logs .log-line')
     expect(said).toMatch(/^11\.\d{3} s\ns\d\n.*\+sdown/)
     await page.fill('#logs input[type=search]', '')
     await page.selectOption('#logs select', 'r2')
     await expect
-      .poll(() => texts('#logs .log-node'), patience)
+      .poll(() => texts('#logs .log-node'), pollOptions)
       .toEqual(expect.arrayContaining(['r2']))
     expect(new Set(await texts('#logs .log-node'))).toEqual(new Set(['r2']))
     await page.click('#faults tbody button')
     const from = () => Number(address().get('from'))
     // The window starts a fifth of the fault's duration before the fault.
-    await expect.poll(from, patience).toBeCloseTo((await fault()).begun, 1)
+    await expect.poll(from, pollOptions).toBeCloseTo((await fault()).begun, 1)
     const times = async () => (await texts('#logs .log-time')).map(Number.parseFloat)
-    await expect.poll(async () => Math.min(...(await times())) >= from(), patience).toBe(true)
+    await expect.poll(async () => Math.min(...(await times())) >= from(), pollOptions).toBe(true)
     expect(complaints).toEqual([])
   })
 
@@ -175,12 +175,12 @@ describe('the report of a non-linearizable Redis run', () => {
   test('supports the keyboard: Enter on a bar selects its operation and + zooms a chart', async () => {
     await page.focus('#verdict .bar-group')
     await page.keyboard.press('Enter')
-    await expect.poll(() => address().get('op'), patience).toMatch(/^\d+$/)
+    await expect.poll(() => address().get('op'), pollOptions).toMatch(/^\d+$/)
     const outline = await page.evaluate(`getComputedStyle(document.activeElement).outlineStyle`)
     expect(outline).not.toBe('none')
     await page.focus('#rate')
     await page.keyboard.press('+')
-    await expect.poll(() => Number(address().get('from')), patience).toBeGreaterThan(1)
+    await expect.poll(() => Number(address().get('from')), pollOptions).toBeGreaterThan(1)
   })
 })
 
@@ -190,7 +190,7 @@ test('the report of a valid etcd run has no proof, and groups its errors', async
   expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Keeps', 'Found'])
   expect(await count('#proof')).toBe(0)
   await page.locator('#errors button', { hasText: 'Show all' }).first().click()
-  await expect.poll(() => address().get('outcome'), patience).toMatch(/^(fail|info)$/)
+  await expect.poll(() => address().get('outcome'), pollOptions).toMatch(/^(fail|info)$/)
   expect(await texts('#errors tbody tr')).toHaveLength(4)
   expect(complaints).toEqual([])
 })
@@ -213,7 +213,7 @@ test('a transaction cycle is drawn as a graph, with a reason for each edge', asy
     expect.arrayContaining(['strong-read-uncommitted', 'read-committed']),
   )
   await page.locator('.graph .node').nth(1).click()
-  await expect.poll(() => address().get('op'), patience).toBe('0')
+  await expect.poll(() => address().get('op'), pollOptions).toBe('0')
   expect(complaints).toEqual([])
 })
 
@@ -266,8 +266,8 @@ test('hostile responses and log lines are rendered as text in every panel', asyn
       reasons: [{ code: 'infrastructure', message: nasty }],
     },
   })
-  await expect.poll(() => texts('#logs .log-line'), patience).toHaveLength(3)
-  await expect.poll(() => texts('#errors tbody tr'), patience).toHaveLength(1)
+  await expect.poll(() => texts('#logs .log-line'), pollOptions).toHaveLength(3)
+  await expect.poll(() => texts('#errors tbody tr'), pollOptions).toHaveLength(1)
   expect(await count('#fates tbody tr')).toBeGreaterThan(1)
   for (const panel of ['verdict', 'proof', 'logs', 'errors', 'fates', 'facts'])
     expect(await page.textContent(`#${panel}`)).toContain('<img src=x onerror=')

@@ -6,7 +6,7 @@
 import './drawing.css'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Drawing } from '../../drawing.ts'
-import { onLookChange, shorten } from '../canvas.ts'
+import { onResizeOrThemeChange, shorten } from '../canvas.ts'
 import type { View } from '../view-state.ts'
 import { ArrowHeads, EdgeArrow, type Point } from './arrows.tsx'
 import { showOperation } from './operation-button.tsx'
@@ -127,7 +127,7 @@ const useWidth = () => {
       if (now > 0) setWidth(Math.max(LEAST_WIDTH, Math.round(now)))
     }
     measure()
-    return onLookChange(svg.current!, measure)
+    return onResizeOrThemeChange(svg.current!, measure)
   }, [])
   return { svg, width }
 }

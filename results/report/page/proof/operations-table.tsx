@@ -1,6 +1,6 @@
 /** Operations in a table, each with a button that shows it on the timeline. */
-import { type OperationView, operationCells, operationHeads } from '../../proof.ts'
-import { Sign, Table } from '../elements.tsx'
+import { type OperationView, operationCells, operationHeaders } from '../../proof.ts'
+import { OutcomeIcon, Table } from '../elements.tsx'
 import type { View } from '../view-state.ts'
 import { OperationButton } from './operation-button.tsx'
 
@@ -15,13 +15,13 @@ interface OperationsTableProps {
   readonly marked?: readonly number[]
 }
 
-const OUTCOME = operationHeads.indexOf('outcome')
+const OUTCOME = operationHeaders.indexOf('outcome')
 
 export const OperationsTable = (props: OperationsTableProps) => {
   const { operations, digits, view, extra, marked } = props
   return (
     <Table
-      heads={['operation', ...operationHeads.toSpliced(OUTCOME + 1, 0, extra?.name ?? '')]}
+      heads={['operation', ...operationHeaders.toSpliced(OUTCOME + 1, 0, extra?.name ?? '')]}
       rowClass={(row) => (marked?.includes(operations[row]!.index) ? 'marked' : '')}
       rows={operations.map((operation, row) => {
         const cells = operationCells(operation, digits)
@@ -29,7 +29,7 @@ export const OperationsTable = (props: OperationsTableProps) => {
           <OperationButton view={view} {...operation} />,
           ...cells.slice(0, OUTCOME),
           <>
-            <Sign outcome={operation.outcome} />
+            <OutcomeIcon outcome={operation.outcome} />
             <bdi>{cells[OUTCOME]}</bdi>
           </>,
           extra?.texts[row] ?? '',

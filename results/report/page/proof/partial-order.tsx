@@ -1,6 +1,6 @@
 /** Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized. */
 import type { PartialView } from '../../partial-view.ts'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import type { View } from '../view-state.ts'
 import { OperationsTable } from './operations-table.tsx'
 
@@ -17,7 +17,7 @@ export const PartialOrder = ({ partial, view }: PartialOrderProps) => {
       <p>
         {`The operations${key === '' ? '' : ` on key ${key}`} are consistent in this order, up to the last row: ` +
           'that operation fits into no order of the operations that had begun when it completed.'}
-        {before === 0 ? '' : ` ${count(before)} operations come before those shown.`}
+        {before === 0 ? '' : ` ${formatCount(before)} operations come before those shown.`}
       </p>
       <OperationsTable
         operations={[...steps.map(({ operation }) => operation), stuck]}
@@ -32,7 +32,7 @@ export const PartialOrder = ({ partial, view }: PartialOrderProps) => {
       {pending.length === 0 ? null : (
         <details>
           <summary>
-            {`Other operations that had begun by then and are not in the order (${count(pendingTotal)})`}
+            {`Other operations that had begun by then and are not in the order (${formatCount(pendingTotal)})`}
           </summary>
           <OperationsTable operations={pending} digits={3} view={view} />
         </details>

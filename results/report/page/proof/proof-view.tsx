@@ -1,7 +1,7 @@
 /** One proof: the checker's summary, the drawing, the graph of its cycle, its sessions, and its operations. */
 import './proof-view.css'
 import type { PageProof } from '../../page-proofs.ts'
-import { Legend, LineList, OUTCOMES, Sign } from '../elements.tsx'
+import { Legend, LineList, OUTCOMES, OutcomeIcon } from '../elements.tsx'
 import type { View } from '../view-state.ts'
 import { ProofDrawing } from './drawing.tsx'
 import { CycleGraph } from './graph.tsx'
@@ -36,7 +36,7 @@ export const DrawingWithLegend = ({ proof: { drawing }, view }: ProofProps) =>
         class="legend drawing-legend"
         entries={[
           ...OUTCOMES.filter((outcome) => drawing.bars.some((bar) => bar.outcome === outcome)).map(
-            (outcome) => [<Sign outcome={outcome} />, outcome] as const,
+            (outcome) => [<OutcomeIcon outcome={outcome} />, outcome] as const,
           ),
           ...(drawing.before.length === 0
             ? []

@@ -1,6 +1,6 @@
 /** The timeline's text: tooltips, bar labels, and descriptions for screen readers. */
 import { describeFault, type FaultView } from '../../run-events.ts'
-import { duration, line, seconds } from '../../text.ts'
+import { duration, printableLine, seconds } from '../../text.ts'
 import { describeOffset } from './draw-nodes.ts'
 import type { Hit } from './hit.ts'
 import type { NodeRow, Scene } from './scene.ts'
@@ -14,19 +14,19 @@ export const describeHit = (scene: Scene, hit: Hit): readonly string[] => {
 /** `k: write 5`, `read → 7`. */
 export const labelOf = ({ operations }: Scene, place: number): string => {
   const { key, f, input, output, outcome } = operations.facts(place)
-  const value = input === '' || input === 'null' ? '' : ` ${line(input, 60)}`
+  const value = input === '' || input === 'null' ? '' : ` ${printableLine(input, 60)}`
   const isAnswer = outcome === 'ok' && output !== '' && output !== input
-  const answer = isAnswer ? ` → ${line(output, 60)}` : ''
-  return `${key === '' ? '' : `${line(key, 20)}: `}${line(f, 20)}${value}${answer}`
+  const answer = isAnswer ? ` → ${printableLine(output, 60)}` : ''
+  return `${key === '' ? '' : `${printableLine(key, 20)}: `}${printableLine(f, 20)}${value}${answer}`
 }
 
 export const describeOperation = (scene: Scene, place: number): readonly string[] => {
   const { index, outcome, process, node, from, to, error } = scene.operations.facts(place)
   const took = to === undefined ? 'never completed' : `took ${duration((to - from) / 1e6)}`
-  const where = node === '' ? '' : ` on ${line(node, 40)}`
+  const where = node === '' ? '' : ` on ${printableLine(node, 40)}`
   return [
     labelOf(scene, place),
-    `${outcome}${error === '' ? '' : `: ${line(error, 160)}`}`,
+    `${outcome}${error === '' ? '' : `: ${printableLine(error, 160)}`}`,
     `#${index}, process ${process}${where}, at ${seconds(from, 6)} s, ${took}`,
     ...(scene.violations.has(place) ? ['proves a violation'] : []),
   ]

@@ -1,8 +1,8 @@
 /** The details panel for the selected operation or fault. */
 import type { TimelineData } from '../../page-data.ts'
 import type { FaultView } from '../../run-events.ts'
-import { count, duration, line, seconds } from '../../text.ts'
-import { FactList, Sign } from '../elements.tsx'
+import { duration, formatCount, printableLine, seconds } from '../../text.ts'
+import { FactList, OutcomeIcon } from '../elements.tsx'
 import { describeWithEvidence } from './describe.ts'
 import type { Scene } from './scene.ts'
 
@@ -29,8 +29,8 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
   return (
     <section class="selected" aria-label={`Operation ${index}`}>
       <h3>
-        <Sign outcome={outcome} />
-        <bdi>{`#${index} ${line(facts.f, 60)}`}</bdi>
+        <OutcomeIcon outcome={outcome} />
+        <bdi>{`#${index} ${printableLine(facts.f, 60)}`}</bdi>
         {proves.map(({ type }) => (
           <strong class="proves" key={type}>{`proves ${type}`}</strong>
         ))}
@@ -41,11 +41,12 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
         facts={[
           { name: 'outcome', text: to === undefined ? `${outcome}: it never completed` : outcome },
           { name: 'process', text: String(process) },
-          { name: 'node', text: line(facts.node, 60) },
+          { name: 'node', text: printableLine(facts.node, 60) },
           { name: 'invoked', text: `${seconds(from, 9)} s` },
           {
             name: 'completed',
-            text: to === undefined ? 'never' : `${seconds(to, 9)} s, event ${count(completion!)}`,
+            text:
+              to === undefined ? 'never' : `${seconds(to, 9)} s, event ${formatCount(completion!)}`,
           },
           { name: 'took', text: to === undefined ? '' : duration((to - from) / 1e6) },
           ...valueFacts(scene, place, timeline.states),
@@ -85,7 +86,11 @@ const valueFacts = ({ operations }: Scene, place: number, states: TimelineData['
     .filter(([, text]) => text !== '')
     .map(([name, text]) => ({
       name,
-      text: <bdi class={text.length > SHORT ? 'value long' : 'value'}>{line(text, VALUE_MAX)}</bdi>,
+      text: (
+        <bdi class={text.length > SHORT ? 'value long' : 'value'}>
+          {printableLine(text, VALUE_MAX)}
+        </bdi>
+      ),
     }))
 }
 

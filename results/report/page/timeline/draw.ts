@@ -7,7 +7,7 @@ import { drawNode } from './draw-nodes.ts'
 import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, xOf } from './geometry.ts'
 import {
   clipped,
-  drawUprights,
+  drawVerticalLines,
   fitText,
   NAMES_FONT,
   type Pen,
@@ -52,9 +52,9 @@ const drawBackground = (pen: Pen): void => {
   const places = (moments: readonly { readonly timeNs: number }[]) =>
     moments.map(({ timeNs }) => xOf(geometry, timeNs)).filter((x) => x >= GUTTER && x <= width)
   canvas.strokeStyle = palette.leader
-  drawUprights(pen, places(leaderChanges), FAULTS_TOP, [2, 4])
+  drawVerticalLines(pen, places(leaderChanges), FAULTS_TOP, [2, 4])
   canvas.strokeStyle = palette.quiet
-  drawUprights(pen, places(phases), FAULTS_TOP, [2, 4])
+  drawVerticalLines(pen, places(phases), FAULTS_TOP, [2, 4])
 }
 
 /** Draws a fault's band. Its edges are dashed if no evidence shows that it took effect. */
@@ -66,7 +66,7 @@ const drawBand = (pen: Pen, { fromNs, toNs, shown }: FaultView): void => {
   canvas.fillStyle = palette.band
   canvas.fillRect(from, FAULTS_TOP, to - from, geometry.height)
   canvas.strokeStyle = palette['band-edge']
-  drawUprights(pen, [from, to], FAULTS_TOP, shown ? [] : [4, 4])
+  drawVerticalLines(pen, [from, to], FAULTS_TOP, shown ? [] : [4, 4])
 }
 
 /** Outlines an operation. Operations in a proof also get a triangle below, so that colour is not the only cue. */
@@ -93,7 +93,7 @@ const drawSelected = (pen: Pen, place: number): void => {
   const { canvas, geometry, palette } = pen
   canvas.strokeStyle = palette.text
   canvas.globalAlpha = 0.55
-  drawUprights(pen, [box.x, box.x + box.width], geometry.lanesTop)
+  drawVerticalLines(pen, [box.x, box.x + box.width], geometry.lanesTop)
   canvas.globalAlpha = 1
   canvas.lineWidth = 2.5
   canvas.strokeRect(box.x - 2.5, box.y - 2, box.width + 5, box.height + 4)

@@ -4,7 +4,7 @@
  */
 import { useEffect, useRef } from 'preact/hooks'
 import { FAIL, OK } from '../../operations/operations.ts'
-import { onLookChange, palette } from '../canvas.ts'
+import { onResizeOrThemeChange, palette } from '../canvas.ts'
 import type { View, Window } from '../view-state.ts'
 import type { Scene } from './scene.ts'
 
@@ -18,7 +18,7 @@ export const Minimap = ({ scene, view }: { readonly scene: Scene; readonly view:
   const length = whole.to - whole.from
   useEffect(() => {
     const element = canvas.current!
-    return onLookChange(element, () => drawRun(element, scene, whole))
+    return onResizeOrThemeChange(element, () => drawRun(element, scene, whole))
   }, [scene, view])
   useEffect(() => {
     const place = () => {

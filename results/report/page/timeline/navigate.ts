@@ -8,7 +8,7 @@ import type { Scene } from './scene.ts'
 const CLOSE = 300
 
 /** Selects an operation, and moves the window if the operation is not in it or too short to be seen. */
-export const showPlace = (view: View, { columns }: Operations, place: number): void => {
+export const jumpToOperation = (view: View, { columns }: Operations, place: number): void => {
   view.select(columns.index[place])
   const start = columns.from[place]!
   const end = columns.to[place]!
@@ -68,7 +68,7 @@ export const showViolation = (
   const last = Math.max(...places)
   const start = Math.min(...places.map((place) => from[place]!))
   const end = Math.max(...places.map((place) => to[place]!).filter(Number.isFinite), start)
-  if (end - start > TOGETHER_NS) showPlace(view, operations, last)
+  if (end - start > TOGETHER_NS) jumpToOperation(view, operations, last)
   else {
     const margin = Math.max((end - start) / 5, 1e6)
     view.select(index[last]!)

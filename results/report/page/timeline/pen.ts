@@ -40,7 +40,7 @@ export const visibleRows = ({ scene, geometry }: Pen) => {
 }
 
 /** Vertical lines from `top` to the bottom of the picture. */
-export const drawUprights = (
+export const drawVerticalLines = (
   { canvas, geometry }: Pen,
   places: readonly number[],
   top: number,

@@ -3,7 +3,7 @@
  * the window changes, at most once per frame, without re-rendering the rest of the page.
  */
 import { NONE } from '../../operations/operations.ts'
-import { onLookChange, palette } from '../canvas.ts'
+import { onResizeOrThemeChange, palette } from '../canvas.ts'
 import type { View, Window } from '../view-state.ts'
 import { drawTimeline } from './draw.ts'
 import { type Geometry, GUTTER, geometryOf, heights, nsAt, rowTop } from './geometry.ts'
@@ -21,7 +21,7 @@ export interface PictureHost {
   onPick(hit: Hit | undefined): void
 }
 
-export class Picture {
+export class TimelineCanvas {
   private readonly canvas: CanvasRenderingContext2D
   private readonly listeners = new AbortController()
   private readonly leave: readonly (() => void)[]
@@ -37,7 +37,7 @@ export class Picture {
     this.canvas = canvas.getContext('2d', { alpha: false })!
     this.leave = [
       view.subscribe(() => this.redraw()),
-      onLookChange(frame, () => {
+      onResizeOrThemeChange(frame, () => {
         this.colours = palette()
         this.redraw()
       }),

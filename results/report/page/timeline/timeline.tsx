@@ -6,8 +6,8 @@ import './timeline.css'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { NONE, type Operations } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
-import { count, seconds } from '../../text.ts'
-import { Legend, Sign } from '../elements.tsx'
+import { formatCount, seconds } from '../../text.ts'
+import { Legend, OutcomeIcon } from '../elements.tsx'
 import { moveByKey } from '../keys.ts'
 import type { PanelProps, RunData } from '../run-data.ts'
 import { type Filter, useView, type View } from '../view-state.ts'
@@ -16,8 +16,8 @@ import { FaultDetails, OperationDetails } from './details.tsx'
 import { matching } from './filter.ts'
 import { lanesOf } from './lanes.ts'
 import { Minimap } from './minimap.tsx'
-import { firstViolation, nearest, neighbour, showPlace, showViolation } from './navigate.ts'
-import { Picture } from './picture.ts'
+import { firstViolation, jumpToOperation, nearest, neighbour, showViolation } from './navigate.ts'
+import { TimelineCanvas } from './picture.ts'
 import { type Scene, sceneOf } from './scene.ts'
 import { Toolbar } from './toolbar.tsx'
 import { VisibleTable } from './visible-table.tsx'
@@ -69,7 +69,7 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
       selected === NONE ? nearest(scene, (from + to) / 2) : neighbour(scene, selected, by, among)
     if (place === NONE) return
     setFault(undefined)
-    showPlace(view, operations, place)
+    jumpToOperation(view, operations, place)
   }
   const toViolation = () => {
     setFault(undefined)
@@ -81,7 +81,7 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
   }
   useEffect(() => {
     // A link that names an operation but no window shows the operation.
-    if (selected !== NONE && view.showsAll) showPlace(view, operations, selected)
+    if (selected !== NONE && view.showsAll) jumpToOperation(view, operations, selected)
   }, [view, operations])
   return (
     <div class="timeline">
@@ -148,10 +148,10 @@ const TimelineLegend = ({ scene }: { readonly scene: Scene }) => {
   return (
     <Legend
       entries={[
-        [<Sign outcome="ok" />, 'ok: full bar'],
-        [<Sign outcome="fail" />, 'fail: hollow bar, or a mark above a dense lane'],
+        [<OutcomeIcon outcome="ok" />, 'ok: full bar'],
+        [<OutcomeIcon outcome="fail" />, 'fail: hollow bar, or a mark above a dense lane'],
         [
-          <Sign outcome="info" />,
+          <OutcomeIcon outcome="info" />,
           'info: dashed bar with an open end, or a mark below a dense lane',
         ],
         ...swatch('hatched', 'fault', scene.timeline.faults.length > 0),
@@ -187,14 +187,14 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
   const frame = useRef<HTMLDivElement>(null)
   const spacer = useRef<HTMLDivElement>(null)
   const canvas = useRef<HTMLCanvasElement>(null)
-  const picture = useRef<Picture>(undefined)
+  const picture = useRef<TimelineCanvas>(undefined)
   const [tip, setTip] = useState<Tip>()
   const current = useRef({ scene, onPick })
   current.current = { scene, onPick }
   // Layout effects run before the browser paints, so the timeline is drawn before the charts.
   useLayoutEffect(() => {
     frame.current!.tabIndex = 0
-    const made = new Picture({
+    const made = new TimelineCanvas({
       frame: frame.current!,
       spacer: spacer.current!,
       canvas: canvas.current!,
@@ -231,8 +231,8 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
         ref={frame}
         role="application"
         aria-label={
-          `Timeline of ${count(operations.length)} operations of ${count(rows.length)} threads in ` +
-          `${seconds(timeline.endNs, 1)} s, with ${count(timeline.faults.length)} faults. ${KEYS}`
+          `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads in ` +
+          `${seconds(timeline.endNs, 1)} s, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
         onKeyDown={(event) => moveByKey(event, view, keys)}
       >

@@ -1,6 +1,6 @@
 /** The timeline's toolbar: search, filters, zoom, and a button that jumps to the first violation. */
 import { useMemo } from 'preact/hooks'
-import { count } from '../../text.ts'
+import { formatCount } from '../../text.ts'
 import { OUTCOMES, SearchField, Select } from '../elements.tsx'
 import { type Filter, useView, type View } from '../view-state.ts'
 import { keysOf } from './filter.ts'
@@ -25,7 +25,7 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
     view.narrow(value === '' ? others : { ...others, [name]: value })
   }
   const choices = { f: operations.fs, node: operations.nodes, outcome: OUTCOMES }
-  const total = `${count(operations.length)} operations`
+  const total = `${formatCount(operations.length)} operations`
   const buttons: readonly (readonly [name: string, sign: string, action: () => void])[] = [
     ['Previous operation', '‹', () => onStep(-1)],
     ['Next operation', '›', () => onStep(1)],
@@ -82,7 +82,7 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
           />
         ))}
       <span class="quiet" role="status">
-        {matches === undefined ? total : `${count(index.places.length)} of ${total}`}
+        {matches === undefined ? total : `${formatCount(index.places.length)} of ${total}`}
       </span>
       {matches === undefined ? null : (
         <button type="button" onClick={() => view.narrow({})}>

@@ -1,7 +1,7 @@
 /** The operations in the window as a table, for people who cannot see the picture or want to copy from it. */
 import { useState } from 'preact/hooks'
 import type { OperationView } from '../../proof.ts'
-import { count, line, seconds } from '../../text.ts'
+import { formatCount, printableLine, seconds } from '../../text.ts'
 import { OperationsTable } from '../proof/operations-table.tsx'
 import { useSettledWindow, type View } from '../view-state.ts'
 import type { Scene } from './scene.ts'
@@ -19,7 +19,7 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
       onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
     >
       <summary>
-        {`Table of the ${count(total)} operations from ${seconds(window.from)} to ${seconds(window.to)} s`}
+        {`Table of the ${formatCount(total)} operations from ${seconds(window.from)} to ${seconds(window.to)} s`}
       </summary>
       {isOpen ? (
         <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} />
@@ -42,14 +42,14 @@ const firstOperations = (
     .slice(0, ROWS_MAX)
     .map((place) => {
       const { from, to, input, output, f, key, node, error, ...facts } = operations.facts(place)
-      const answer = output === '' || output === input ? '' : ` → ${line(output, 80)}`
+      const answer = output === '' || output === input ? '' : ` → ${printableLine(output, 80)}`
       return {
         ...facts,
-        f: line(f, 40),
-        key: line(key, 40),
-        node: line(node, 40),
-        error: line(error, 80),
-        value: `${line(input, 80)}${answer}`,
+        f: printableLine(f, 40),
+        key: printableLine(key, 40),
+        node: printableLine(node, 40),
+        error: printableLine(error, 80),
+        value: `${printableLine(input, 80)}${answer}`,
         fromNs: from,
         toNs: to,
       }

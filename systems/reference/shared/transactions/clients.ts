@@ -19,7 +19,7 @@ import {
   type SetCall,
 } from '../../../../harness/index.ts'
 import type { Access } from './messages.ts'
-import { type AfterSilence, type Transaction, Transactions } from './transactions.ts'
+import { type CommitTimeoutPolicy, type Transaction, Transactions } from './transactions.ts'
 
 export interface Operation<C extends Call> {
   readonly access: (call: C) => Access
@@ -144,7 +144,7 @@ export const set: Operation<SetCall> = {
 }
 
 export const transactionClients = (
-  afterSilence: (context: ClientContext) => AfterSilence = () => 'ask-again',
+  afterSilence: (context: ClientContext) => CommitTimeoutPolicy = () => 'ask-again',
 ) => {
   const client =
     <C extends Call>({ access, work }: Operation<C>) =>

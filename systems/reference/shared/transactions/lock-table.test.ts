@@ -1,12 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Claim, LockTable, type Mode, type Owner, type Turn } from './lock-table.ts'
+import { type Claim, type LockEffects, LockTable, type Mode, type Owner } from './lock-table.ts'
 
 const older: Owner = { name: 'older', began: 1 }
 const middle: Owner = { name: 'middle', began: 2 }
 const younger: Owner = { name: 'younger', began: 3 }
 const claim = (owner: Owner, lock: string, mode: Mode): Claim => ({ owner, lock, mode })
-const names = ({ granted }: Turn): readonly string[] => granted.map(({ owner }) => owner.name)
+const names = ({ granted }: LockEffects): readonly string[] =>
+  granted.map(({ owner }) => owner.name)
 
 describe('wound-wait', () => {
   test('an older transaction wounds a younger one, which loses all its locks', () => {
@@ -129,7 +130,7 @@ const play = (played: readonly Step[], look: (oracle: Oracle, table: LockTable) 
     oracle.wanted.delete(name)
     oracle.pinned.delete(name)
   }
-  const heed = ({ granted, wounded }: Turn): void => {
+  const heed = ({ granted, wounded }: LockEffects): void => {
     for (const name of wounded) over(name)
     for (const one of granted) {
       const { name } = one.owner

@@ -29,7 +29,7 @@ export interface Claim {
 }
 
 /** The effects of a claim or a release. */
-export interface Turn {
+export interface LockEffects {
   /** Claims that are now granted. */
   readonly granted: readonly Claim[]
   /** Transactions that have lost all their locks, and must not commit. */
@@ -54,7 +54,7 @@ export class LockTable {
   private readonly pinned = new Set<string>()
 
   /** Requests a lock, or upgrades one that the transaction already holds. */
-  claim({ owner, lock: name, mode }: Claim): Turn {
+  claim({ owner, lock: name, mode }: Claim): LockEffects {
     const lock = this.lockNamed(name)
     const held = lock.holders.get(owner.name)?.mode
     const claim = { owner, lock: name, mode: held === undefined ? mode : both(held, mode) }
@@ -97,7 +97,7 @@ export class LockTable {
   }
 
   /** Releases all locks of a transaction, or just the lock `only`. */
-  release(owner: string, only?: string): Turn {
+  release(owner: string, only?: string): LockEffects {
     const freed = only === undefined ? this.forget(owner) : this.drop(owner, only)
     return { granted: freed.flatMap((one) => this.admit(one)), wounded: [], prepared: [] }
   }

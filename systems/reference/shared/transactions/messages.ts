@@ -20,7 +20,7 @@ export type TransactionRequest =
   | { readonly type: 'abort'; readonly transaction: string }
 
 /** The target of a read: some keys, or all rows of a partition. */
-export type Wanted =
+export type ReadTarget =
   | { readonly keys: readonly string[]; readonly partition?: never }
   | { readonly keys?: never; readonly partition: string }
 
@@ -30,7 +30,7 @@ export const partitionOf = (key: string): string => key.split(':', 1)[0]!
 export const isRow = (key: string): boolean => key.includes(':')
 
 /** Whether any of the writes changes the keys or the partition being read. */
-export const affects = (writes: readonly Write[], wanted: Wanted): boolean =>
+export const affects = (writes: readonly Write[], wanted: ReadTarget): boolean =>
   writes.some(([key]) => wanted.keys?.includes(key) ?? partitionOf(key) === wanted.partition)
 
 /** Groups keys by the shard or group that stores them. */

@@ -34,7 +34,7 @@ export interface Transaction {
 export type Work<T> = (transaction: Transaction) => Promise<T>
 
 /** What a client does when its commit gets no answer: ask again, or run the whole transaction again. */
-export type AfterSilence = 'ask-again' | 'run-again'
+export type CommitTimeoutPolicy = 'ask-again' | 'run-again'
 
 /** The transactions of one client, coordinated by its own node. */
 export class Transactions {
@@ -42,7 +42,7 @@ export class Transactions {
 
   constructor(
     private readonly context: ClientContext,
-    private readonly afterSilence: AfterSilence = 'ask-again',
+    private readonly afterSilence: CommitTimeoutPolicy = 'ask-again',
   ) {}
 
   /**

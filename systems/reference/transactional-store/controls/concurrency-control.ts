@@ -1,5 +1,5 @@
 /** How a shard isolates transactions from each other. The default methods take no locks. */
-import type { Wanted } from '../../shared/transactions/messages.ts'
+import type { ReadTarget } from '../../shared/transactions/messages.ts'
 import type { Part, Reader } from '../commands.ts'
 import type { Machine, WrittenVersion } from '../machine.ts'
 
@@ -13,7 +13,7 @@ export abstract class ConcurrencyControl {
   constructor(protected readonly machine: Machine) {}
 
   /** Calls back when a transaction may read. */
-  admitRead(_reader: Reader, _wanted: Wanted, then: Then): void {
+  admitRead(_reader: Reader, _wanted: ReadTarget, then: Then): void {
     then(true)
   }
 

@@ -7,15 +7,15 @@
  * Example: T1 and T2 take snapshots at 3 and 4, and T1 commits x at 5. T2 still reads the old x, and aborts if it also
  * writes x.
  */
-import { affects, type Wanted } from '../../shared/transactions/messages.ts'
-import { extract } from '../../shared/world.ts'
+import { affects, type ReadTarget } from '../../shared/transactions/messages.ts'
+import { removeMatching } from '../../shared/world.ts'
 import type { Reader } from '../commands.ts'
 import type { Validate, WrittenVersion } from '../machine.ts'
 import { ConcurrencyControl, type Then } from './concurrency-control.ts'
 
 interface WaitingRead {
   readonly reader: Reader
-  readonly wanted: Wanted
+  readonly wanted: ReadTarget
   readonly then: Then
 }
 
@@ -25,7 +25,7 @@ export class Multiversion extends ConcurrencyControl {
   /** For seeded bug TX10: transaction → the snapshot that this shard took for it. */
   private readonly ownSnapshots = new Map<string, number>()
 
-  override admitRead(reader: Reader, wanted: Wanted, then: Then): void {
+  override admitRead(reader: Reader, wanted: ReadTarget, then: Then): void {
     this.waiting.push({ reader, wanted, then })
     this.admitWaiting()
   }
@@ -45,7 +45,7 @@ export class Multiversion extends ConcurrencyControl {
   }
 
   private admitWaiting(): void {
-    const ready = extract(
+    const ready = removeMatching(
       this.waiting,
       ({ reader, wanted }) =>
         this.machine.has('TX11') ||

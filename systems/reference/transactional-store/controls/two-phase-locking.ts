@@ -9,13 +9,13 @@
  */
 import {
   type Claim,
+  type LockEffects,
   type LockRequest,
   LockTable,
   locksFor,
-  type Turn,
 } from '../../shared/transactions/lock-table.ts'
-import type { Wanted } from '../../shared/transactions/messages.ts'
-import { extract } from '../../shared/world.ts'
+import type { ReadTarget } from '../../shared/transactions/messages.ts'
+import { removeMatching } from '../../shared/world.ts'
 import type { Part, Reader } from '../commands.ts'
 import type { Machine } from '../machine.ts'
 import { ConcurrencyControl, type Then } from './concurrency-control.ts'
@@ -47,7 +47,7 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     super(machine)
   }
 
-  override admitRead(reader: Reader, wanted: Wanted, then: Then): void {
+  override admitRead(reader: Reader, wanted: ReadTarget, then: Then): void {
     const claims = claimsOf(reader, this.readLocks(wanted))
     this.acquire(reader.transaction, claims, (may) => {
       then(may)
@@ -111,7 +111,7 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     if (claims.length === 0) this.grantWaiting()
   }
 
-  private handleTurn({ wounded, prepared }: Turn): void {
+  private handleTurn({ wounded, prepared }: LockEffects): void {
     for (const transaction of prepared) this.wound(transaction)
     this.abort(wounded)
     this.grantWaiting()
@@ -120,18 +120,18 @@ export class TwoPhaseLocking extends ConcurrencyControl {
   /** Fails the waiting requests of transactions that have lost their locks. */
   private abort(transactions: readonly string[]): void {
     for (const one of transactions) this.active.delete(one)
-    const aborted = extract(this.waiting, ({ owner }) => transactions.includes(owner))
+    const aborted = removeMatching(this.waiting, ({ owner }) => transactions.includes(owner))
     for (const { then } of aborted) then(false)
   }
 
   private grantWaiting(): void {
-    const granted = extract(this.waiting, ({ claims }) =>
+    const granted = removeMatching(this.waiting, ({ claims }) =>
       claims.every(({ owner, lock, mode }) => this.table.holds(owner.name, lock, mode)),
     )
     for (const { then } of granted) then(true)
   }
 
-  private readLocks({ keys, partition }: Wanted): readonly LockRequest[] {
+  private readLocks({ keys, partition }: ReadTarget): readonly LockRequest[] {
     if (keys !== undefined) return locksFor(keys, 'S')
     const { has, versions } = this.machine
     return has('TX6') ? locksFor(versions.rowsOf(partition), 'S') : [[partition, 'S']]
