@@ -32,5 +32,5 @@ test('npm start falls back to a simulation, with a one-line reason, if Docker re
     env: { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_TLS_VERIFY: '', DOCKER_TLS_CERTDIR: '' },
   })
   expect(stdout).toMatch(/^hunt raft --cluster sim [^\n]*$/)
-  expect(stderr).toMatch(/^Simulating [^\n]*: the disk is full$/)
+  expect(stderr).toMatch(/^building schism…\nSimulating [^\n]*: the disk is full$/)
 })
