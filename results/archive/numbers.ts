@@ -33,7 +33,7 @@ export const runNumbers = z.object({
     z.object({
       fault: z.string(),
       planned: count,
-      held: count.describe('whether the fault took effect'),
+      held: count.describe('how many episodes were injected'),
       healed: count,
     }),
   ),

@@ -20,7 +20,7 @@ const count = z.number().int().nonnegative()
 
 export const runRow = z.object({
   id: z.string(),
-  startedAt: z.string().describe("ISO 8601; for a damaged run, the time in the folder's name"),
+  startedAt: z.string().describe('ISO 8601; for a damaged run, when its folder was last changed'),
   system: z.string().describe('empty for a damaged run'),
   systemVersion: z.string(),
   workload: z.string(),
