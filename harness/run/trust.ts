@@ -155,6 +155,7 @@ export const requireTrust = (
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`
   throw new UsageError(
-    `${place}: names code that you have not run in this folder, so nothing was executed${privilegeWarning(all)}. If you trust it, ${advice}`,
+    `${place}: names code that you have not run in this folder, so nothing was executed${privilegeWarning(all)}. ` +
+      `If you trust it, ${advice}`,
   )
 }

@@ -47,7 +47,8 @@ const limitNotes = (notes: readonly Note[]): readonly Note[] => {
 }
 
 const formatCommand = (kind: 'error' | 'warning', { title, message }: Note): string =>
-  `::${kind} title=${escapedProperty(printableLine(title, annotationLimits.title))}::${escaped(printableLine(message, annotationLimits.message))}`
+  `::${kind} title=${escapedProperty(printableLine(title, annotationLimits.title))}::` +
+  `${escaped(printableLine(message, annotationLimits.message))}`
 
 const escaped = (text: string): string =>
   text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')

@@ -43,7 +43,7 @@ export class InternedModel<S, O> {
   }
 
   /**
-   * Like `step`, for models whose state grows, but returns ASTRAY if the new state cannot lead to the value that class
+   * Like `step`, for models whose state grows, but returns CANNOT_REACH_READ if the new state cannot lead to the value that class
    * `read` returned. Most states cannot, and this avoids interning them, which is the expensive part.
    */
   stepToward(state: number, cls: number, read: number): number {

@@ -69,7 +69,7 @@ export const computeLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossib
 interface Pairs {
   readonly insertOf: readonly number[]
   readonly removeOf: readonly number[]
-  /** By operation: its element, or NOBODY. */
+  /** By operation: its element, or NO_OPERATION. */
   readonly nameOf: Int32Array
   /** Set if an element was removed twice: both removals and the element's insertion. */
   readonly twice: readonly number[] | undefined

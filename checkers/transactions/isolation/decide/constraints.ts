@@ -169,7 +169,9 @@ export class Constraints {
     if (level.view !== 'snapshot' && level.view !== 'parallel') return
     const key = this.formatKey(version)
     const sees = (one: number, other: number): Alternative => {
-      const why = `both wrote ${key}, so that one of them had to see the other, and ${transactionName(one)} did not see ${transactionName(other)}`
+      const why =
+        `both wrote ${key}, so that one of them had to see the other, ` +
+        `and ${transactionName(one)} did not see ${transactionName(other)}`
       return {
         ...this.follows(one, other, WW, why),
         assumed: `${transactionName(other)} saw ${transactionName(one)}`,
