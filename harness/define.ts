@@ -47,7 +47,7 @@ export const kindOfDefinition = (found: unknown): DefinitionKind | undefined =>
  *     const { host, port } = nodes[0]!.endpoint(8080)
  *     await fetch(`http://${host}:${port}/health`) // Throws until the node answers.
  *   },
- *   clients: {}, // docs/your-system.md shows a client.
+ *   clients: {}, // docs/tutorials/your-system.md shows a client.
  *   claims: () => ({ set: { model: 'linearizable', says: 'our design document' } }),
  * })
  * assert.equal(web.sizes.default, 1)

@@ -1,7 +1,7 @@
 /**
  * The parameters of a run, each declared once. This table generates the options of `schism test`, `hunt` and `campaign`, the
  * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the table in
- * docs/ci.md. Files have the same limits as the command line.
+ * docs/guides/ci.md. Files have the same limits as the command line.
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */

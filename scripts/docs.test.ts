@@ -8,23 +8,23 @@ test.each(pages)('docs/%s is up to date (update with npx tsx scripts/docs.ts)', 
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
 
-test('docs/checkers.md states whether each checker is complete', async () => {
-  const [section = ''] = COMPLETENESS.exec(readPage('checkers.md')) ?? []
+test('docs/reference/checkers.md states whether each checker is complete', async () => {
+  const [section = ''] = COMPLETENESS.exec(readPage('reference/checkers.md')) ?? []
   const cells = [...section.matchAll(/^\| (`[^|]+) \| \w/gm)].map(([, names]) => names!)
   const rows = cells.flatMap((names) => names.replaceAll('`', '').split(', '))
   expect(rows.toSorted()).toEqual([...(await loadCatalog()).checkers.keys()].toSorted())
 })
 
-test('docs/checkers.md has a row for every checker and model', async () => {
-  const page = readPage('checkers.md').replace(COMPLETENESS, '')
+test('docs/reference/checkers.md has a row for every checker and model', async () => {
+  const page = readPage('reference/checkers.md').replace(COMPLETENESS, '')
   const rows = [...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name!)
   const { checkers, models } = await loadCatalog()
   expect(rows.toSorted()).toEqual([...checkers.keys(), ...models.keys()].toSorted())
 })
 
-test('docs/faults.md has a valid example of a plan for every fault', async () => {
+test('docs/reference/faults.md has a valid example of a plan for every fault', async () => {
   const { faults } = await loadCatalog()
-  const rows = [...readPage('faults.md').matchAll(/^\| `([\w-]+)` \| `(\{.*\})` \|$/gm)]
+  const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w-]+)` \| `(\{.*\})` \|$/gm)]
   expect(rows.map(([, name]) => name).toSorted()).toEqual([...faults.keys()].toSorted())
   for (const [, name, plan] of rows) faults.get(name!)!.schema.parse(JSON.parse(plan!))
 })

@@ -155,13 +155,13 @@ const describeParameters = (): string =>
 
 /** Pages in which only the part between the `<!-- tables -->` markers is generated. */
 const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
-  'plug-ins.md': describePlugIns,
-  'ci.md': describeParameters,
-  'promises.md': describePromises,
-  'faults.md': describeFaults,
-  'schedules.md': describeTemplates,
-  'reference-systems.md': describeReferences,
-  'known-bugs.md': describeKnownBugs,
+  'reference/catalog.md': describePlugIns,
+  'guides/ci.md': describeParameters,
+  'reference/promises.md': describePromises,
+  'reference/faults.md': describeFaults,
+  'guides/schedules.md': describeTemplates,
+  'reference/reference-systems.md': describeReferences,
+  'reference/known-bugs.md': describeKnownBugs,
 }
 
 /** Generates the types that make a misspelled name in `schism.config.ts` a compile error. */
@@ -200,8 +200,8 @@ const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise
   '../harness/plugin/names.ts': typesOfNames,
   '../harness/judge/built-in.ts': listImports,
   '../harness/library/cluster/fault-plans.ts': typesOfPlans,
-  'commands.md': commandsText,
-  'json.md': jsonText,
+  'reference/commands.md': commandsText,
+  'reference/json.md': jsonText,
   'json-schema.json': jsonSchema,
 }
 

@@ -50,7 +50,7 @@ export const typesOfPlans = ({ faults }: Catalog): string =>
     '/** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */',
     "import type { Links, Targets } from './targets.ts'",
     '',
-    '/** The name of each fault, and its settings. `docs/faults.md` explains them. */',
+    '/** The name of each fault, and its settings. `docs/reference/faults.md` explains them. */',
     'export interface FaultPlans {',
     ...[...faults].flatMap(([name, { summary, schema }]) => [
       `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,

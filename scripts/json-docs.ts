@@ -1,6 +1,6 @@
 /**
- * Generates docs/json.md and docs/json-schema.json, which describe the `--json` output of every command, from the same
- * schemas that the tests validate real output against. Also generates docs/commands.md from the commands' help.
+ * Generates docs/reference/json.md and docs/json-schema.json, which describe the `--json` output of every command, from the same
+ * schemas that the tests validate real output against. Also generates docs/reference/commands.md from the commands' help.
  */
 
 import { z } from 'zod'
@@ -55,7 +55,7 @@ export const jsonSchema = (): string => {
   return `${text.replaceAll('__schema0', 'json')}\n`
 }
 
-/** The content of docs/json.md. */
+/** The content of docs/reference/json.md. */
 export const jsonText = (): string => {
   const all = schemas()
   const section = (name: string): string => {
@@ -82,7 +82,7 @@ const INTRODUCTION = [
   'error. `schism convert --json` needs `--output`.',
   '',
   '`version` changes when a field is removed or changes its meaning. New fields can appear at any time, so ignore unknown fields.',
-  '[json-schema.json](json-schema.json) contains the same as a JSON Schema, with one definition per command: `#/$defs/test`,',
+  '[json-schema.json](../json-schema.json) contains the same as a JSON Schema, with one definition per command: `#/$defs/test`,',
   '`#/$defs/hunt`, …',
 ].join('\n')
 
@@ -150,7 +150,7 @@ const typeOf = (schema: Schema): string => {
   return [type ?? 'any JSON'].flat().join(' or ')
 }
 
-/** The content of docs/commands.md. */
+/** The content of docs/reference/commands.md. */
 export const commandsText = async (): Promise<string> => {
   const helps = Object.entries(commands).map(async ([name, load]) => {
     const command = await load()
@@ -169,5 +169,5 @@ const COMMANDS = [
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',
   '  a finding of a campaign (`F1`), or the name of a [known bug](known-bugs.md).',
-  '- [json.md](json.md) describes the output of `--json`, and [running.md](running.md#exit-codes) the exit codes.',
+  '- [json.md](json.md) describes the output of `--json`, and [What a run does](../concepts/runs.md#exit-codes) the exit codes.',
 ].join('\n')

@@ -1,4 +1,4 @@
-/** The generated part of docs/known-bugs.md: every known bug, with the results of its last recorded replay. */
+/** The generated part of docs/reference/known-bugs.md: every known bug, with the results of its last recorded replay. */
 import { join } from 'node:path'
 import {
   describeControl,

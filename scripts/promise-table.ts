@@ -1,4 +1,4 @@
-/** The generated part of docs/promises.md: which promises each workload can check, and at which level. */
+/** The generated part of docs/reference/promises.md: which promises each workload can check, and at which level. */
 import { consistencyModels } from '../checkers/shared/promises.ts'
 import type { Catalog } from '../harness/catalog.ts'
 import { findLevel } from '../harness/judge/promise.ts'

@@ -4,7 +4,7 @@
  *
  *   node scripts/replay-known-bugs.mjs [--runs 1] [--save] [NAME …]
  *
- * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/known-bugs.md.
+ * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/reference/known-bugs.md.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
 /**
- * The generated part of docs/reference-systems.md: every reference system with its claims, options and seeded bugs, and how
+ * The generated part of docs/reference/reference-systems.md: every reference system with its claims, options and seeded bugs, and how
  * fast a hunt found each bug, from the records under corpus/findings/.
  */
 
@@ -82,7 +82,7 @@ export const describeReferences = async (catalog: Catalog): Promise<string> => {
             `[\`${name}\`](#${name}): ${describeSystem(system)}`,
             [...models].join(', '),
             String(Object.keys(bugs).length),
-            `[\`${reading.first}\`](../systems/reference/${name}/${reading.first})`,
+            `[\`${reading.first}\`](../../systems/reference/${name}/${reading.first})`,
           ]
         }),
       ),

@@ -1,4 +1,4 @@
-/** Tests the built-in systems as parts. The test of docs/extending.md runs one in containers. */
+/** Tests the built-in systems as parts. The test of docs/guides/extending.md runs one in containers. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { withParts } from '../harness/index.ts'

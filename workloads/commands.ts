@@ -1,4 +1,4 @@
-/** Runs a fixed sequence of commands from a plan, in the system's own language. See docs/schedules.md. */
+/** Runs a fixed sequence of commands from a plan, in the system's own language. See docs/guides/schedules.md. */
 import { commands } from '../checkers/data-types/commands.ts'
 import { done } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'

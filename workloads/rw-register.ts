@@ -25,7 +25,8 @@ export default defineWorkload({
   options: {
     'version-order': {
       type: 'choice',
-      summary: 'additional assumption that determines the order of writes (docs/transactions.md)',
+      summary:
+        'additional assumption that determines the order of writes (docs/reference/transactions.md)',
       choices: ['reads', ...sources],
       default: 'reads',
     },

@@ -1,4 +1,4 @@
-# A job queue: an HTTP service adds jobs to BullMQ, and two workers run them. docs/applications.md explains the test.
+# A job queue: an HTTP service adds jobs to BullMQ, and two workers run them. docs/guides/applications.md explains the test.
 services:
   redis:
     build: app

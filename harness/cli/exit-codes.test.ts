@@ -1,5 +1,5 @@
 /**
- * Tests the exit codes of docs/running.md: every command that executes runs, locally and through a queue, in every scenario.
+ * Tests the exit codes of docs/concepts/runs.md: every command that executes runs, locally and through a queue, in every scenario.
  * The tested system is a user's file in the simulation. With SCHISM_PROGRAMS=true, as in `npm run nightly`, it is a real
  * program, which takes a quarter of an hour.
  */

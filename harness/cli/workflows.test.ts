@@ -1,5 +1,5 @@
 /**
- * Tests the examples in docs/ci.md: the workflows parse and use only existing inputs and options, the configuration is
+ * Tests the examples in docs/guides/ci.md: the workflows parse and use only existing inputs and options, the configuration is
  * valid, and the action's script passes its inputs to the command.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-workflows-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8')
-const page = textOf('docs/ci.md')
+const page = textOf('docs/guides/ci.md')
 const blocksOf = (language: string): readonly string[] =>
   [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\``, 'gm'))].map(
     ([, text]) => text!,

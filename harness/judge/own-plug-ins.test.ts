@@ -1,4 +1,4 @@
-/** Faults, checkers and templates from a user's files. The test of docs/extending.md covers those in a system's file. */
+/** Faults, checkers and templates from a user's files. The test of docs/guides/extending.md covers those in a system's file. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Runs the examples of docs/library.md in a project of their own, against the built package. */
+/** Runs the examples of docs/guides/library.md in a project of their own, against the built package. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 
 const root = join(import.meta.dirname, '../..')
-const page = readFileSync(join(root, 'docs/library.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/guides/library.md'), 'utf8')
 
 const project = mkdtempSync(join(tmpdir(), 'schism-library-docs-'))
 afterAll(() => rmSync(project, { recursive: true }))

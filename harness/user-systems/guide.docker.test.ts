@@ -1,5 +1,5 @@
 /**
- * Follows docs/your-system.md as a newcomer would, in a fresh folder with only the schism package installed. Writes every
+ * Follows docs/tutorials/your-system.md as a newcomer would, in a fresh folder with only the schism package installed. Writes every
  * file and runs every command that the guide shows, and checks that each command ends as documented.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { readGuide, runGuideStep } from '../testing/guide.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-guide-'))
-const sections = readGuide('your-system.md')
+const sections = readGuide('tutorials/your-system.md')
 
 /** npm's output from installing the packed package. */
 let installed = ''
@@ -51,14 +51,15 @@ describe('the guide to testing your own system', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
   })
 
-  test.each([...sections, ...readGuide('extending.md'), ...readGuide('applications.md')])(
-    '$title',
-    async ({ title, steps }) => {
-      let at = folder
-      for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
-        at = await runGuideStep(step, at)
-    },
-  )
+  test.each([
+    ...sections,
+    ...readGuide('guides/extending.md'),
+    ...readGuide('guides/applications.md'),
+  ])('$title', async ({ title, steps }) => {
+    let at = folder
+    for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
+      at = await runGuideStep(step, at)
+  })
 
   test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>

@@ -246,11 +246,13 @@ describe('the example program in', () => {
   )
 })
 
-test('docs/programs.md works block by block', { timeout: 600_000 }, async () => {
+test('docs/tutorials/maelstrom-programs.md works block by block', {
+  timeout: 600_000,
+}, async () => {
   const folder = join(cwd, 'guide')
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
-  const steps = readGuide('programs.md').flatMap((section) => section.steps)
+  const steps = readGuide('tutorials/maelstrom-programs.md').flatMap((section) => section.steps)
   expect(steps).toHaveLength(7)
   for (const step of steps) await runGuideStep(step, folder)
 })

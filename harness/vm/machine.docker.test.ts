@@ -1,4 +1,4 @@
-/** Replays a stored finding and follows docs/replay.md in a real VM, from an empty cache. Both tests use the same snapshot. */
+/** Replays a stored finding and follows docs/guides/replay.md in a real VM, from an empty cache. Both tests use the same snapshot. */
 import {
   mkdirSync,
   mkdtempSync,
@@ -85,7 +85,7 @@ test('two replays of a stored finding share a new snapshot, and give the same hi
 test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(join(root, 'bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
-  const { steps } = readGuide('replay.md')[0]!
+  const { steps } = readGuide('guides/replay.md')[0]!
   expect(steps).toHaveLength(5)
   for (const step of steps) await runGuideStep(step, folder)
 

@@ -1,5 +1,5 @@
 /**
- * The schema of each command's `--json` output. docs/json.md is generated from these schemas, and a test validates the
+ * The schema of each command's `--json` output. docs/reference/json.md is generated from these schemas, and a test validates the
  * commands' output against them. A document's `version` changes when a field is removed or changes its meaning; new fields
  * may be added at any time. The commands themselves do not load this module.
  */

@@ -1,11 +1,14 @@
-/** The examples in `docs/histories.md` parse in the format that they claim. */
+/** The examples in `docs/reference/history-format.md` parse in the format that they claim. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { formatNames } from './format.ts'
 import { readHistoryFrom } from './read.ts'
 
-const page = readFileSync(join(import.meta.dirname, '../../docs/histories.md'), 'utf8')
+const page = readFileSync(
+  join(import.meta.dirname, '../../docs/reference/history-format.md'),
+  'utf8',
+)
 const examples = [...page.matchAll(/```(edn|json)\n([\s\S]*?)```/g)].map(
   ([, format, text]) => [format!, text!] as const,
 )

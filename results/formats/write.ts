@@ -1,6 +1,6 @@
 /**
  * Writes histories as JSON lines, or as Jepsen's EDN for Knossos, Elle and similar tools. Reading the output gives the same
- * history, with two exceptions (see `docs/histories.md`): nemesis events lose their key in EDN, and the reader needs the
+ * history, with two exceptions (see `docs/reference/history-format.md`): nemesis events lose their key in EDN, and the reader needs the
  * option `independent` if the values alone do not reveal the keys.
  */
 import {

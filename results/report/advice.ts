@@ -76,7 +76,7 @@ const advice: AdviceTable = {
   'run-lost': RUN_AGAIN,
   usage: undefined,
   'malformed-input':
-    'The input is not a history that schism can read. docs/histories.md lists the formats.',
+    'The input is not a history that schism can read. docs/reference/history-format.md lists the formats.',
   bug: 'This is a bug in schism. Please report it, with the command and this output.',
   interrupted: 'The run was stopped early. The verdict covers what was recorded until then.',
 }

@@ -1,4 +1,7 @@
-/** Checks what docs/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers their seeded bugs. */
+/**
+ * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers
+ * their seeded bugs.
+ */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { fileContentsWith } from '../../checkers/data-types/file-contents.ts'

@@ -304,7 +304,7 @@ const same: readonly Situation[] = [
   ],
 ]
 
-/** docs/checkers.md gives the reasons. */
+/** docs/reference/checkers.md gives the reasons. */
 const different: readonly Situation[] = [
   ['nothing is sent', 'unknown', [join(1, 'assign', ['x'])]],
   ['the last message is never polled', 'unknown', [send(1, 'x0=a x1=b'), poll(2, 'x0=a')]],

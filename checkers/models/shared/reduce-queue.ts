@@ -9,7 +9,7 @@
  * because the only removal that can come next returned b.
  *
  * With removals of unknown outcome or removals that found nothing, the greedy match may be wrong. Any order found is still
- * valid, but finding none proves nothing. docs/algorithms.md has the proof.
+ * valid, but finding none proves nothing. docs/concepts/algorithms.md has the proof.
  */
 import type { Model, Part, Primitive, Reduced } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'

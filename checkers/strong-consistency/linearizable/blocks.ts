@@ -11,7 +11,7 @@
  *
  * Cost: linear in the length of the history.
  * Source: Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 1997), extended with compare-and-set.
- * docs/algorithms.md has the proof.
+ * docs/concepts/algorithms.md has the proof.
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'

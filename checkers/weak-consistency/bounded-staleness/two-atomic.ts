@@ -4,7 +4,7 @@
  * The algorithm is limited backtracking (LBT), which builds the order of the writes from last to first. It tries each write
  * that could be last. The reads invoked after that write was done may return at most one other unplaced value, whose write
  * must then come directly before it, and so on. A contradiction undoes only this chain. A chain that ends without one is
- * final; docs/algorithms.md explains why.
+ * final; docs/concepts/algorithms.md explains why.
  *
  * Example: write 1, write 2 and a read of 1, one after another, are 2-atomic: the read forces write 1 directly before write
  * 2. With a write 3 before the read, write 1 would have to come directly before write 3, which real time forbids.

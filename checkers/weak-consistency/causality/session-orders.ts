@@ -5,7 +5,7 @@
  *
  * If a write w precedes a read that returned another write w' of the same key, then w must also precede w'. Such constraints
  * are added in rounds until a fixed point is reached (the relation HB of Bouajjani et al., POPL 2017, section 5). An order
- * exists exactly when the result has no cycle and no write precedes a read of its key's initial value; docs/algorithms.md
+ * exists exactly when the result has no cycle and no write precedes a read of its key's initial value; docs/concepts/algorithms.md
  * has the proof.
  *
  * Example: A writes x = 1. B writes x = 2, reads 1, then reads 2. B's first read puts 2 before 1, and its second read puts 1

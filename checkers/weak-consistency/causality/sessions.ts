@@ -4,7 +4,7 @@
  *
  * If several operations wrote the value that a read returned, the read is dropped. A violation among the remaining
  * operations is still a real violation; if there is none, the verdict is unknown. An indeterminate operation is included if
- * an operation that took effect observed its value (docs/algorithms.md explains why).
+ * an operation that took effect observed its value (docs/concepts/algorithms.md explains why).
  */
 
 import { INFO, INVOKE, NONE } from '../../core/history/history.ts'

@@ -1,4 +1,4 @@
-/** `schism/check`: records calls and checks their history, in Node or in a browser. See `docs/library.md`. */
+/** `schism/check`: records calls and checks their history, in Node or in a browser. See `docs/guides/library.md`. */
 export type { Anomaly } from '../../../checkers/core/checker.ts'
 export type { Model, ModelCall, Step } from '../../judge/own-model.ts'
 export type { ModelName } from '../../plugin/names.ts'

@@ -17,7 +17,7 @@ import type { ModelName } from '../../plugin/names.ts'
 import { suggestion } from '../../suggestion.ts'
 import { type AnonymousCallPolicy, type Recording, readHistory } from './read-history.ts'
 
-/** `docs/checkers.md` and `docs/transactions.md` list all levels. */
+/** `docs/reference/checkers.md` and `docs/reference/transactions.md` list all levels. */
 export type Level = ConsistencyModel | IsolationLevel | 'all' | (string & {})
 
 /** The options of `schism check`. */

@@ -84,7 +84,7 @@ const connects = async (cluster: TestCluster, node: string): Promise<boolean> =>
 }
 
 test('the example in the docs shows that a Redis failover loses a write', async () => {
-  const { file, text } = readGuide('library-clusters.md')[0]!.steps[0]!
+  const { file, text } = readGuide('guides/library-clusters.md')[0]!.steps[0]!
   expect(text.trim().split('\n').length).toBeLessThanOrEqual(30)
   const job = `example-${process.pid}`
   const result = await run(write(file!, text), job, ['--import', import.meta.resolve('tsx')])

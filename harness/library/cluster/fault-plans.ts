@@ -1,7 +1,7 @@
 /** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */
 import type { Links, Targets } from './targets.ts'
 
-/** The name of each fault, and its settings. `docs/faults.md` explains them. */
+/** The name of each fault, and its settings. `docs/reference/faults.md` explains them. */
 export interface FaultPlans {
   /** Limits the bandwidth between nodes. */
   readonly bandwidth: {

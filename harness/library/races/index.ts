@@ -1,4 +1,4 @@
-/** `schism/races`: finds races in asynchronous code. See `docs/library.md`. */
+/** `schism/races`: finds races in asynchronous code. See `docs/guides/library.md`. */
 export type { Scheduler } from './execute.ts'
 export type { Program, ProgramCall } from './program.ts'
 export {

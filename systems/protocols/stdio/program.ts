@@ -1,6 +1,6 @@
 /**
  * A client program in any language. Each client is a process that reads requests from its standard input and writes answers to
- * its standard output, one JSON object per line (docs/stdio-client.md). If it breaks these rules, the error contains what it
+ * its standard output, one JSON object per line (docs/guides/stdio-client.md). If it breaks these rules, the error contains what it
  * printed to standard error.
  */
 import { execa } from 'execa'

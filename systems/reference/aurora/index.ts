@@ -79,7 +79,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim, 'multi-register': claim }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Verbitski et al., "Amazon Aurora", 2017',
   first: 'writer.ts',

@@ -73,7 +73,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'van Renesse and Schneider, "Chain Replication", 2004',
   first: 'server.ts',

@@ -44,7 +44,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ crdt: { model: 'eventual', says } }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Almeida et al., "Delta State Replicated Data Types", 2018',
   first: 'types.ts',

@@ -92,7 +92,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ 'read-write': strict, set: sloppy, 'removable-set': withRemoves }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'DeCandia et al., "Dynamo", 2007',
   first: 'coordinator.ts',

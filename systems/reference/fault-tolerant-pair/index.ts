@@ -51,7 +51,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim, lock: claim }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper:
     'Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010',

@@ -41,7 +41,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ directory: claim, 'read-write': claim }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Thekkath et al., "Frangipani", 1997',
   first: 'cache.ts',

@@ -40,7 +40,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: (options) => ({ file: isStrict(options) ? strict : paper }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Ghemawat et al., "The Google File System", 2003',
   first: 'client.ts',

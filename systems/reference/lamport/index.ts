@@ -40,7 +40,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: store, set: store, lock }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Lamport, "Time, Clocks, and the Ordering of Events", 1978',
   first: 'node.ts',

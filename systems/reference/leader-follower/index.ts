@@ -65,7 +65,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
       : { session: byReads[reads], set: durable, id: durable },
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5',
   first: 'replica.ts',

@@ -91,7 +91,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => claims,
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Gray and Cheriton, "Leases", 1989',
   first: 'leader-lease.ts',

@@ -26,7 +26,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Dean and Ghemawat, "MapReduce", 2004',
   first: 'worker.ts',

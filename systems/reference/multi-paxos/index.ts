@@ -49,7 +49,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Lamport, "Paxos Made Simple", 2001',
   first: 'acceptor.ts',

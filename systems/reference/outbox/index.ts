@@ -33,7 +33,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Richardson, "Microservices Patterns", 2018, section 3.3',
   first: 'service.ts',

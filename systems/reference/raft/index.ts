@@ -72,7 +72,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014',
   first: 'node.ts',

@@ -34,7 +34,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Garcia-Molina and Salem, "Sagas", 1987',
   first: 'coordinator.ts',

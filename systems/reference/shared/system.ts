@@ -73,7 +73,7 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
 ): System => {
   const bug: Option = {
     type: 'choice',
-    summary: 'seeded bug to build in: docs/reference-systems.md',
+    summary: 'seeded bug to build in: docs/reference/reference-systems.md',
     choices: ['none', ...Object.keys(bugs)],
     default: 'none',
   }

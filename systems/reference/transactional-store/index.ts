@@ -87,7 +87,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Gray and Lamport, "Consensus on Transaction Commit", 2006',
   first: 'two-phase-commit.ts',

@@ -53,7 +53,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference-systems.md. */
+/** For docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Hunt et al., "ZooKeeper", 2010; Junqueira et al., "Zab", 2011',
   first: 'server.ts',

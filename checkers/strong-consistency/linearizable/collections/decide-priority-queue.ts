@@ -11,7 +11,7 @@
  *
  * Cost: O(n log n).
  * Source: Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA 2025), but working from the
- * smallest number up. docs/algorithms.md has the proof.
+ * smallest number up. docs/concepts/algorithms.md has the proof.
  */
 import { NEVER } from '../../../shared/part.ts'
 import type { Lifetimes, Suspects } from './lifetimes.ts'

@@ -9,7 +9,7 @@
  * Example: enqueue 1, enqueue 2 and a dequeue of 2 run one after another. 2 overtakes 1.
  *
  * Cost: O(n).
- * Source: Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013); docs/algorithms.md.
+ * Source: Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013); docs/concepts/algorithms.md.
  */
 import { binarySearch } from '../../../shared/sorting.ts'
 import { findFalseEmpty } from './false-empty.ts'

@@ -10,7 +10,7 @@
  * be the bottom element and 2 is pushed too late, so the history is not linearizable.
  *
  * Cost: O(n c log n) with c concurrent pushes.
- * Source: docs/algorithms.md has the proof. Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient Linearizability
+ * Source: docs/concepts/algorithms.md has the proof. Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient Linearizability
  * Monitoring" (PLDI 2025), use similar ideas.
  */
 import { NEVER } from '../../../shared/part.ts'
