@@ -27,6 +27,8 @@ describe('variables of a compose file', () => {
     ['%{EMPTY+other}', 'other'],
     ['%{NONE+other}', ''],
     ['%{A?needed}', 'a'],
+    ['%{A:-%{NONE:?needed}}', 'a'],
+    ['%{NONE:+%{NONE:?needed}}', ''],
     ['%{NONE:-}', ''],
     ['%{NONE:-a:b-c}', 'a:b-c'],
     ['echo "{}"', 'echo "{}"'],
@@ -48,7 +50,7 @@ describe('variables of a compose file', () => {
 
   test('unset variables without a default are reported', () => {
     const unset: string[] = []
-    const value = interpolate(dollars('%NONE %{ALSO} %{A} %{THIRD:-3}'), {
+    const value = interpolate(dollars('%NONE %{ALSO} %{A:-%UNUSED} %{THIRD:-3}'), {
       value: (name) => variables[name],
       unset: (name) => unset.push(name),
     })

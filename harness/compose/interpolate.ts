@@ -58,16 +58,24 @@ const variable = (
     return ['$', at + 1]
   if (name === undefined)
     throw new Error(`${JSON.stringify(text)}: expected \${NAME} or $$ at ${JSON.stringify(rest)}`)
-  const [other, end] = expand(text, at + head!.length, variables, 'braces')
+  // As in a shell, the text after the sign can fail or warn only if it is used.
+  // Unused text is read as if every variable were set.
+  const isUsed = isSet(variables.value(name), sign) === sign.endsWith('+')
+  const inner = isUsed ? variables : { ...variables, value: () => 'set' }
+  const [other, end] = expand(text, at + head!.length, inner, 'braces')
   if (text[end] !== '}') throw new Error(`${JSON.stringify(text)}: \${${name} is not closed`)
   if (sign === '' && other !== '')
     throw new Error(`${JSON.stringify(text)}: unexpected ${JSON.stringify(other)} in \${${name}}`)
   return [chooseValue(name, sign, other, variables), end + 1]
 }
 
+/** After a colon, as in `${NAME:-default}`, an empty variable counts as unset. */
+const isSet = (value: string | undefined, sign: string): value is string =>
+  value !== undefined && (value !== '' || !sign.startsWith(':'))
+
 const chooseValue = (name: string, sign: string, other: string, variables: Variables): string => {
   const value = variables.value(name)
-  const isThere = value !== undefined && (value !== '' || !sign.startsWith(':'))
+  const isThere = isSet(value, sign)
   switch (sign.at(-1)) {
     case '-':
       return isThere ? value : other
