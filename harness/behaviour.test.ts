@@ -69,7 +69,7 @@ const commands = [
   'show nowhere',
   'diff recorded/redis-sentinel-set recorded/redis-sentinel-set',
   'test raft --cluster sim --time-limit 2',
-  'test raft --cluster sim --time-limit 2 --bug RA9 -w set --seed 153',
+  'test raft --cluster sim --plan findings/raft/RA3/plan.json',
   'test raft --cluster sim --time-limit 2 --runs 2',
   'test raft --cluster sim --operation-timeout never',
   'test raft --cluster sim -w no-such-workload',

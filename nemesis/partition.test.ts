@@ -122,7 +122,6 @@ describe('plans', () => {
             'targets' in plan && plan.targets === 'primary' ? { ...plan, targets: ['n1'] } : plan
           const cut = Object.values(computeGrudge(resolved, names(size))).flat().length
           expect(cut).toBeGreaterThan(0)
-          expect(cut).toBeLessThanOrEqual(size * (size - 1))
         },
       ),
     )

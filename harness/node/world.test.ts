@@ -139,7 +139,7 @@ describe('a node in a process of its own', () => {
 })
 
 describe('a client', () => {
-  it('reports a refused connection as a definite failure', async () => {
+  it('reports a refused connection as a definite failure, and connects once the node listens', async () => {
     const port = await freePort()
     const client = await open(port)
     const refused = client.request({ type: 'echo' }, never, 1000)
@@ -148,7 +148,7 @@ describe('a client', () => {
     start([port], 0, echo)
     await expect
       .poll(() => client.request({ type: 'echo' }, never, 1000).catch(String))
-      .toMatchObject({})
+      .toMatchObject({ type: 'echo_ok' })
     await client.close()
   })
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Cluster, QueueCall } from '../../harness/index.ts'
 import { MalformedAnswer } from '../../harness/index.ts'
 import { onQueue } from './queues.ts'
@@ -36,5 +36,21 @@ describe('a dequeue', () => {
   it('reports an empty queue only if no message is unacknowledged', async () => {
     expect(await queueOf([]).perform(dequeue, never)).toBeNull()
     await expect(queueOf([], 2).perform(dequeue, never)).rejects.toThrow('not acknowledged: 2')
+  })
+
+  it('gives up on unacknowledged messages 45 s after the last delivery', async () => {
+    const clock = vi.spyOn(performance, 'now')
+    onTestFinished(() => clock.mockRestore())
+    const texts: string[] = []
+    const { perform } = queueOf(texts, 1)
+    const dequeueAt = (seconds: number) => {
+      clock.mockReturnValue(seconds * 1000)
+      return perform(dequeue, never)
+    }
+    await expect(dequeueAt(0)).rejects.toThrow('not acknowledged')
+    texts.push('7')
+    expect(await dequeueAt(30)).toBe(7)
+    await expect(dequeueAt(50)).rejects.toThrow('not acknowledged')
+    expect(await dequeueAt(96)).toBeNull()
   })
 })
