@@ -10,21 +10,21 @@ import type { DeclaredValues, OptionDeclarations } from './options.ts'
 
 /** A proven violation of the property that was checked. */
 export interface Anomaly {
-  /** The literature's name for it, in kebab-case: `lost`, `stale-read`, `nonlinearizable`, `G1c`. */
+  /** The anomaly's name in the literature: `lost`, `stale-read`, `nonlinearizable`, `G1c`. */
   readonly type: string
-  /** One sentence that a person can verify against the operations named. */
+  /** One sentence that describes the violation. A reader can verify it against the operations in `ops`. */
   readonly summary: string
   /** The proof: the `index` fields of the smallest set of invocations that shows the violation. */
   readonly ops: readonly number[]
   /** The affected elements, up to the first thousand. */
   readonly elements?: readonly (string | number)[]
-  /** If the proof is a cycle of dependencies: its edges, those of the cycle first. */
+  /** The dependency edges, if the proof is a cycle. The edges of the cycle come first, then the edges that justify them. */
   readonly edges?: readonly Edge[]
-  /** If the summary cannot hold the whole proof: its steps, a line each. The lines of a case are indented. */
+  /** The steps of the proof, one per line, if it is too long for the summary. Steps inside a case distinction are indented. */
   readonly reasoning?: readonly string[]
   /** The node that misbehaved, if the anomaly is about one. */
   readonly node?: string
-  /** When it happened, in ns of the history, if no operation shows it: a crash, for example. */
+  /** The time of the anomaly, in ns since the run began. Set for anomalies that involve no operation, such as a crash. */
   readonly time?: number
 }
 
@@ -38,11 +38,12 @@ export interface Edge {
   readonly why: string
 }
 
+/** Named counters and measurements that a checker reports along with its verdict. */
 export type Stats = Readonly<Record<string, number | string>>
 
-/** Why a checker has no verdict. Code reads these, and never the sentence in `reason`. */
+/** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */
 export const unknownCodes = [
-  /** Nothing in the history could have broken the promise: no client ever read, for example. */
+  /** The history could not have shown a violation, for example because no client ever read. */
   'vacuous',
   /** A kind of operation never succeeded. */
   'too-few-operations',
@@ -60,15 +61,16 @@ export const unknownCodes = [
   'not-recovered',
   /** The system failed after faults that it does not claim to survive, such as the loss of most disks. */
   'faults-beyond-tolerance',
-  /** The system failed while the host lacked processor time or memory. */
+  /** The system failed while the host was short of CPU or memory. */
   'starved-host',
-  /** A node was killed, and neither by a fault nor for lack of memory. */
+  /** Something outside the test killed a node: it was neither a fault nor the out-of-memory killer. */
   'killed-from-outside',
   /** The system seemed to fail while the controller had no contact with its containers. */
   'lost-contact',
 ] as const
 export type UnknownCode = (typeof unknownCodes)[number]
 
+/** The result of a check: valid, invalid with at least one anomaly, or unknown with a reason. */
 export type Verdict = {
   readonly stats?: Stats
   /** Remarks that do not change the result, such as "12 write skews, allowed at snapshot isolation". */
@@ -79,7 +81,7 @@ export type Verdict = {
   | {
       readonly valid: 'unknown'
       readonly reason: string
-      /** The kind of reason, for advice and for programs; absent: `undecided`. */
+      /** The machine-readable form of `reason`. If it is absent, the checker simply could not decide. */
       readonly code?: UnknownCode
     }
 )
@@ -91,11 +93,11 @@ export interface Limits {
    * @param bytes the current size of the checker's own tables
    */
   readonly exceeded: (bytes: number) => string | undefined
-  /** The caller ignores the proof of a violation, so the checker need not minimize it. */
+  /** Set if the caller needs only the verdict. The checker may then skip minimizing the proof. */
   readonly isProofUnread?: true
 }
 
-/** Limits that never end a check: for small histories and tests. */
+/** Limits that never stop a check. Use them for small histories and in tests. */
 export const unlimited: Limits = { exceeded: () => undefined }
 
 /**
@@ -137,19 +139,19 @@ export interface IsolationChoice extends InitialValues {
   readonly tolerate?: readonly string[]
 }
 
-/** The options of a checker, and how to make the checker from them. */
+/** Declares a checker's options and builds the checker from their values. */
 export interface Configurable {
   readonly options: OptionDeclarations
   /** Whether `configure` accepts initial values. */
   readonly begins: boolean
   /**
    * Builds the checker with these option values.
-   * @throws NotInModel for an initial value that the objects cannot hold
+   * @throws NotInModel if an initial value is invalid for the data type
    */
   readonly configure: (values: DeclaredValues, initial?: InitialValues) => Checker
 }
 
-/** What a plug-in file in `checkers/` exports by default; its file name is the checker's name. */
+/** The default export of a plug-in file in `checkers/`. The file's name is the checker's name. */
 export interface CheckerPlugin {
   /** One line for `schism list`. */
   readonly summary: string
@@ -168,9 +170,9 @@ export interface CheckerPlugin {
   readonly isolation?: {
     /** All levels (`--consistency`). */
     readonly levels: readonly string[]
-    /** The sources from which it can infer the version order of a key (`--version-order`). */
+    /** The sources from which the checker can infer the version order of a key (`--version-order`). */
     readonly sources: readonly string[]
-    /** The types of anomalies that it knows (`--tolerate`), without `-process` and `-realtime`. */
+    /** The anomaly types that `--tolerate` accepts, without their `-process` and `-realtime` variants. */
     readonly anomalies: readonly string[]
     /**
      * Builds the checker for a level (or an alias of it) and the given version-order sources. Returns undefined for an
@@ -185,6 +187,6 @@ export interface CheckerPlugin {
   }
 }
 
-/** Worst of several verdicts: a violation beats unknown, unknown beats valid. */
+/** Combines verdicts: false if any is false, otherwise unknown if any is unknown, otherwise true. */
 export const worst = (verdicts: readonly Verdict['valid'][]): Verdict['valid'] =>
   verdicts.includes(false) ? false : verdicts.includes('unknown') ? 'unknown' : true

@@ -12,7 +12,7 @@ class Weight {
   constructor(readonly cents: unknown) {}
 }
 
-/** Few leaves, so that many pairs are equal or nearly so. */
+/** Generates values from a few distinct leaves, so that many pairs of values are equal or nearly equal. */
 const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 2, depthSize: 'small' },
@@ -63,7 +63,7 @@ test('values from another realm, as under Jest, equal local values', () => {
   expect(formatValue(foreign)).toBe(formatValue({ at: new Date(1), all: new Map([[1, [2]]]) }))
 })
 
-test('errors differ by class, message and code; hidden content is compared through toJSON', () => {
+test('errors with different classes, messages or codes get different texts, and URLs are compared through toJSON', () => {
   const coded = Object.assign(new Error('a'), { code: 1 })
   const all = [
     new Error('a'),
@@ -91,16 +91,16 @@ const cyclic: unknown[] = []
 cyclic.push(cyclic)
 
 test.each([
-  ['private fields', new Secret(), 'the content of a Secret is hidden'],
+  ['an object with private fields', new Secret(), 'the content of a Secret is hidden'],
   ['a weak map', new WeakMap(), 'the content of a WeakMap is hidden'],
   ['a promise', Promise.resolve(), 'the content of a Promise is hidden'],
   ['a function', () => {}, 'a function cannot be compared'],
-  ['a cycle', cyclic, 'contains itself'],
+  ['a value that contains itself', cyclic, 'contains itself'],
 ])('%s cannot be recorded', (_, one, message) => {
   expect(() => toRecordable({ inner: [one] })).toThrow(message)
 })
 
-test('different dates and maps stay different without toRecordable', () => {
+test('primitive distinguishes different dates and maps, even if they did not pass through toRecordable', () => {
   expect(primitive([new Date(1), 1n])).not.toBe(primitive([new Date(2), 1n]))
   expect(primitive(new Map([[1, 1]]))).not.toBe(primitive(new Map([[2, 2]])))
 })

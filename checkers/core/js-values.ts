@@ -7,7 +7,7 @@
  * Types are detected by their tags and not by `instanceof`, because Jest and iframes give a test its own `Map` and `Date`.
  */
 
-/** A value whose content cannot be seen, such as a function or an object with private fields. */
+/** Thrown for a value that cannot be inspected and compared, such as a function or an object with private fields. */
 export class UncomparableValue extends Error {
   override readonly name = 'UncomparableValue'
 }
@@ -135,15 +135,15 @@ const makeEmpty = (kind: string, value: object): object | undefined => {
   return isPlain(value) || isTransparent(value) ? {} : undefined
 }
 
-/** The values that `JsValue`s stand for, so that a model can get them back. */
+/** Maps each `JsValue` placeholder to a copy of the original value, so that `fromRecordable` can restore it. */
 const originals = new WeakMap<JsValue, unknown>()
 
 /**
- * A snapshot for a history: plain data stays as it is, and everything else becomes a `JsValue`.
+ * Copies a value for recording in a history. JSON data stays as it is, and everything else becomes a `JsValue` placeholder.
  * @throws UncomparableValue
  */
 export const toRecordable = (value: unknown): unknown => {
-  // Refuses cycles and hidden content at any depth.
+  // Called only for its checks: it throws on cycles and on hidden content at any depth.
   formatValue(value)
   return mapPlainData(value, (leaf) => {
     if (isJsValue(leaf)) return leaf
@@ -175,12 +175,15 @@ const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unkno
   return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]))
 }
 
-/** `Array`, `Map`, `Uint8Array`, …; `Object` for plain objects and most classes. */
+/**
+ * Returns an object's built-in type tag, such as `Array`, `Map` or `Uint8Array`. Plain objects and most classes give
+ * `Object`.
+ */
 export const kindOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
 
 const classOf = (value: object): string => value.constructor?.name || kindOf(value)
 
-/** Many subclasses of `Error` do not set their name. */
+/** Returns the error's class name, followed by its `name` if that says more. Many subclasses of `Error` do not set `name`. */
 const errorName = (error: Error): string =>
   ['Error', classOf(error)].includes(error.name)
     ? classOf(error)
@@ -209,7 +212,7 @@ const isTransparent = (value: object): boolean => {
 
 const privateClasses = new WeakMap<object, boolean>()
 
-/** Private fields are invisible to reflection, so this searches the class's source for them, native or transpiled. */
+/** Whether a class has private fields. Reflection cannot see them, so this searches the class's source text. */
 const hasPrivateFields = (type: unknown): boolean => {
   if (typeof type !== 'function') return false
   if (!privateClasses.has(type)) {
@@ -233,7 +236,7 @@ const elementsOf = (binary: Binary): Uint8Array => {
 }
 
 const copyBinary = (binary: Binary): Binary => {
-  // `slice` of a Buffer would share its memory.
+  // Uses the `slice` of `Uint8Array`, because the `slice` of a `Buffer` shares memory instead of copying.
   const elements = Uint8Array.prototype.slice.call(elementsOf(binary))
   if (!ArrayBuffer.isView(binary)) return elements.buffer
   return kindOf(binary) === 'DataView' ? new DataView(elements.buffer) : elements

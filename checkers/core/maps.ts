@@ -1,9 +1,6 @@
 /** Helpers for maps, and union-find. */
 
-/**
- * Looks up a name that comes from input. `table[name]` would also find what every object inherits:
- * `ownValue({}, 'constructor')` is undefined.
- */
+/** Returns `table[name]`, ignoring inherited properties such as `constructor`. Use it for names that come from user input. */
 export const ownValue = <V>(table: Readonly<Record<string, V>>, name: string): V | undefined =>
   Object.hasOwn(table, name) ? table[name] : undefined
 

@@ -7,9 +7,9 @@ import type { Primitive } from './primitive.ts'
 
 export { canonical, isComposite, type Primitive, primitive, show, tag } from './primitive.ts'
 
-/** One operation as the history recorded it, before a model reads it. */
+/** One operation as the history recorded it. `Model.operation` parses it into the model's own operation type. */
 export interface Recorded {
-  /** Lock models need the process, because the owner is part of a lock's state. */
+  /** The process that invoked the operation. Lock models use it as the owner. */
   readonly process: number
   readonly f: string
   readonly key?: Key | undefined
@@ -20,7 +20,7 @@ export interface Recorded {
   readonly result: unknown
   /** Whether the completion has an error. If so, its value says nothing about the object. */
   readonly error: boolean
-  /** When it was invoked and completed, ns. */
+  /** The times of the invocation and of the completion, in ns. */
   readonly from?: number
   readonly to?: number
 }
@@ -33,13 +33,13 @@ export interface Settings {
    */
   readonly initial?: unknown
   /**
-   * What a compare-and-set that failed without an error means. `observe` (the default): the register held a different value.
-   * `drop`: nothing, as in Jepsen.
+   * How to interpret a compare-and-set that failed without an error. With `observe` (the default), it shows that the
+   * register held a different value. With `drop` it is ignored, as in Jepsen.
    */
   readonly failedCas?: 'observe' | 'drop'
 }
 
-/** The settings for reading a register history in columns. See `Settings`. */
+/** The `ModelSettings` of a register model, in the form that `shared/registers/registers.ts` needs. */
 export interface RegisterSettings {
   readonly initial: Primitive
   /** The initial value of a key, if keys have different ones. */
@@ -76,13 +76,13 @@ export interface Model<S = unknown, O = unknown> {
    * different state.
    */
   pure(op: O): boolean
-  /** Two states are equal exactly when their keys are. */
+  /** Returns a primitive that identifies the state: two states are equal exactly when their keys are. */
   stateKey(state: S): Primitive
-  /** Operations with equal keys are the same operation: same effect, same conditions. */
+  /** Returns a primitive that identifies the operation. Operations with equal keys must behave identically in every state. */
   opKey(op: O): Primitive
   /**
-   * Operations in different parts never influence each other, so a history is linearizable exactly
-   * when each of its parts is (Herlihy and Wing's locality). Absent: there is one part.
+   * Returns the key of the independent object that the operation applies to. A history is linearizable exactly when the
+   * subhistory of each object is (Herlihy and Wing's locality). By default, there is one object.
    */
   partition?(op: O, key: Key | undefined): Key | undefined
   /**
@@ -94,16 +94,19 @@ export interface Model<S = unknown, O = unknown> {
    */
   explains?(cause: O, effect: O): boolean
   /**
-   * The group of an operation, if it has one. A group can be removed as a whole: a legal order stays legal without all
-   * operations of the group and without some of the indeterminate operations.
+   * Assigns the operation to a group, such as all operations on one queue element. Minimization drops a group at once, so a
+   * legal order must stay legal when a whole group is removed, possibly along with some indeterminate operations.
    */
   group?(op: O): Primitive | undefined
   /**
-   * The objects within a part that the operation accesses; undefined means all of them. Objects that no operation connects
-   * are independent of each other, and each starts as `init`.
+   * Lists the items that the operation accesses, such as registers or set elements; undefined means all items. Items that no
+   * operation connects are checked separately, each starting from `init`.
    */
   touches?(op: O): readonly Primitive[] | undefined
-  /** For states that grow by appends until they are overwritten. Lets the search look ahead to the next read. */
+  /**
+   * Present if the state grows by appends until it is overwritten. The search uses it to prune states that cannot lead to
+   * the next read.
+   */
   readonly growing?: {
     /** Whether the operation overwrites the state, so that the new state does not depend on the old one. */
     forgets(op: O): boolean
@@ -132,25 +135,26 @@ export interface Model<S = unknown, O = unknown> {
   installed?(op: O): { readonly value: Primitive } | undefined
 }
 
-/** The operations of one object. Operations are numbered in the order of their invocations. */
+/** The operations on one independent object, usually one key. They are numbered in the order of their invocations. */
 export interface Part<O> {
   readonly key: Key | undefined
   readonly ops: readonly O[]
   /** Position of each operation's invocation in the history. */
   readonly start: Int32Array
-  /** Position of its completion, or NEVER (shared/part.ts). */
+  /** Position of each operation's completion in the history, or NEVER if its outcome is unknown. */
   readonly end: Int32Array
-  /** The operations that have an end, sorted by it. */
+  /** The numbers of the completed operations, in completion order. */
   readonly returns: Int32Array
 }
 
-/** A part restated for another model, with a smaller search space. Operations keep their numbers. */
+/** One object's operations, translated for a model with a smaller search space. The operations keep their numbers. */
 export interface Reduced<S = unknown, R = unknown> {
   readonly part: Part<R>
   readonly model: Model<S, R>
   /**
-   * Present if the reduction is inexact: a linearization of it is valid, but finding none proves nothing. Lists the
-   * operations for which it is exact. The part is linearizable only if these are.
+   * Present if the reduction is incomplete: a linearization of the reduced problem is valid, but finding none proves
+   * nothing. Lists the operations for which the reduction is complete. If they alone are not linearizable, the original is
+   * not either.
    */
   readonly certain?: readonly number[]
   /** Converts a legal order of the reduced model into a legal order of the original model. */
@@ -179,10 +183,11 @@ export const configureModel = <S, O>(
   return { ...others, ofKey, ...(registers && { registers: { ...registers, initialOf } }) }
 }
 
+/** Returns the model with the initial state that was configured for this key. */
 export const getObjectModel = <S, O>(model: Model<S, O>, key: Key | undefined): Model<S, O> =>
   model.ofKey?.(key) ?? model
 
-/** An operation that a model cannot read: an `f` it does not have, a value of the wrong shape. */
+/** Thrown when a model cannot parse an operation: its `f` is unknown, or its value has the wrong shape. */
 export class NotInModel extends Error {
   override readonly name = 'NotInModel'
 }

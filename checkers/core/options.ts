@@ -13,7 +13,7 @@ interface Described<Value> {
   readonly drawn?: readonly Value[]
 }
 
-/** Both bounds are allowed values. */
+/** A numeric option with an inclusive range. */
 interface Bounded extends Described<number> {
   readonly min: number
   readonly max: number
@@ -24,7 +24,7 @@ export interface ChoiceOption extends Described<string> {
   readonly choices: readonly string[]
 }
 
-/** The user writes the number without its unit. A count has no unit. */
+/** A numeric option. The user writes a bare number; `unit` only appears in help texts and is omitted for counts. */
 export interface NumberOption extends Bounded {
   readonly type: 'integer' | 'number'
   readonly unit?: string
@@ -41,7 +41,7 @@ export interface SizeOption extends Bounded {
   readonly type: 'size'
 }
 
-/** Any text that is not empty. */
+/** An option that accepts any non-empty string. */
 export interface TextOption extends Described<string> {
   readonly type: 'text'
 }
@@ -62,7 +62,7 @@ export type OptionDeclaration =
 /** Declarations by the name of the option, which is in kebab-case. */
 export type OptionDeclarations = Readonly<Record<string, OptionDeclaration>>
 
-/** What a declaration parses to: one of its choices, a text, a boolean or a number. */
+/** The type of an option's parsed value: one of its choices, a string, a boolean or a number. */
 export type OptionValue<D extends OptionDeclaration = OptionDeclaration> = D extends ChoiceOption
   ? D['choices'][number]
   : D extends TextOption
@@ -80,7 +80,7 @@ export type DeclaredValues<O extends OptionDeclarations = OptionDeclarations> = 
 
 /**
  * Parses the text that a user wrote for an option. Never throws.
- * @returns the value, or a problem such as `expected an integer from 1 to 5`. The caller adds the place and the text.
+ * @returns the value, or a problem such as `expected an integer from 1 to 5`. The caller adds the option's name.
  * @example
  * parseOption({ type: 'duration', summary: 'timeout', unit: 'ms', min: 10, max: 60_000 }, '2s') // { value: 2000 }
  */
@@ -114,7 +114,7 @@ export const isAllowed = <D extends OptionDeclaration>(
   }
 }
 
-/** Says what the user may write, such as `an integer from 0 to 60000 (ms)` or `leader or any`. */
+/** Describes the valid values of an option, such as `an integer from 0 to 60000 (ms)` or `leader or any`. */
 export const describeExpected = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'choice') return declaration.choices.join(' or ')
   if (declaration.type === 'text') return 'a text that is not empty'
@@ -137,7 +137,7 @@ export const formatOption = (declaration: OptionDeclaration, value: OptionValue)
   return formatQuantity(scale(value, declaration.unit === 's' ? 1000 : 1), durationUnits)
 }
 
-/** The default as help texts show it; undefined if the declaration says nothing about it. */
+/** Formats an option's default for help texts. Returns undefined if the option has neither `default` nor `usually`. */
 export const describeDefault = (declaration: OptionDeclaration): string | undefined =>
   declaration.default === undefined
     ? declaration.usually
@@ -149,7 +149,7 @@ interface Unit {
   readonly spellings: RegExp
 }
 
-/** From the largest to the smallest. A number without a unit means seconds. */
+/** Duration units in ms, from the largest to the smallest. A number without a unit means seconds. */
 const durationUnits: readonly Unit[] = [
   { symbol: 'd', factor: 86_400_000, spellings: /^(d|days?)$/i },
   { symbol: 'h', factor: 3_600_000, spellings: /^(h|hrs?|hours?)$/i },
@@ -183,18 +183,18 @@ const parseText = (declaration: OptionDeclaration, text: string): unknown => {
   }
 }
 
-/** NaN for anything but a decimal number. `Number` alone also accepts an empty text, `0x10` and `Infinity`. */
+/** Parses a decimal number, or returns NaN. `Number` alone would also accept an empty string, `0x10` and `Infinity`. */
 const parseNumber = (text: string): number =>
   /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(text) ? Number(text) : Number.NaN
 
-/** A number with a unit, in the smallest of the units; NaN for any other text. */
+/** Parses a number with a unit, such as `5m`, and converts it to the smallest unit. Returns NaN for invalid text. */
 const parseQuantity = (text: string, units: readonly Unit[]): number => {
   const [, number = '', spelling = ''] = /^(\S*[\d.]) ?([a-z]*)$/i.exec(text) ?? []
   const unit = units.find(({ spellings }) => spellings.test(spelling))
   return parseNumber(number) * (unit?.factor ?? Number.NaN)
 }
 
-/** Uses the largest unit of which the amount is a multiple. */
+/** Formats an amount in the largest unit that divides it evenly: 120,000 ms becomes `2m`. */
 const formatQuantity = (amount: number, units: readonly Unit[]): string => {
   const unit =
     units.find(({ factor }) => amount >= factor && amount % factor === 0) ?? units.at(-1)!

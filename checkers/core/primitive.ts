@@ -49,6 +49,6 @@ const showComposite = (text: string): string => {
   return isJsValue(parsed) ? parsed.$js : text
 }
 
-/** Part of an `opKey`: distinct primitives give distinct texts. */
+/** Formats a primitive for use in a `Model.opKey`. Strings are quoted, so that 1 and "1" give different texts. */
 export const tag = (value: Primitive): string =>
   typeof value === 'string' ? JSON.stringify(value) : String(value)

@@ -51,6 +51,6 @@ export const requireAcknowledgements = (
   }
 }
 
-/** An argument of a delete may be a key or a condition, which the model would ignore. */
+/** Returns the error message for a delete that has an argument. Models reject it, because it may be a key or a condition. */
 export const describeDeleteArgument = (value: unknown): string =>
   `delete of ${show(primitive(value))}: expected no value`

@@ -20,9 +20,12 @@ const seed = 20261121
 const numRuns = propertyRuns(2000)
 
 /** Generates random histories, each paired with the model that it was generated for. */
-const histories = <S>(subject: Subject<S>, most: number) =>
-  withInitialStates(subject).chain((begun) =>
-    randomHistories(begun, most).map((history) => ({ history, model: begun.model })),
+const histories = <S>(subject: Subject<S>, maxOperations: number) =>
+  withInitialStates(subject).chain((initialized) =>
+    randomHistories(initialized, maxOperations).map((history) => ({
+      history,
+      model: initialized.model,
+    })),
   )
 
 describe('the checker agrees with brute force on random histories of a', () => {
@@ -46,7 +49,7 @@ describe('the checker agrees with brute force on random histories of a', () => {
 })
 
 /** Parses each operation with the model. `op` is undefined for operations that the model ignores. */
-const readings = (history: History, model: Model) =>
+const parseOperations = (history: History, model: Model) =>
   [...history.operations()].map(({ invoke, completion, outcome }) => ({
     index: invoke.index,
     key: invoke.key,
@@ -54,9 +57,9 @@ const readings = (history: History, model: Model) =>
     op: toModelOperation(model, { invoke, completion, outcome }),
   }))
 
-type Reading = ReturnType<typeof readings>[number]
+type ParsedOperation = ReturnType<typeof parseOperations>[number]
 
-const mayExplain = (model: Model, cause: Reading, effect: Reading): boolean =>
+const mayExplain = (model: Model, cause: ParsedOperation, effect: ParsedOperation): boolean =>
   cause.op !== undefined &&
   effect.op !== undefined &&
   cause.key === effect.key &&
@@ -64,19 +67,19 @@ const mayExplain = (model: Model, cause: Reading, effect: Reading): boolean =>
   !model.pure(cause.op) &&
   model.explains!(cause.op, effect.op)
 
-describe('dropping operations along with everything that they explain preserves linearizability for a', () => {
+describe('a linearizable history stays linearizable when operations are dropped along with their dependents, for a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let cut = 0
       fc.assert(
         fc.property(histories(subject, 6), fc.nat(63), ({ history, model }, pick) => {
           if (!bruteForce(history, model)) return
-          const all = readings(history, model)
-          const gone = new Set(all.filter((_, i) => ((pick >>> i) & 1) === 1))
-          for (const cause of gone)
-            for (const effect of all) if (mayExplain(model, cause, effect)) gone.add(effect)
-          const rest = all.filter((one) => !gone.has(one)).map(({ index }) => index)
-          if (gone.size > 0 && rest.length > 0) cut++
+          const all = parseOperations(history, model)
+          const dropped = new Set(all.filter((_, i) => ((pick >>> i) & 1) === 1))
+          for (const cause of dropped)
+            for (const effect of all) if (mayExplain(model, cause, effect)) dropped.add(effect)
+          const rest = all.filter((one) => !dropped.has(one)).map(({ index }) => index)
+          if (dropped.size > 0 && rest.length > 0) cut++
           expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
         }),
         { numRuns, seed },
@@ -85,7 +88,7 @@ describe('dropping operations along with everything that they explain preserves 
     })
 })
 
-describe('a proof becomes linearizable without any group, or any operation that explains no other, for a', () => {
+describe('a proof is minimal: dropping any group, or any operation that no other depends on, makes it linearizable for a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let proofs = 0
@@ -95,7 +98,7 @@ describe('a proof becomes linearizable without any group, or any operation that 
           if (verdict.valid !== false) return
           proofs++
           const { ops } = verdict.anomalies[0]
-          const kept = readings(restrictToOperations(history, ops), model)
+          const kept = parseOperations(restrictToOperations(history, ops), model)
           for (const cause of kept) {
             const idle = kept.every((one) => one === cause || !mayExplain(model, cause, one))
             const rest = ops.filter((op) => op !== cause.index)
@@ -114,13 +117,13 @@ describe('a proof becomes linearizable without any group, or any operation that 
     })
 })
 
-describe('dropping whole groups preserves linearizability for a', () => {
+describe('a linearizable history stays linearizable when entire groups (Model.group) are dropped, for a', () => {
   for (const subject of collectionSubjects.filter(({ model }) => model.group))
     test(subject.model.name, () => {
       fc.assert(
         fc.property(histories(subject, 6), fc.nat(7), ({ history, model }, pick) => {
           if (!bruteForce(history, model)) return
-          const rest = readings(history, model).filter(({ op, key }) => {
+          const rest = parseOperations(history, model).filter(({ op, key }) => {
             const group = op === undefined ? undefined : getObjectModel(model, key).group!(op)
             return group === undefined || ((pick >>> Number(group)) & 1) === 0
           })

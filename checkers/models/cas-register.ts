@@ -97,8 +97,8 @@ const opKey = (op: RegisterOp): string => {
 }
 
 /**
- * A write of v can be removed from a legal order unless a remaining operation read v, expected v, or relied on another value
- * being absent. In all other cases the next operation can only be a blind write.
+ * Whether `effect` may depend on `cause`. A write of v matters only to an operation that read v, expected v, or relied on a
+ * different value being absent. If no such operation remains, the write can be removed from a legal order.
  */
 const explains = (cause: RegisterOp, effect: RegisterOp): boolean => {
   const left = getInstalled(cause)

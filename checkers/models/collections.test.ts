@@ -35,7 +35,7 @@ const herlihyWing: readonly Case[] = [
     ],
   },
   {
-    claim: 'H2: x was enqueued before y, so y does not come out first',
+    claim: 'H2: dequeuing y first is a violation if x was enqueued before y',
     model: queue,
     valid: false,
     text: [
@@ -54,7 +54,7 @@ const herlihyWing: readonly Case[] = [
     text: ['0 invoke enqueue 1', '1 invoke dequeue', '1 ok dequeue 1'],
   },
   {
-    claim: 'H4: no element comes out twice',
+    claim: 'H4: dequeuing the same element twice is a violation',
     model: queue,
     valid: false,
     text: [
@@ -74,13 +74,13 @@ const herlihyWing: readonly Case[] = [
 // Reachability", ICALP 2015, and Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs", CONCUR 2013.
 const badPatterns: readonly Case[] = [
   {
-    claim: 'VFresh: nobody had enqueued what came out',
+    claim: 'VFresh: dequeuing an element before it was enqueued is a violation',
     model: queue,
     valid: false,
     text: ['0 invoke dequeue', '0 ok dequeue 1', '0 invoke enqueue 1', '0 ok enqueue 1'],
   },
   {
-    claim: 'VOrd: what was enqueued first never comes out, what came later does',
+    claim: 'VOrd: dequeuing the second element while the first is still queued is a violation',
     model: queue,
     valid: false,
     text: [
@@ -93,7 +93,7 @@ const badPatterns: readonly Case[] = [
     ],
   },
   {
-    claim: 'VWit: at no moment of the dequeue that found nothing the queue was empty',
+    claim: 'VWit: a dequeue must not return nothing if the queue was never empty while it ran',
     model: queue,
     valid: false,
     text: [
@@ -108,7 +108,8 @@ const badPatterns: readonly Case[] = [
     ],
   },
   {
-    claim: 'the same, when the first element may come out before the second goes in',
+    claim:
+      'a dequeue may return nothing if the first element can leave before the second is enqueued',
     model: queue,
     valid: true,
     text: [
@@ -123,7 +124,7 @@ const badPatterns: readonly Case[] = [
     ],
   },
   {
-    claim: 'the first in came out of a stack first, without a push in between',
+    claim: 'popping the bottom element while another element is above it is a violation',
     model: stack,
     valid: false,
     text: [
@@ -136,7 +137,7 @@ const badPatterns: readonly Case[] = [
     ],
   },
   {
-    claim: 'a pop overlaps the push of the element above',
+    claim: 'a pop may return the lower element if it overlaps the push of the upper element',
     model: stack,
     valid: true,
     text: [
@@ -152,7 +153,7 @@ const badPatterns: readonly Case[] = [
 
 const others: readonly Case[] = [
   {
-    claim: 'a dequeue of unknown outcome took the first element away',
+    claim: 'a dequeue of unknown outcome may have removed the first element',
     model: queue,
     valid: true,
     text: [
@@ -167,7 +168,7 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'a dequeue that failed took nothing away',
+    claim: 'a failed dequeue removes no element, so the queue cannot be empty afterwards',
     model: queue,
     valid: false,
     text: [
@@ -180,7 +181,7 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'the smallest comes first',
+    claim: 'extracting a number while a smaller number is present is a violation',
     model: priorityQueue,
     valid: false,
     text: [
@@ -193,7 +194,7 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'equal numbers come out as often as they went in',
+    claim: 'a number that was inserted twice can be extracted twice',
     model: priorityQueue,
     valid: true,
     text: [
@@ -210,31 +211,31 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'an enqueue of null could not be told from an empty queue',
+    claim: 'enqueuing null gives an unknown verdict, because null also means an empty queue',
     model: queue,
     valid: 'unknown',
     text: ['0 invoke enqueue null', '0 ok enqueue null'],
   },
   {
-    claim: 'a priority queue of words has no order that everybody agrees on',
+    claim: 'inserting a string gives an unknown verdict, because only numbers are ordered',
     model: priorityQueue,
     valid: 'unknown',
     text: ['0 invoke insert "a"', '0 ok insert "a"'],
   },
   {
-    claim: 'an add that changed nothing shows that the element was there',
+    claim: 'an add that reports no change is a violation if the element was never added',
     model: set,
     valid: false,
     text: ['0 invoke add 1', '0 ok add false'],
   },
   {
-    claim: 'a blind removal of what was never there is no violation',
+    claim: 'removing an absent element is valid if the remove does not report that it was present',
     model: set,
     valid: true,
     text: ['0 invoke remove 1', '0 ok remove 1', '0 invoke contains 1', '0 ok contains false'],
   },
   {
-    claim: 'a removal that tells nothing may have come before the add that it overlaps',
+    claim: 'a remove that reports no result may take effect before an overlapping add',
     model: set,
     valid: true,
     text: [
@@ -247,7 +248,7 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'two whole reads saw two adds in different orders',
+    claim: 'two reads that see two concurrent adds in opposite orders are a violation',
     model: set,
     valid: false,
     text: [
@@ -262,7 +263,7 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'a whole read in another order of the elements is the same read',
+    claim: 'the order of the elements in a read does not matter',
     model: set,
     valid: true,
     text: [
@@ -277,14 +278,18 @@ const others: readonly Case[] = [
     ],
   },
   {
-    claim: 'an answer that is neither true nor false cannot be judged',
+    claim: 'a contains that returns neither true nor false gives an unknown verdict',
     model: set,
     valid: 'unknown',
     text: ['0 invoke contains 1', '0 ok contains 1'],
   },
 ]
 
-for (const [source, cases] of Object.entries({ herlihyWing, badPatterns, others }))
+for (const [source, cases] of Object.entries({
+  'examples of Herlihy and Wing': herlihyWing,
+  'known violation patterns': badPatterns,
+  'edge cases': others,
+}))
   describe(source, () => {
     for (const { claim, model, valid, text } of cases)
       test(`${model.name}: ${claim}`, () => {

@@ -14,7 +14,7 @@ export const configure = (settings: Settings = {}): Model<number, CounterOp> => 
   name: 'counter',
   summary:
     'a counter with add, increment, decrement, add-and-get and read; each key is checked separately',
-  init: readWholeNumber(settings.initial ?? 0),
+  init: parseInteger(settings.initial ?? 0),
   configure,
   operation: readOperation,
   step: (state, op) => {
@@ -38,7 +38,7 @@ export const configure = (settings: Settings = {}): Model<number, CounterOp> => 
 
 const readOperation = (recorded: Recorded): CounterOp | undefined => {
   const { f, outcome, value, result } = recorded
-  if (f === 'read') return outcome === 'ok' ? { f, sum: readWholeNumber(result) } : undefined
+  if (f === 'read') return outcome === 'ok' ? { f, sum: parseInteger(result) } : undefined
   const sign = f === 'decrement' ? -1 : 1
   if (f !== 'add' && f !== 'increment' && f !== 'decrement' && f !== 'add-and-get')
     throw new NotInModel(
@@ -47,13 +47,13 @@ const readOperation = (recorded: Recorded): CounterOp | undefined => {
   if (outcome === 'fail') return undefined
   if (f !== 'add-and-get') requireAcknowledgement({ ...recorded, value: value ?? 1 })
   const by =
-    f === 'add' || f === 'add-and-get' ? readWholeNumber(value) : sign * readWholeNumber(value ?? 1)
+    f === 'add' || f === 'add-and-get' ? parseInteger(value) : sign * parseInteger(value ?? 1)
   return f === 'add-and-get' && outcome === 'ok'
-    ? { f, by, sum: readWholeNumber(result) }
+    ? { f, by, sum: parseInteger(result) }
     : { f: 'add', by }
 }
 
-const readWholeNumber = (value: unknown): number => {
+const parseInteger = (value: unknown): number => {
   // Adding 0 turns -0 into 0.
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value + 0
   throw new NotInModel(`value ${JSON.stringify(value)}: expected a whole number`)

@@ -15,13 +15,13 @@ export type DirectoryCall =
       readonly key?: Key
       readonly value: readonly [path: string, file: number]
     }
-  /** Fails without an error if there is no such file. */
+  /** A rename fails without an error if the source file does not exist. */
   | {
       readonly f: 'rename'
       readonly key?: Key
       readonly value: readonly [from: string, to: string]
     }
-  /** Invoked with null; completes with all names. */
+  /** A list is invoked with null and completes with the contents of the directory. */
   | { readonly f: 'list'; readonly key?: Key; readonly value: Names | null }
 
 type DirectoryOp =

@@ -21,7 +21,8 @@ export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
   stateKey: (state) => state,
   opKey: (op) => op.f[0] + op.text,
   partition: (_op, key) => key,
-  // Until the next put, a get's result starts with the last put's text and contains the text of every append since.
+  // A get depends on a put if its result starts with the put's text, and on an append if its result contains the appended
+  // text.
   explains: (cause, effect) => {
     if (effect.f !== 'get' || cause.f === 'get') return false
     return cause.f === 'put' ? effect.text.startsWith(cause.text) : effect.text.includes(cause.text)

@@ -62,11 +62,11 @@ export const configure = (settings: Settings = {}): Model<MultiRegisterState, Mu
         ({ register, value }) => cause.writes.has(register) && cause.writes.get(register) === value,
       ),
     describe: ({ accesses }) => {
-      const told = accesses.map(
+      const texts = accesses.map(
         ({ f, register, value }) =>
           `${f === 'r' ? 'read' : 'wrote'} ${show(register)} = ${show(value)}`,
       )
-      return told.length === 0 ? 'did nothing' : told.join(', ')
+      return texts.length === 0 ? 'did nothing' : texts.join(', ')
     },
   }
 }
@@ -76,8 +76,10 @@ type InitialValue = (register: Primitive) => Primitive
 const readInitialValues = (initial: unknown): InitialValue => {
   if (typeof initial !== 'object' || initial === null || Array.isArray(initial))
     return () => primitive(initial)
-  const own = new Map(Object.entries(initial).map(([name, value]) => [name, primitive(value)]))
-  return (register) => own.get(String(register)) ?? null
+  const byRegister = new Map(
+    Object.entries(initial).map(([name, value]) => [name, primitive(value)]),
+  )
+  return (register) => byRegister.get(String(register)) ?? null
 }
 
 const readOperation = ({ f, outcome, value, result }: Recorded): MultiRegisterOp | undefined => {

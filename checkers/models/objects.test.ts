@@ -86,8 +86,12 @@ describe('a lock', () => {
   })
   test('compares integer tokens exactly, even as strings or beyond 2^53, and cannot order other tokens', () => {
     const next = (first: string, second: string) => [
-      ...['0 invoke acquire', `0 ok acquire ${first}`, '0 invoke release', '0 ok release'],
-      ...['1 invoke acquire', `1 ok acquire ${second}`],
+      '0 invoke acquire',
+      `0 ok acquire ${first}`,
+      '0 invoke release',
+      '0 ok release',
+      '1 invoke acquire',
+      `1 ok acquire ${second}`,
     ]
     const [less, more] = ['"9007199254740992"', '"9007199254740993"']
     for (const model of [lock, reentrantLock]) {
@@ -219,7 +223,7 @@ describe('a multi-register', () => {
 })
 
 describe('the initial state', () => {
-  const begun: readonly (readonly [Model, unknown, ...string[]])[] = [
+  const initialStates: readonly (readonly [Model, unknown, ...string[]])[] = [
     [queue, ['a', 'b'], '0 invoke dequeue', '0 ok dequeue "a"'],
     [stack, ['a', 'b'], '0 invoke pop', '0 ok pop "b"'],
     [priorityQueue, [3, 1, 2], '0 invoke extract-min', '0 ok extract-min 1'],
@@ -231,7 +235,7 @@ describe('the initial state', () => {
     [mutex, true, '0 invoke release', '0 ok release'],
     [lock, 0, '0 invoke release', '0 ok release'],
   ]
-  for (const [model, initial, ...text] of begun) {
+  for (const [model, initial, ...text] of initialStates) {
     test(`of a ${model.name} can be set to ${JSON.stringify(initial)}`, () => {
       expect(judge(configureModel(model, { initial }), ...text)).toBe(true)
       expect(judge(model, ...text)).toBe(false)

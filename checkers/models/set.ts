@@ -33,7 +33,7 @@ export type SetOp =
 export interface SetState {
   readonly maps: CanonicalMaps
   readonly elements: CanonicalMap
-  /** The map that each read expects, created on demand. */
+  /** Caches each read's result as a canonical map, so that it can be compared with the state in O(1). */
   readonly expected: Map<SetOp, CanonicalMap>
 }
 
@@ -57,10 +57,10 @@ const readOperation = (recorded: Recorded): SetOp | undefined => {
       const element = primitive(value)
       if (outcome === 'ok' && result === false)
         return { f: 'contains', value: element, answer: f === 'add', by: f }
-      const told = outcome === 'ok' && result === true
+      const isChanged = outcome === 'ok' && result === true
       return f === 'add'
-        ? { f, value: element, absent: told }
-        : { f, value: element, present: told }
+        ? { f, value: element, absent: isChanged }
+        : { f, value: element, present: isChanged }
     }
   }
   throw new NotInModel(`f ${JSON.stringify(f)}: expected add, remove, contains or read`)
@@ -70,13 +70,13 @@ const step = (state: SetState, op: SetOp): SetState | undefined => {
   const { maps, elements, expected } = state
   if (op.f === 'read') return elements === getExpected(op, state) ? state : undefined
   const key = maps.number(op.value)
-  const there = maps.get(elements, key) !== undefined
-  if (op.f === 'contains') return there === op.answer ? state : undefined
+  const isPresent = maps.get(elements, key) !== undefined
+  if (op.f === 'contains') return isPresent === op.answer ? state : undefined
   if (op.f === 'add') {
-    if (there) return op.absent ? undefined : state
+    if (isPresent) return op.absent ? undefined : state
     return { maps, elements: maps.set(elements, key, 1), expected }
   }
-  if (!there) return op.present ? undefined : state
+  if (!isPresent) return op.present ? undefined : state
   return { maps, elements: maps.delete(elements, key), expected }
 }
 

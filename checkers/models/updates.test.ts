@@ -30,7 +30,7 @@ const judge = (check: Checker, ...operations: readonly string[]) => {
   return check(lines(...events), unlimited)
 }
 
-/** Without `registers`, the model skips the columnar fast path and is parsed and searched like any other. */
+/** The register model without its columnar fast path, so that the checker uses the general search. */
 const { registers: _, ...searchedRegister } = casRegister
 
 describe('a read after a delete finds nothing in a', () => {
@@ -55,7 +55,7 @@ describe('a read after a delete finds nothing in a', () => {
   })
 })
 
-test('a delete with an argument is refused, because that may be a key or a condition', () => {
+test('a delete with an argument is rejected, because the argument may be a key or a condition', () => {
   for (const model of [casRegister, searchedRegister, kv] as readonly Model[])
     expect(judge(linearizable(model), 'delete "x"')).toMatchObject({
       reason: expect.stringContaining('operation 0: delete of "x": expected no value'),
@@ -107,7 +107,7 @@ describe('an update that completes with an unexpected value gives an unknown ver
     ['add 1', counterWith({}), 'read -> 1'],
     ['add 1', setWith({}), 'read -> [1]'],
     ['enqueue 1', totalQueue, 'dequeue -> 1'],
-  ])('%s (%#)', (update, check, read) => {
+  ])('%s is accepted only with a plain acknowledgement (case %#)', (update, check, read) => {
     for (const result of ['7', '[null, 2]', '[null, 1, 5]'])
       expect(judge(check, `${update} -> ${result}`, read)).toMatchObject({
         valid: 'unknown',

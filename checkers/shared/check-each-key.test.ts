@@ -14,8 +14,8 @@ import { splitByKey } from './split-by-key.ts'
 
 const numRuns = propertyRuns(1000)
 const keys: readonly Key[] = ['x', 'y', 7]
-const few = fc.constantFrom<unknown>(0, 1, { a: 1, b: [2] }, [1, 'a'])
-const some = (pick: number): unknown => [0, 1, { a: 1, b: [2] }, [1, 'a']][pick % 4]
+const elements = fc.constantFrom<unknown>(0, 1, { a: 1, b: [2] }, [1, 'a'])
+const pickElement = (pick: number): unknown => [0, 1, { a: 1, b: [2] }, [1, 'a']][pick % 4]
 
 const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'most'>]>> = {
   'strong-eventual': [
@@ -26,12 +26,12 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
         fc.constant({ f: 'read', value: null }),
       ),
       answer: ({ f, value }, pick) =>
-        f === 'add' ? value : { updates: [pick % 10], state: some(pick) },
+        f === 'add' ? value : { updates: [pick % 10], state: pickElement(pick) },
     },
   ],
   'unique-ids': [
     uniqueIds,
-    { call: fc.constant({ f: 'generate', value: null }), answer: (_, pick) => some(pick) },
+    { call: fc.constant({ f: 'generate', value: null }), answer: (_, pick) => pickElement(pick) },
   ],
   counter: [
     counter,
@@ -47,29 +47,35 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
     totalQueue,
     {
       call: fc.oneof(
-        fc.record({ f: fc.constant('enqueue'), value: few }),
+        fc.record({ f: fc.constant('enqueue'), value: elements }),
         fc.constant({ f: 'dequeue', value: null }),
         fc.constant({ f: 'drain', value: null }),
       ),
       answer: ({ f, value }, pick) =>
-        f === 'enqueue' ? value : f === 'drain' ? [some(pick)] : pick < 30 ? null : some(pick),
+        f === 'enqueue'
+          ? value
+          : f === 'drain'
+            ? [pickElement(pick)]
+            : pick < 30
+              ? null
+              : pickElement(pick),
     },
   ],
   set: [
     setWith({ linearizable: true }),
     {
       call: fc.oneof(
-        fc.record({ f: fc.constant('add'), value: few }),
+        fc.record({ f: fc.constant('add'), value: elements }),
         fc.constant({ f: 'read', value: null }),
       ),
       answer: ({ f, value }, pick) =>
-        f === 'add' ? value : [0, 1, 2, 3].filter((bit) => (pick >> bit) & 1).map(some),
+        f === 'add' ? value : [0, 1, 2, 3].filter((bit) => (pick >> bit) & 1).map(pickElement),
     },
   ],
 }
 
 /** Extracts the events of one key without using `splitByKey`. */
-const alone = (history: History, key: Key): History =>
+const extractKey = (history: History, key: Key): History =>
   History.from(
     [...history].filter((event) => event.key === key).map(({ key: _, ...event }) => event),
   )
@@ -77,40 +83,45 @@ const alone = (history: History, key: Key): History =>
 const anomaliesOf = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
-describe.each(Object.entries(subjects))('%s', (_, [check, { call, answer }]) => {
-  const keyed = fc.tuple(call, fc.constantFrom(...keys)).map(([drawn, key]) => ({ ...drawn, key }))
+describe.each(Object.entries(subjects))(
+  'the %s checker on a history with keys',
+  (_, [check, { call, answer }]) => {
+    const keyed = fc
+      .tuple(call, fc.constantFrom(...keys))
+      .map(([generated, key]) => ({ ...generated, key }))
 
-  test('gives the same results as checking each key separately', () => {
-    fc.assert(
-      fc.property(interleavings({ call: keyed, answer, most: 40 }), (history) => {
-        const verdict = check(history, unlimited)
-        const each = keys
-          .filter((key) => history.keys.includes(key))
-          .map((key) => [key, check(alone(history, key), unlimited)] as const)
-        const judged = each.filter(
-          ([, one]) => one.valid !== 'unknown' || !(one.code === 'vacuous'),
-        )
-        expect(verdict.valid).toBe(
-          judged.length === 0 ? 'unknown' : worst(judged.map(([, { valid }]) => valid)),
-        )
-        const expected = each.flatMap(([key, one]) =>
-          anomaliesOf(one).map(({ summary, ...rest }) => ({
-            ...rest,
-            summary: `key ${key}: ${summary}`,
-          })),
-        )
-        const order = (a: Anomaly, b: Anomaly) => (a.summary < b.summary ? -1 : 1)
-        expect(anomaliesOf(verdict).toSorted(order)).toEqual(expected.toSorted(order))
-        for (const [name, value] of Object.entries(verdict.stats!))
-          if (name !== 'keys' && name !== 'unjudgedKeys')
-            expect(value).toBe(
-              each.reduce((sum, [, { stats }]) => sum + Number(stats?.[name] ?? 0), 0),
-            )
-      }),
-      { numRuns },
-    )
-  })
-})
+    test('gives the same results as checking each key separately', () => {
+      fc.assert(
+        fc.property(interleavings({ call: keyed, answer, most: 40 }), (history) => {
+          const verdict = check(history, unlimited)
+          const each = keys
+            .filter((key) => history.keys.includes(key))
+            .map((key) => [key, check(extractKey(history, key), unlimited)] as const)
+          const judged = each.filter(
+            ([, one]) => one.valid !== 'unknown' || !(one.code === 'vacuous'),
+          )
+          expect(verdict.valid).toBe(
+            judged.length === 0 ? 'unknown' : worst(judged.map(([, { valid }]) => valid)),
+          )
+          const expected = each.flatMap(([key, one]) =>
+            anomaliesOf(one).map(({ summary, ...rest }) => ({
+              ...rest,
+              summary: `key ${key}: ${summary}`,
+            })),
+          )
+          const order = (a: Anomaly, b: Anomaly) => (a.summary < b.summary ? -1 : 1)
+          expect(anomaliesOf(verdict).toSorted(order)).toEqual(expected.toSorted(order))
+          for (const [name, value] of Object.entries(verdict.stats!))
+            if (name !== 'keys' && name !== 'unjudgedKeys')
+              expect(value).toBe(
+                each.reduce((sum, [, { stats }]) => sum + Number(stats?.[name] ?? 0), 0),
+              )
+        }),
+        { numRuns },
+      )
+    })
+  },
+)
 
 describe('a history with keys', () => {
   const add = (key: string, value: number) => [
@@ -119,7 +130,7 @@ describe('a history with keys', () => {
   ]
   const read = (key: string, value: string) => [`1 invoke read@${key}`, `1 ok read@${key} ${value}`]
 
-  test('treats operations without a key as one more object if they have the same kinds', () => {
+  test('treats operations without a key as one more object if they use the same functions as the keyed operations', () => {
     const without = (text: readonly string[]) => text.map((line) => line.replace('@x', ''))
     const both = [...add('x', 1), ...without(add('x', 2)), ...read('x', '[1]')]
     expect(set(lines(...both, ...without(read('x', '[2]'))), unlimited).valid).toBe(true)
@@ -166,12 +177,12 @@ describe('a history with keys', () => {
       let polls = 0
       return set(history, { exceeded: () => (polls++ < after ? undefined : 'out of time') })
     }
-    const whole = { valid: false, anomalies: [{ type: 'lost', ops: [0, 2] }] }
+    const violation = { valid: false, anomalies: [{ type: 'lost', ops: [0, 2] }] }
     const all = Array.from({ length: 30 }, (_, after) => ended(after))
     expect(all[0]).toMatchObject({ valid: 'unknown', reason: 'out of time, after 0 keys' })
     const first = all.findIndex(({ valid }) => valid === false)
     expect(first).toBeGreaterThan(0)
-    for (const verdict of all.slice(first)) expect(verdict).toMatchObject(whole)
+    for (const verdict of all.slice(first)) expect(verdict).toMatchObject(violation)
   })
 })
 
@@ -195,8 +206,10 @@ test('a subhistory keeps the nemesis events in order, and all indexes, times, no
     const own = [...history].filter(
       ({ process }) => process === 'nemesis' || process === (key === 'x' ? 0 : 1),
     )
-    const told = own.map((event) => (event.process === 'nemesis' ? event : { ...event, key }))
-    expect([...part]).toEqual(told)
+    const expectedEvents = own.map((event) =>
+      event.process === 'nemesis' ? event : { ...event, key },
+    )
+    expect([...part]).toEqual(expectedEvents)
     expect([...positions].map((position) => history.event(position).index)).toEqual(
       own.map(({ index }) => index),
     )

@@ -4,35 +4,35 @@ import type { History, Key } from '../core/history/history.ts'
 import { splitByKey } from './split-by-key.ts'
 
 /** The maximum number of keys reported per anomaly type, and for unknown verdicts. */
-const SHOWN = 10
+const MAX_KEYS_SHOWN = 10
 
 /**
  * Returns the worst verdict over all keys. The keys share one set of limits; violations found before a limit is hit are
  * still reported. Keys that were never read (`vacuous`) make the verdict unknown only if every key is vacuous.
  */
 export const checkEachKey = (history: History, limits: Limits, check: Checker): Verdict => {
-  const verdicts = new Verdicts()
+  const verdicts = new VerdictCombiner()
   for (const { key, history: part } of splitByKey(history)) {
-    const ended = limits.exceeded(0)
-    if (ended !== undefined) return verdicts.together(ended)
+    const stopReason = limits.exceeded(0)
+    if (stopReason !== undefined) return verdicts.combine(stopReason)
     verdicts.add(key, check(part, limits))
   }
-  return verdicts.together()
+  return verdicts.combine()
 }
 
-class Verdicts {
+class VerdictCombiner {
   private keys = 0
   private readonly stats = new Map<string, number>()
   private readonly anomalies = new Map<string, Anomaly[]>()
   private readonly reasons: string[] = []
   private readonly vacuous: string[] = []
-  /** The first code among the reasons. */
+  /** The first `UnknownCode` that any key reported, other than `vacuous`. */
   private code: UnknownCode | undefined
 
   add(key: Key | undefined, verdict: Verdict): void {
     const name = key === undefined ? 'without a key' : `key ${key}`
     this.keys++
-    this.count(verdict.stats ?? {})
+    this.addStats(verdict.stats ?? {})
     if (verdict.valid === 'unknown')
       (verdict.code === 'vacuous' ? this.vacuous : this.reasons).push(`${name}: ${verdict.reason}`)
     if (verdict.valid === 'unknown' && verdict.code !== 'vacuous') this.code ??= verdict.code
@@ -40,28 +40,33 @@ class Verdicts {
     for (const anomaly of verdict.anomalies) {
       const known = this.anomalies.get(anomaly.type) ?? []
       this.anomalies.set(anomaly.type, known)
-      if (known.length < SHOWN) known.push({ ...anomaly, summary: `${name}: ${anomaly.summary}` })
+      if (known.length < MAX_KEYS_SHOWN)
+        known.push({ ...anomaly, summary: `${name}: ${anomaly.summary}` })
     }
   }
 
-  /** @param ended why some keys were not checked */
-  together(ended?: string): Verdict {
+  /**
+   * Returns the combined verdict.
+   * @param stopReason set if a limit was exceeded before all keys were checked
+   */
+  combine(stopReason?: string): Verdict {
     const { keys, vacuous } = this
     const stats = { keys, ...Object.fromEntries(this.stats), unjudgedKeys: vacuous.length }
     const [first, ...rest] = [...this.anomalies.values()].flat()
     if (first !== undefined) return { valid: false, anomalies: [first, ...rest], stats }
-    const isVacuous = vacuous.length === keys && ended === undefined
+    const isVacuous = vacuous.length === keys && stopReason === undefined
     const reasons = isVacuous ? vacuous : this.reasons
-    if (reasons.length === 0 && ended === undefined) return { valid: true, stats }
-    const more = reasons.length > SHOWN ? [`and ${reasons.length - SHOWN} more keys`] : []
-    const after = ended === undefined ? [] : [`${ended}, after ${keys} keys`]
-    const reason = [...after, ...reasons.slice(0, SHOWN), ...more].join('; ')
+    if (reasons.length === 0 && stopReason === undefined) return { valid: true, stats }
+    const more =
+      reasons.length > MAX_KEYS_SHOWN ? [`and ${reasons.length - MAX_KEYS_SHOWN} more keys`] : []
+    const after = stopReason === undefined ? [] : [`${stopReason}, after ${keys} keys`]
+    const reason = [...after, ...reasons.slice(0, MAX_KEYS_SHOWN), ...more].join('; ')
     const code = isVacuous ? 'vacuous' : this.code
     return { valid: 'unknown', reason, stats, ...(code === undefined ? {} : { code }) }
   }
 
   /** Sums the counters. Strings and dotted names (`stableMs.p99`) describe a single key and are dropped. */
-  private count(stats: Stats): void {
+  private addStats(stats: Stats): void {
     for (const [name, value] of Object.entries(stats))
       if (typeof value === 'number' && !name.includes('.'))
         this.stats.set(name, (this.stats.get(name) ?? 0) + value)

@@ -16,7 +16,7 @@ export const findInitialValue = (
 /** Option values for code that constructs a checker directly. Any of them may be omitted. */
 export type PartialOptions<O extends OptionDeclarations> = Partial<DeclaredValues<O>>
 
-/** Declares options together with the function that makes a checker from their values. */
+/** Declares a checker's options, together with the function that builds the checker from their values. */
 export const defineOptions = <const O extends OptionDeclarations>(
   options: O,
   make: (values: DeclaredValues<O>, initial: InitialValues) => Checker,

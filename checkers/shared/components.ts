@@ -22,22 +22,22 @@ export interface Components {
 
 /** Finds the components, following only edges whose relation is in the bit mask `relations`. O(nodes + edges) */
 export const components = (graph: Digraph, relations: number): Components => {
-  const search = new Search(graph, relations)
+  const search = new TarjanSearch(graph, relations)
   for (let node = 0; node < graph.size; node++) search.from(node)
-  return search.found()
+  return search.result()
 }
 
-/** Whether there is a cycle: a component of more than one node. */
+/** Whether the graph has a cycle, which is the case if any component has more than one node. */
 export const isCyclic = ({ of, count }: Components): boolean => count < of.length
 
-/** A component of more than one node. */
+/** A strongly connected component with more than one node, which therefore contains a cycle. */
 export interface CyclicComponent {
   readonly nodes: Int32Array
   /** Builds the component's subgraph, with nodes renumbered by their index in `nodes`. O(edges) */
   readonly graph: () => Digraph
 }
 
-/** O(nodes + edges) */
+/** Returns the strongly connected components that contain a cycle. O(nodes + edges). */
 export const cyclicComponents = (graph: Digraph): readonly CyclicComponent[] => {
   if (isAcyclic(graph)) return []
   const { of, count, nodes, start } = components(graph, ~0)
@@ -46,11 +46,11 @@ export const cyclicComponents = (graph: Digraph): readonly CyclicComponent[] => 
   for (let at = 0; at < nodes.length; at++) place[nodes[at]!] = at
   for (let component = 0; component < count; component++) {
     const begin = start[component]!
-    const own = nodes.subarray(begin, start[component + 1]!)
-    if (own.length === 1) continue
-    const inside = (): Digraph => {
-      const edges = new Edges(own.length)
-      own.forEach((node, from) => {
+    const members = nodes.subarray(begin, start[component + 1]!)
+    if (members.length === 1) continue
+    const buildSubgraph = (): Digraph => {
+      const edges = new Edges(members.length)
+      members.forEach((node, from) => {
         for (let edge = graph.offset[node]!; edge < graph.offset[node + 1]!; edge++) {
           const to = graph.to[edge]!
           if (of[to] === component) edges.add(from, place[to]! - begin, graph.relation[edge]!)
@@ -58,12 +58,12 @@ export const cyclicComponents = (graph: Digraph): readonly CyclicComponent[] => 
       })
       return digraph(edges)
     }
-    found.push({ nodes: own, graph: inside })
+    found.push({ nodes: members, graph: buildSubgraph })
   }
   return found
 }
 
-class Search {
+class TarjanSearch {
   private readonly of: Int32Array
   private readonly nodes: Int32Array
   private readonly start: Int32Array
@@ -98,22 +98,22 @@ class Search {
     if (this.order[root] !== 0) return
     const { path, low } = this
     path[0] = root
-    this.reach(root)
+    this.discover(root)
     for (let depth = 0; depth >= 0; ) {
       const node = path[depth]!
-      const next = this.descend(node)
+      const next = this.nextUnvisited(node)
       if (next >= 0) {
         path[++depth] = next
-        this.reach(next)
+        this.discover(next)
         continue
       }
-      if (low[node] === this.order[node]) this.close(node)
+      if (low[node] === this.order[node]) this.popComponent(node)
       const before = path[--depth]
       if (depth >= 0 && low[node]! < low[before!]!) low[before!] = low[node]!
     }
   }
 
-  found(): Components {
+  result(): Components {
     this.start[this.count] = this.placed
     return {
       of: this.of,
@@ -123,7 +123,7 @@ class Search {
     }
   }
 
-  private reach(node: number): void {
+  private discover(node: number): void {
     this.order[node] = ++this.reached
     this.low[node] = this.reached
     this.cursor[node] = this.graph.offset[node]!
@@ -131,7 +131,7 @@ class Search {
   }
 
   /** The next unvisited successor of a node, or -1 if there is none. */
-  private descend(node: number): number {
+  private nextUnvisited(node: number): number {
     const { order, low, of, cursor, relations } = this
     const { offset, to, relation } = this.graph
     const end = offset[node + 1]!
@@ -148,7 +148,7 @@ class Search {
     return -1
   }
 
-  private close(root: number): void {
+  private popComponent(root: number): void {
     this.start[this.count] = this.placed
     for (;;) {
       const node = this.open[--this.opened]!

@@ -11,27 +11,27 @@ import type { Digraph } from './graph.ts'
 /** The maximum number of start nodes per component. In a larger component, the cycle found may not be the shortest. */
 const STARTS = 64
 
-/** The nodes of a cycle, the first one not repeated. */
+/** The nodes of a cycle, in order. The first node is not repeated at the end. */
 export type Cycle = readonly number[]
 
-/** Returns one cycle from each of the first `most` cyclic components, and the total number of cyclic components. */
+/** Returns one cycle from each of the first `maxCycles` cyclic components, and the total number of cyclic components. */
 export const findShortCycles = (
   graph: Digraph,
-  most: number,
+  maxCycles: number,
 ): { readonly cycles: readonly Cycle[]; readonly total: number } => {
   const all = cyclicComponents(graph)
   const cycles = all
-    .slice(0, most)
-    .map((component) => shortest(component.graph()).map((at) => component.nodes[at]!))
+    .slice(0, maxCycles)
+    .map((component) => findShortestCycle(component.graph()).map((at) => component.nodes[at]!))
   return { cycles, total: all.length }
 }
 
 /** The shortest cycle through any of the sampled start nodes of a strongly connected graph. */
-const shortest = (graph: Digraph): Cycle => {
+const findShortestCycle = (graph: Digraph): Cycle => {
   const step = Math.max(1, Math.ceil(graph.size / STARTS))
   let best: Cycle | undefined
   for (let from = 0; from < graph.size; from += step) {
-    const cycle = through(graph, from, best?.length ?? graph.size + 1)
+    const cycle = findCycleThrough(graph, from, best?.length ?? graph.size + 1)
     if (cycle !== undefined) best = cycle
     if (best?.length === 2) break
   }
@@ -39,7 +39,11 @@ const shortest = (graph: Digraph): Cycle => {
 }
 
 /** The shortest cycle through `from`, if it has fewer than `below` nodes. */
-const through = ({ offset, to, size }: Digraph, from: number, below: number): Cycle | undefined => {
+const findCycleThrough = (
+  { offset, to, size }: Digraph,
+  from: number,
+  below: number,
+): Cycle | undefined => {
   const before = new Int32Array(size).fill(-1)
   let reached = [from]
   for (let length = 1; length < below && reached.length > 0; length++) {
@@ -47,7 +51,7 @@ const through = ({ offset, to, size }: Digraph, from: number, below: number): Cy
     for (const node of reached)
       for (let edge = offset[node]!; edge < offset[node + 1]!; edge++) {
         const target = to[edge]!
-        if (target === from) return back(before, node, from)
+        if (target === from) return traceBack(before, node, from)
         if (before[target] !== -1) continue
         before[target] = node
         next.push(target)
@@ -57,7 +61,7 @@ const through = ({ offset, to, size }: Digraph, from: number, below: number): Cy
   return undefined
 }
 
-const back = (before: Int32Array, last: number, from: number): Cycle => {
+const traceBack = (before: Int32Array, last: number, from: number): Cycle => {
   const cycle = [last]
   for (let node = last; node !== from; ) {
     node = before[node]!

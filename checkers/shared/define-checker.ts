@@ -9,14 +9,17 @@ import { hasKeys } from './split-by-key.ts'
 
 /** Like `defineChecker`, but checks each key separately if the operations have keys. */
 export const definePerKeyChecker = (name: string, check: Check): Checker => {
-  const whole = defineChecker(name, check)
+  const unkeyed = defineChecker(name, check)
   return (history, limits) =>
     hasKeys(history)
-      ? runWithinLimits(name, () => checkEachKey(history, limits, whole))
-      : whole(history, limits)
+      ? runWithinLimits(name, () => checkEachKey(history, limits, unkeyed))
+      : unkeyed(history, limits)
 }
 
-/** A checker that answers `unknown` when it exceeds its limits, or when it does not know an operation (`NotInModel`). */
+/**
+ * Wraps `check` as a checker that returns `unknown` if it exceeds its limits or meets an unsupported operation
+ * (`NotInModel`).
+ */
 export const defineChecker =
   (name: string, check: Check): Checker =>
   (history, limits) =>
@@ -38,8 +41,9 @@ export const missingFinalReads = (names: readonly string[]): UnknownReason | und
     : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
 
 /**
- * Any anomaly is a violation; otherwise any reason makes the verdict unknown.
- * @param vacuous why nothing in the history could have been a violation; undefined otherwise
+ * Builds a verdict. It is invalid if there is an anomaly, unknown if there is a reason or `vacuous` is set, and otherwise
+ * valid.
+ * @param vacuous set if the history could not have shown a violation; says why
  */
 export const makeVerdict = (
   anomalies: readonly (Anomaly | undefined)[],
@@ -50,14 +54,14 @@ export const makeVerdict = (
   const [first, ...rest] = anomalies.filter((anomaly) => anomaly !== undefined)
   if (first !== undefined) return { valid: false, anomalies: [first, ...rest], stats }
   if (vacuous !== undefined) return { valid: 'unknown', reason: vacuous, code: 'vacuous', stats }
-  const doubts = reasons.filter((one) => one !== undefined)
-  const reason = doubts.map((one) => (typeof one === 'string' ? one : one.reason)).join('; ')
+  const given = reasons.filter((one) => one !== undefined)
+  const reason = given.map((one) => (typeof one === 'string' ? one : one.reason)).join('; ')
   if (reason === '') return { valid: true, stats }
-  const coded = doubts.find((one) => typeof one !== 'string')
+  const coded = given.find((one) => typeof one !== 'string')
   return { valid: 'unknown', ...coded, reason, stats }
 }
 
-/** The list that an operation completed with. @throws NotInModel */
+/** Returns the list that an operation completed with. @throws NotInModel if the value is not a list */
 export const readList = ({ columns, fs }: History, completion: number): readonly unknown[] => {
   const { value, partner, index, f } = columns
   const list: unknown = value.at(completion)

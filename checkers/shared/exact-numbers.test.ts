@@ -2,15 +2,15 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareNumbers, parseExactNumber } from './exact-numbers.ts'
 
-const whole = fc.oneof(fc.bigInt(), fc.integer({ min: -20, max: 20 }).map(BigInt))
+const integers = fc.oneof(fc.bigInt(), fc.integer({ min: -20, max: 20 }).map(BigInt))
 /** A number as histories record it: a string if a double cannot represent it, otherwise either a number or a string. */
-const written = (number: bigint, asText: boolean): unknown =>
+const toRecorded = (number: bigint, asText: boolean): unknown =>
   asText || !Number.isSafeInteger(Number(number)) ? String(number) : Number(number)
 
 test('integers compare numerically, whether they are numbers or strings', () => {
   fc.assert(
-    fc.property(whole, whole, fc.boolean(), fc.boolean(), (a, b, first, second) => {
-      const [one, other] = [written(a, first), written(b, second)]
+    fc.property(integers, integers, fc.boolean(), fc.boolean(), (a, b, first, second) => {
+      const [one, other] = [toRecorded(a, first), toRecorded(b, second)]
       expect(parseExactNumber(one)! < parseExactNumber(other)!).toBe(a < b)
       expect(parseExactNumber(one) === parseExactNumber(other)).toBe(a === b)
       expect(Math.sign(compareNumbers(one, other))).toBe(a < b ? -1 : a > b ? 1 : 0)

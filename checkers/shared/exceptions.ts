@@ -4,9 +4,9 @@
  */
 
 export interface LoggedException {
-  /** The line that names it: `OSError: [Errno 28] No space left on device`. */
+  /** The log line that names the exception: `OSError: [Errno 28] No space left on device`. */
   readonly text: string
-  /** Whether it ended a thread or the process. A plain Python traceback may have been logged by a handler. */
+  /** Whether the exception ended a thread or the process. False for a plain Python traceback, which a handler may have logged. */
   readonly isUncaught: boolean
 }
 
@@ -22,7 +22,7 @@ export class ExceptionReader {
   private followsCaret = false
   private nodeError: string | undefined
 
-  /** @returns the exception that this line completes */
+  /** Parses the next line of the log. Returns an exception if this line completes one. */
   read(text: string): LoggedException | undefined {
     if (RUBY_EXCEPTION.test(text)) return { text, isUncaught: true }
     return this.readPython(text) ?? this.readNode(text)

@@ -1,6 +1,7 @@
 /**
- * The events about faults in a history. Each episode is requested, installed with evidence, and healed with evidence.
- * Observations, such as leader changes and phases of the run, are events of their own.
+ * Reads the nemesis events of a history. An episode is one fault from injection to heal: it is requested, installed and
+ * healed, and the last two events carry evidence that they worked. Observations, such as leader changes and phases of the
+ * run, are separate events.
  */
 import type { History } from '../core/history/history.ts'
 
@@ -12,8 +13,9 @@ export type Json =
   | readonly Json[]
   | { readonly [k: string]: Json }
 
-/** An observation of the system under test or its kernel, and whether it confirms that the fault (or its heal) took effect. */
+/** An observation of the system or its kernel that shows whether a fault, or its heal, took effect. */
 export interface Evidence {
+  /** Whether the observation confirms that the fault or heal took effect. */
   readonly held: boolean
   /** One line a person can read: "6 of 6 cut links dropped a probe; 6 of 6 open links passed it". */
   readonly summary: string
@@ -23,11 +25,11 @@ export interface Evidence {
 }
 
 /**
- * The harm that a fault may do even to a correct system. A process exit that it explains is not reported as a crash.
- * - `may-end-targets`: a process on a target node may stop when it hits the fault, as many do after a disk error.
- * - `may-end-any-node`: the same for all nodes, because the fault is relative: clocks differ, or members change.
- * - `tears-data`: as `may-end-targets`; and a server may later refuse to start on a torn file, as Redis does.
- * - `damages-data`, `deletes-data`: its targets may refuse to run for the rest of the run.
+ * The harm that a fault may do even to a correct system. Process exits that this harm explains are not reported as crashes.
+ * - `may-end-targets`: a process on a target node may exit when it hits the fault, as many do after a disk error.
+ * - `may-end-any-node`: a process on any node may exit, because faults such as clock skew affect the whole cluster.
+ * - `tears-data`: like `may-end-targets`, and a server may later refuse to start on a torn file, as Redis does.
+ * - `damages-data`, `deletes-data`: the target nodes may stay down for the rest of the run.
  */
 export type Harm =
   | 'may-end-targets'
@@ -36,18 +38,18 @@ export type Harm =
   | 'damages-data'
   | 'deletes-data'
 
-/** A process of a node has ended, and schism did not end it. */
+/** Records that a node's process exited although schism did not stop it. */
 export interface Exit {
   readonly kind: 'exit'
   readonly node: string
-  /** Both are absent for a simulated program that threw an error. */
+  /** The exit code or signal. Both are absent if a simulated program threw an error. */
   readonly exitCode?: number
   readonly signal?: string
   /** How long the process had run. */
   readonly upMs?: number
-  /** The exception in its log, or else the last line. */
+  /** The exception in the process's log or, if there is none, the log's last line. */
   readonly logLine?: string
-  /** Its log has a panic, a failed assertion or an uncaught exception. */
+  /** Set if the process's log shows a panic, a failed assertion or an uncaught exception. */
   readonly hasFatalError?: true
   /** This kind of node (a simulated or Maelstrom program) never exits on purpose. */
   readonly isNeverIntended?: true
@@ -56,10 +58,13 @@ export interface Exit {
   readonly killedBy?: 'lack-of-memory' | 'outsider'
 }
 
-/** The result of the probe: after the final reads, clients resume the workload to test whether the system is serving. */
+/**
+ * The result of the liveness probe. After the final reads, clients resume the workload to test whether the system serves
+ * requests.
+ */
 export interface Probe {
   readonly kind: 'probe'
-  /** Counts, keyed by the node that the clients connect to. */
+  /** The number of attempted and of answered operations at each node. */
   readonly nodes: Readonly<Record<string, { readonly attempts: number; readonly answers: number }>>
   /** The workload has writes, but no write in the probe was answered. */
   readonly lacksWrite: boolean
@@ -75,35 +80,41 @@ export interface Probe {
   readonly error?: string
 }
 
-/** How much later than planned the host has delivered messages. */
+/** How much later than scheduled the host delivered messages. */
 export interface Lateness {
   readonly meanMs: number
   readonly maxMs: number
 }
 
-/** `value` of the nemesis' events about a fault; `f` is the fault's name. */
+/** The `value` of a nemesis event about a fault. The event's `f` is the fault's name. */
 export type FaultRecord =
-  /** type `invoke`: about to be injected. `planned` is the plan, before roles were resolved. */
+  /**
+   * An `invoke` event: the fault is about to be injected. `planned` holds its parameters, before roles such as `leader` are
+   * resolved to nodes.
+   */
   | {
       readonly phase: 'inject'
       readonly episode: number
       readonly planned: Json
       readonly harm?: Harm
     }
-  /** type `ok` (it took effect) or `fail` (it did not). `done` is what was really done, roles resolved. */
+  /**
+   * An `ok` event if the fault took effect, otherwise `fail`. `done` holds the actual parameters, with roles resolved to
+   * nodes.
+   */
   | {
       readonly phase: 'injected'
       readonly episode: number
       readonly targets: readonly string[]
       readonly done: Json
-      /** From the request until the fault was installed, and from then until the evidence was in; ms. */
+      /** The time it took to install the fault, and then to collect the evidence, in ms. */
       readonly installMs: number
       readonly observeMs: number
       readonly evidence: Evidence
     }
-  /** type `invoke`. */
+  /** An `invoke` event: the fault is about to be healed. */
   | { readonly phase: 'heal'; readonly episode: number }
-  /** type `ok` or `fail`. */
+  /** An `ok` event if the heal took effect, otherwise `fail`. */
   | {
       readonly phase: 'healed'
       readonly episode: number
@@ -111,7 +122,7 @@ export type FaultRecord =
       readonly observeMs: number
       readonly evidence: Evidence
     }
-  /** type `info`: the episode was never injected; `reason` says why. */
+  /** An `info` event: the fault was never injected, and `reason` says why. */
   | {
       readonly phase: 'skipped'
       readonly episode: number
@@ -121,9 +132,9 @@ export type FaultRecord =
 
 /** `value` of a nemesis `info` event with `f: 'observe'`. */
 export type Observation =
-  /** Recorded on a change: the nodes that now report themselves as leader. */
+  /** The nodes that report themselves as leader. Recorded whenever this set changes. */
   | { readonly kind: 'primaries'; readonly primaries: readonly string[] }
-  /** A node that was seen to lead in a term, for `election-safety`. */
+  /** A node was observed to be the leader of a term. The `election-safety` checker reads these. */
   | { readonly kind: 'leader'; readonly term: string | number; readonly leader: string }
   /** How far nodes' clocks are ahead of the host's, in ms, sampled in runs that may inject clock faults. */
   | { readonly kind: 'clock'; readonly offsets: Readonly<Record<string, number>> }
@@ -137,18 +148,18 @@ export type Observation =
   /** In a simulation: the nodes exchanged messages endlessly, so simulated time stopped advancing. */
   | { readonly kind: 'storm'; readonly events: number; readonly withinMs: number }
   /**
-   * How many messages were sent so far, and how many errors of each kind the services answered. A run records it after the main
-   * phase, and again after the final reads.
+   * The number of messages sent so far, and the number of error replies from services by kind. A run records this after the
+   * main phase and again after the final reads.
    */
   | {
       readonly kind: 'messages'
       readonly refusals?: Readonly<Record<string, number>>
       readonly all: number
       readonly betweenServers: number
-      /** Since the start of the run, or since the last observation of this kind. */
+      /** The delivery delay since the previous `messages` observation, or since the start of the run. */
       readonly late?: Lateness
       readonly loadPerCore?: number
-      /** The last read that a service has answered with an old value. */
+      /** The last read that a service answered with a stale value. */
       readonly staleRead?: string
     }
   | Exit
@@ -165,18 +176,21 @@ export type Observation =
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
-  /** The host's health while the system failed to recover: the fraction of time that schism's timers were late, and the load. */
+  /**
+   * The host's health while the system failed to recover: the fraction of time that schism's timers fired late, and the CPU
+   * load.
+   */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
   /** The controller could not reach its containers for the last `forMs`. If `isFinal` is set, the run ends. */
   | { readonly kind: 'outage'; readonly forMs: number; readonly isFinal?: true }
   | {
       readonly kind: 'warning'
       readonly message: string
-      /** The system could not notice this episode: its cut links carried no traffic, for example. */
+      /** The number of a fault episode that the system could not notice, for example because the cut links carried no traffic. */
       readonly unnoticedEpisode?: number
     }
 
-/** An observation of one kind with its time, ns. */
+/** An observation of the given kind, with its time in ns. */
 export type ObservationOf<Kind extends Observation['kind']> = Extract<
   Observation,
   { readonly kind: Kind }
@@ -190,7 +204,7 @@ export interface Episode {
   readonly requestedAt: number
   readonly installedAt: number | undefined
   readonly healedAt: number | undefined
-  /** When its heal ended, also if it failed. */
+  /** When the attempt to heal the fault ended, whether or not it succeeded. */
   readonly endedAt: number | undefined
   readonly harm: Harm | undefined
   readonly targets: readonly string[]
@@ -277,7 +291,7 @@ export const findObservations = <Kind extends Observation['kind']>(
 ): readonly ObservationOf<Kind>[] =>
   readObservations(history).filter((one): one is ObservationOf<Kind> => one.kind === kind)
 
-/** The episodes that the system could not notice, by number, each with the warning that says why. O(events). */
+/** Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events). */
 export const readUnnoticedEpisodes = (history: History): ReadonlyMap<number, string> =>
   new Map(
     findObservations(history, 'warning').flatMap(({ unnoticedEpisode, message }) =>
@@ -285,7 +299,7 @@ export const readUnnoticedEpisodes = (history: History): ReadonlyMap<number, str
     ),
   )
 
-/** `kill #1` for the first episode of a run, as all reports name it. */
+/** Returns the name that reports use for a fault episode, such as `kill #1` for the first episode of a run. */
 export const nameEpisode = ({
   fault,
   episode,

@@ -4,7 +4,7 @@ import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { isComposite, type Primitive, show } from '../core/model.ts'
 
-/** `3 elements`, `1 element`. */
+/** Formats a count with its noun: `3 elements`, `1 element`. */
 export const pluralize = (number: number, noun: string): string =>
   `${number} ${noun}${number === 1 ? '' : 's'}`
 
@@ -17,7 +17,10 @@ export const abbreviateList = (names: readonly string[]): string =>
     ? names.join(', ')
     : `${names.slice(0, 5).join(', ')}, … ${names.slice(-2).join(', ')}`
 
-/** The first thousand values as an anomaly's `elements`: numbers and strings as they are, others as JSON. */
+/**
+ * Converts the first thousand values for `Anomaly.elements`. Numbers and strings stay as they are, and other values become
+ * text.
+ */
 export const toElements = (values: readonly Primitive[]): readonly (string | number)[] =>
   values
     .slice(0, 1000)
@@ -28,7 +31,7 @@ export const toElements = (values: readonly Primitive[]): readonly (string | num
     )
 
 /**
- * An anomaly that is proven by the operations invoked at these positions.
+ * Builds an anomaly whose proof is the operations invoked at these positions.
  * @param elements the affected elements, if the anomaly is about elements
  */
 export const makeAnomaly = (

@@ -44,7 +44,7 @@ export interface Digraph {
   readonly relation: Uint8Array
 }
 
-/** O(nodes + edges) */
+/** Converts an edge list to adjacency arrays (compressed sparse rows). O(nodes + edges). */
 export const digraph = (edges: Edges): Digraph => {
   const { nodes, length, from } = edges
   const offset = new Int32Array(nodes + 1)

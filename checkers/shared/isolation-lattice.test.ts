@@ -9,7 +9,7 @@ import {
 } from './isolation-lattice.ts'
 
 /** For anomalies that Elle also has, the expected levels follow Elle's tests. */
-const weakest: readonly (readonly [types: readonly string[], not: readonly string[]])[] = [
+const weakestViolated: readonly (readonly [types: readonly string[], not: readonly string[]])[] = [
   [[], []],
   [['G0'], ['read-uncommitted']],
   [['duplicate-elements'], ['read-uncommitted']],
@@ -46,14 +46,14 @@ const weakest: readonly (readonly [types: readonly string[], not: readonly strin
   ],
 ]
 
-describe('the weakest levels that anomalies rule out', () => {
-  test.each(weakest)('%s: %s', (types, not) => {
+describe('classifyLevels reports the weakest violated isolation levels:', () => {
+  test.each(weakestViolated)('the anomalies %j give %j', (types, not) => {
     expect(classifyLevels(types, () => true).not).toEqual(not)
   })
 })
 
 test('every level is satisfied or violated, and violating a level violates all stronger ones', () => {
-  const types = [...new Set(weakest.flatMap(([some]) => some))]
+  const types = [...new Set(weakestViolated.flatMap(([some]) => some))]
   fc.assert(
     fc.property(fc.subarray(types), (some) => {
       const { not, alsoNot, strongest } = classifyLevels(some, () => true)

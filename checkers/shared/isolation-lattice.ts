@@ -4,7 +4,7 @@
  * Bernardi and Gotsman 2015, Daudjee and Salem 2004 and 2006, as combined in Elle.
  */
 
-/** Every level, from weak to strong, with the next weaker ones. */
+/** Maps each isolation level to the next weaker levels, which it directly implies. Listed from weak to strong. */
 const implied: Readonly<Record<string, readonly string[]>> = {
   'read-uncommitted': [],
   'read-committed': ['read-uncommitted'],
@@ -17,7 +17,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
   prefix: ['causal-cerone'],
   'update-atomic': ['read-atomic'],
   'consistent-view': ['cursor-stability', 'monotonic-view'],
-  // No cycle with one anti-dependency or none (Cerone, Gotsman and Yang 2017).
+  // This level forbids cycles with at most one anti-dependency (Cerone, Gotsman and Yang 2017).
   'parallel-snapshot-isolation': ['causal-cerone', 'consistent-view', 'update-atomic'],
   'forward-consistent-view': ['consistent-view'],
   'update-serializable': ['forward-consistent-view'],
@@ -71,10 +71,11 @@ const synonyms: Readonly<Record<string, string>> = {
 }
 
 /**
- * The anomalies that each level forbids in addition to those of weaker levels. Anomalies that show only that no version
- * order explains the reads violate Adya's levels too: under every version order, some reader missed a write of a transaction
- * that it had seen. That is a cycle of one anti-dependency and read dependencies (G-single-item, or G-monotonic if the
- * reader saw the transaction first).
+ * The anomalies that each level forbids, in addition to those that weaker levels forbid.
+ *
+ * Anomalies such as `fractured-read` also violate Adya's levels. They show that under every version order, some reader
+ * missed a write of a transaction that it had seen. That is a cycle of one anti-dependency and read dependencies:
+ * G-single-item, or G-monotonic if the reader saw the transaction first.
  */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   'read-uncommitted': ['G0', 'duplicate-elements', 'cyclic-versions'],
@@ -113,10 +114,10 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Maps each cycle anomaly to the more general ones that it is a case of. This also holds for the process and realtime
- * variants.
+ * Maps each cycle anomaly to its generalizations: every G0 cycle is also a G1c cycle. The same holds for the `-process` and
+ * `-realtime` variants.
  */
-const special: Readonly<Record<string, readonly string[]>> = {
+const cycleGeneralizations: Readonly<Record<string, readonly string[]>> = {
   G0: ['G1c'],
   G1c: ['G1'],
   'G-single-item': ['G-single', 'G-nonadjacent-item'],
@@ -126,7 +127,8 @@ const special: Readonly<Record<string, readonly string[]>> = {
   'G2-item': ['G2'],
 }
 
-const alone: Readonly<Record<string, readonly string[]>> = {
+/** Maps each remaining anomaly to its generalizations. These anomalies have no `-process` or `-realtime` variants. */
+const otherGeneralizations: Readonly<Record<string, readonly string[]>> = {
   G1a: ['G1'],
   G1b: ['G1'],
   'garbage-read': ['G1a'],
@@ -139,16 +141,18 @@ const alone: Readonly<Record<string, readonly string[]>> = {
   'write-skew': ['G2'],
 }
 
-const general: Readonly<Record<string, readonly string[]>> = (() => {
+const generalizations: Readonly<Record<string, readonly string[]>> = (() => {
   const all: Record<string, string[]> = {}
   const add = (one: string, other: string): void => {
     all[one] = [...(all[one] ?? []), other]
   }
-  for (const [one, others] of Object.entries(alone)) for (const other of others) add(one, other)
-  for (const [one, others] of Object.entries(special)) {
+  for (const [one, others] of Object.entries(otherGeneralizations))
+    for (const other of others) add(one, other)
+  for (const [one, others] of Object.entries(cycleGeneralizations)) {
     for (const suffix of ['', '-process', '-realtime'])
       for (const other of others)
-        if (suffix === '' || special[other] !== undefined) add(one + suffix, other + suffix)
+        if (suffix === '' || cycleGeneralizations[other] !== undefined)
+          add(one + suffix, other + suffix)
     add(one, `${one}-process`)
     add(`${one}-process`, `${one}-realtime`)
   }
@@ -168,7 +172,7 @@ export const levelNamed = (name: string): string | undefined => {
   return Object.hasOwn(implied, level) ? level : undefined
 }
 
-const closure = (
+const transitiveClosure = (
   of: readonly string[],
   next: (one: string) => readonly string[],
 ): ReadonlySet<string> => {
@@ -177,11 +181,11 @@ const closure = (
   return found
 }
 
-/** A level and all the levels that it implies. */
+/** Returns the level together with all weaker levels that it implies. */
 export const weakerThan = (level: string): ReadonlySet<string> => weakerLevels.get(level)!
 
 const weakerLevels = new Map(
-  isolationLevels.map((level) => [level, closure([level], (one) => implied[one]!)]),
+  isolationLevels.map((level) => [level, transitiveClosure([level], (one) => implied[one]!)]),
 )
 
 /** Whether an anomaly of this type violates the level. */
@@ -189,7 +193,9 @@ export const forbids = (level: string, type: string): boolean => violatedLevels(
 
 /** The levels that anomalies of these types rule out. */
 export const violatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
-  const all = closure([...types], (one) => (Object.hasOwn(general, one) ? general[one]! : []))
+  const all = transitiveClosure([...types], (one) =>
+    Object.hasOwn(generalizations, one) ? generalizations[one]! : [],
+  )
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
   const broken = isolationLevels.filter(breaks)
   return new Set(
@@ -197,7 +203,10 @@ export const violatedLevels = (types: Iterable<string>): ReadonlySet<string> => 
   )
 }
 
-/** Levels whose own phenomenon (Adya 1999) no checker searches for. They count as satisfied if a stronger level is. */
+/**
+ * Maps levels to their defining phenomenon (Adya 1999) if no checker searches for it. Such a level counts as satisfied only
+ * if a stronger level is.
+ */
 export const unsearched: ReadonlyMap<string, string> = new Map([
   ['monotonic-view', 'G-monotonic'],
   ['monotonic-snapshot-read', 'G-MSR'],
@@ -218,8 +227,9 @@ export interface Standing {
 }
 
 /**
- * @param types the anomalies that were found
- * @param isProven whether the search was complete for a level, so that it holds unless one of `types` violates it
+ * Sorts the isolation levels into violated, satisfied and undecided.
+ * @param types the anomaly types that were found
+ * @param isProven whether the search for a level's anomalies was complete, so that finding none proves the level
  */
 export const classifyLevels = (
   types: Iterable<string>,

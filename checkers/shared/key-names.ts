@@ -16,8 +16,11 @@ interface Names<N extends Key> {
 /** Matches strings that might parse as JSON. */
 const JSON_VALUE = /^(?:[-\d["{]|(?:true|false|null)$)/
 
-/** @param isName selects the non-string keys that are used as names unchanged */
-const naming = <N extends Key>(isName: (key: unknown) => boolean): Names<N> => {
+/**
+ * Creates an encoding of keys as names.
+ * @param isName selects the non-string keys that serve as their own names
+ */
+const createNaming = <N extends Key>(isName: (key: unknown) => boolean): Names<N> => {
   const of = (key: unknown): N =>
     (isName(key) || (typeof key === 'string' && back(key as N) === key) ? key : canonical(key)) as N
   const back = (name: N): unknown => {
@@ -32,11 +35,11 @@ const naming = <N extends Key>(isName: (key: unknown) => boolean): Names<N> => {
   return { of, back }
 }
 
-/** Names for object fields, which must be strings. */
-export const fieldNames = naming<string>(() => false)
+/** Encodes keys as object field names, which must be strings. */
+export const fieldNames = createNaming<string>(() => false)
 
-/** Names for the keys of a history. Numeric keys stay numbers. */
-export const keyNames = naming<Key>((key) => typeof key === 'number')
+/** Encodes keys as the `key` of history events. Numbers stay numbers. */
+export const keyNames = createNaming<Key>((key) => typeof key === 'number')
 
 /**
  * The field names under which an object may store a key. Plain JSON does not distinguish 1 from "1", so `String(key)` counts

@@ -18,7 +18,10 @@ type Work = Omit<KeyHistory<Call>, 'reads' | 'updates'> & {
   readonly updates: readonly Step[]
 }
 
-/** Reports `phantom`, `lost` and `unfinished`. @returns why the end of the work is unknown, if it is */
+/**
+ * Reports work that nobody started (`phantom`), that disappeared (`lost`) or that never ended (`unfinished`).
+ * @returns the reason for an unknown verdict, if no read shows how the work ended
+ */
 export const checkLifetime = (work: Work, noun: string, graceMs: number): string | undefined => {
   const { reads, updates, precedes, isOverdue, report, name } = work
   const seen = reads.filter(({ value }) => value.state !== 'unknown')

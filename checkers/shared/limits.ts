@@ -36,8 +36,8 @@ export const keepingViolations = (search: () => void, isViolated: () => boolean)
   }
 }
 
-/** The number of steps between limit checks; they take well under 10 ms. */
-const STEPS = 1 << 14
+/** The limits are checked once per this many steps, which take well under 10 ms. */
+const STEPS_PER_POLL = 1 << 14
 
 /** Tracks a check's memory use and polls the limits periodically. */
 export class Meter {
@@ -57,7 +57,7 @@ export class Meter {
 
   /** Call once per iteration of a loop whose body takes about 100 ns. @throws OutOfLimits */
   step(): void {
-    if (++this.steps % STEPS === 0) this.poll()
+    if (++this.steps % STEPS_PER_POLL === 0) this.poll()
   }
 
   /** Call between phases, and in loops with slow iterations. @throws OutOfLimits */
@@ -70,9 +70,9 @@ export class Meter {
  * Runs a check, and turns OutOfLimits and NotInModel into an unknown verdict.
  * @param reader the model or checker to name if an operation cannot be read
  */
-export const runWithinLimits = (reader: string, judgment: () => Verdict): Verdict => {
+export const runWithinLimits = (reader: string, check: () => Verdict): Verdict => {
   try {
-    return judgment()
+    return check()
   } catch (error) {
     if (error instanceof OutOfLimits) return { valid: 'unknown', reason: error.message }
     if (error instanceof NotInModel)

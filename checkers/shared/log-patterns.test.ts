@@ -6,8 +6,11 @@ const lines = (...text: readonly string[]): readonly LogLine[] =>
   text.map((line, at) => ({ node: 'n1', file: 'db.log', number: at + 1, text: line }))
 const find = (...text: readonly string[]) => findLogPatterns(lines(...text), unlimited)
 
-/** Lines as the programs write them: Go runtime and race detector, etcd, PostgreSQL, Redis, the JVM, Rust, glibc, sanitizers. */
-const telling: Record<string, readonly string[]> = {
+/**
+ * Sample log lines from real programs: Go and its race detector, etcd, PostgreSQL, Redis, the JVM, Rust, glibc and
+ * sanitizers.
+ */
+const bugLines: Record<string, readonly string[]> = {
   panic: [
     'panic: runtime error: index out of range [3] with length 3',
     '{"level":"panic","ts":"2026-01-01T00:00:00Z","caller":"etcdserver/server.go","msg":"failed to recover"}',
@@ -41,7 +44,7 @@ const telling: Record<string, readonly string[]> = {
 }
 
 describe('a log line that indicates a bug is reported', () => {
-  for (const [type, some] of Object.entries(telling))
+  for (const [type, some] of Object.entries(bugLines))
     test.each(some)(`${type}: %s`, (text) => {
       expect(find('ready', text)).toEqual([
         `${type}: 1 line in the logs; first n1, db.log:2: ${text}`,
@@ -94,10 +97,10 @@ describe('exceptions', () => {
   ]
 
   test.each([
-    ['a thread of Python', [...deadThread, ...clientLeft], noSpace],
+    ['a Python thread', [...deadThread, ...clientLeft], noSpace],
     ['the main thread of Python', ['up', ...traceback('AssertionError')], 'AssertionError'],
     ['Node', nodeCrash('', 'TypeError: no log', '    at f (node.mjs:7:5)'), 'TypeError: no log'],
-    ['Node, with a text as the error', nodeCrash('no log'), 'no log'],
+    ['Node that throws a plain string', nodeCrash('no log'), 'no log'],
     ['Go', ['panic: no log', 'goroutine 1 [running]:', 'exit status 2'], 'panic: no log'],
     [
       'Rust',
@@ -109,9 +112,12 @@ describe('exceptions', () => {
       ['Exception in thread "raft" java.io.IOException: no log', '\tat Raft.run'],
       'Exception in thread "raft" java.io.IOException: no log',
     ],
-  ])('an uncaught exception in %s is preferred to the last line', (_, output, logLine) => {
-    expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
-  })
+  ])(
+    'an uncaught exception in %s is reported instead of the last log line',
+    (_, output, logLine) => {
+      expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
+    },
+  )
 
   test('without an uncaught exception, an exited process is explained by its last line', () => {
     const output = [...traceback('KeyError: 1'), ...Array(5).fill('serving'), 'lease lost', '']
@@ -125,7 +131,7 @@ describe('exceptions', () => {
     expect(findLoggedError([...clientLeft, 'serving'], false)).toBeUndefined()
   })
 
-  test('only an uncaught exception becomes a note', () => {
+  test('findLogPatterns reports an uncaught exception, but not a traceback that a handler logged', () => {
     expect(find(...clientLeft, ...deadThread)).toEqual([
       `uncaught-exception: 1 line in the logs; first n1, db.log:10: ${noSpace}`,
     ])

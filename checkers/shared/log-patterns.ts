@@ -58,18 +58,21 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
   { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
 ]
 
-/** A program may keep running after it logs these. */
+/** The patterns that do not imply a crash: a program may keep running after it logs them. */
 const SURVIVABLE = ['data-race', 'corruption']
 
-const LONGEST_QUOTE = 200
+const MAX_QUOTE_LENGTH = 200
 
 const quote = (text: string): string =>
-  text.length <= LONGEST_QUOTE ? text.trim() : `${text.slice(0, LONGEST_QUOTE - 1).trim()}…`
+  text.length <= MAX_QUOTE_LENGTH ? text.trim() : `${text.slice(0, MAX_QUOTE_LENGTH - 1).trim()}…`
 
 const matchPattern = (text: string): string | undefined =>
   patterns.find(({ pattern }) => pattern.test(text))?.name
 
-/** Returns one note per matched pattern, quoting its first line; nothing if the limits are exceeded. O(lines × patterns) */
+/**
+ * Returns one note for each pattern that matches, quoting the first matching line. Returns no notes if the limits are
+ * exceeded. O(lines × patterns).
+ */
 export const findLogPatterns = (lines: Iterable<LogLine>, limits: Limits): readonly string[] => {
   const found = new Map<string, { readonly first: LogLine; count: number }>()
   const readers = new Map<string, ExceptionReader>()
@@ -94,19 +97,22 @@ export const findLogPatterns = (lines: Iterable<LogLine>, limits: Limits): reado
 /** The line of a log that best explains why a node failed. */
 export interface LoggedError {
   readonly logLine: string
-  /** Whether it shows a defect that ends a thread or a process, such as a panic or an uncaught exception. */
+  /** Whether the line shows an error that ends a thread or a process, such as a panic or an uncaught exception. */
   readonly isFatal: boolean
 }
 
-/** Every server logs these when clients time out. */
-const CLIENT_LEFT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
-
-/** Python does not mark an uncaught exception in the main thread. It counts as fatal if at most this many lines follow it. */
-const LAST_WORDS = 3
+/** Matches the exceptions that a healthy Python server logs when a client times out and disconnects. */
+const CLIENT_DISCONNECT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
 
 /**
- * Finds the first fatal error in the output of one process; failing that, its last other error. What follows a fatal error
- * is usually a consequence or a stack dump. O(lines × patterns)
+ * A Python traceback counts as fatal if at most this many lines follow it before the process exits. Python does not mark
+ * uncaught exceptions in the main thread.
+ */
+const MAX_TRAILING_LINES = 3
+
+/**
+ * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first is
+ * preferred because later errors are usually its consequences. O(lines × patterns).
  * @param hasEnded whether the process has ended; if so, its last line is the fallback
  */
 export const findLoggedError = (
@@ -119,10 +125,10 @@ export const findLoggedError = (
   let other: string | undefined
   for (const [at, line] of lines.entries()) {
     const exception = reader.read(line)
-    const isLast = hasEnded && at >= lines.length - 1 - LAST_WORDS
+    const isLast = hasEnded && at >= lines.length - 1 - MAX_TRAILING_LINES
     if (exception !== undefined) {
       if (exception.isUncaught || isLast) fatal.push(exception.text)
-      else if (!CLIENT_LEFT.test(exception.text)) other = exception.text
+      else if (!CLIENT_DISCONNECT.test(exception.text)) other = exception.text
       continue
     }
     const name = matchPattern(line)
@@ -136,7 +142,8 @@ export const findLoggedError = (
           : line,
       )
   }
-  const cause = fatal.find((text) => !CLIENT_LEFT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
+  const cause =
+    fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
   const text = cause ?? (hasEnded ? lines.at(-1) : other)
   return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined }
 }

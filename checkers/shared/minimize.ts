@@ -40,22 +40,25 @@ export const minimize = <T>(
 }
 
 const removeItems = <T>(kept: readonly T[], dropped: readonly T[]): readonly T[] => {
-  const gone = new Set(dropped)
-  return kept.filter((item) => !gone.has(item))
+  const removed = new Set(dropped)
+  return kept.filter((item) => !removed.has(item))
 }
 
 export interface RestrictedHistory {
   readonly history: History
-  /** Position of each of its events in the whole history. */
+  /** For each event of `history`, its position in the original history. */
   readonly from: Int32Array
 }
 
-/** @param invocations positions of the invocations, which keep their indexes and times */
+/**
+ * Returns a history with only the given operations. Events keep their indexes and times.
+ * @param invocations the positions of the operations' invocations
+ */
 export const restrictHistory = (
-  whole: History,
+  original: History,
   invocations: Iterable<number>,
 ): RestrictedHistory => {
-  const { partner } = whole.columns
+  const { partner } = original.columns
   const positions: number[] = []
   for (const position of invocations) {
     positions.push(position)
@@ -63,6 +66,6 @@ export const restrictHistory = (
   }
   const from = Int32Array.from(positions).sort()
   const builder = new HistoryBuilder()
-  for (const position of from) builder.add(whole.event(position))
+  for (const position of from) builder.add(original.event(position))
   return { history: builder.build(), from }
 }

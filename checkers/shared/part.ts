@@ -8,17 +8,17 @@ import { numberFor } from '../core/maps.ts'
 import { type Model, NotInModel, type Part, type Primitive, type Recorded } from '../core/model.ts'
 import { sortedIndices } from './sorting.ts'
 
-/** `end` of a pending operation: it may take effect at any time after its invocation, or never. */
+/** The completion position of an indeterminate operation, which may take effect at any time after its invocation, or never. */
 export const NEVER = 2 ** 31 - 1
 
-/** The parts of a history in the order of their first invocations. @throws NotInModel */
+/** Splits a history into one `Part` per independent object, ordered by first invocation. @throws NotInModel */
 export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): readonly Part<O>[] => {
   const { whole, group, keys } = readOperations(history, model)
   if (keys.length === 1) return [{ ...whole, key: keys[0] }]
   return splitByGroup(whole, group).map((part, at) => ({ ...part, key: keys[at] }))
 }
 
-/** All operations of a history as one part, with each operation's key number. @throws NotInModel */
+/** Parses all operations of a history into a single `Part`, and also returns each operation's key number. @throws NotInModel */
 export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const { type, partner, key } = history.columns
   const ops: O[] = []
@@ -26,7 +26,7 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const [start, end, returns, group] = [column(), column(), column(), column()]
   let returned = 0
   const numbers = new Map<Key | undefined, number>()
-  // By completion position: 1 + the operation's number, or 0 if it is left out.
+  // Maps the position of a completion to 1 + its operation's number, or to 0 if the operation is left out.
   const completed = new Int32Array(history.length)
   for (let position = 0; position < history.length; position++) {
     if (type[position] !== INVOKE) {
@@ -53,7 +53,7 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   return { whole, group: group.slice(0, length), keys: [...numbers.keys()] }
 }
 
-/** The operations of one object that were invoked at these positions (ascending). @throws NotInModel */
+/** Builds the `Part` of one key from the operations invoked at these ascending positions. @throws NotInModel */
 export const readPart = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -72,7 +72,7 @@ export const readPart = <S, O>(
 const hasKnownOutcome = ({ columns: { type, partner } }: History, position: number): boolean =>
   type[partner[position]!] === OK || type[partner[position]!] === FAIL
 
-/** The operation invoked at a position as the model reads it; undefined if it is left out. @throws NotInModel */
+/** Parses the operation invoked at a position. Returns undefined if it is irrelevant to the model. @throws NotInModel */
 export const readOperation = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -107,6 +107,7 @@ export const getRecorded = (history: History, position: number): Recorded => {
   }
 }
 
+/** Returns a copy of the part with only the operations in `keep`, which must be ascending. */
 export const restrictPart = <O>(part: Part<O>, keep: readonly number[]): Part<O> => {
   const renumbered = new Int32Array(part.ops.length).fill(-1)
   keep.forEach((op, number) => {
@@ -120,7 +121,10 @@ export const restrictPart = <O>(part: Part<O>, keep: readonly number[]): Part<O>
   )
 }
 
-/** @param returns the completed operations, as indices into `numbers` */
+/**
+ * Builds a part from the operations in `numbers`.
+ * @param returns the completed operations, as indices into `numbers`
+ */
 const selectOperations = <O>(
   { key, ops, start, end }: Part<O>,
   numbers: readonly number[],
@@ -136,7 +140,7 @@ const selectOperations = <O>(
   }
 }
 
-/** Splits a part into one part per group, omitting the group `without`. O(n). */
+/** Splits the operations by their number in `group` into one `Part` each. The group numbered `without` is left out. O(n). */
 export const splitByGroup = <O>(
   part: Part<O>,
   group: Int32Array,
@@ -161,13 +165,14 @@ export const splitByGroup = <O>(
   )
 }
 
-/** Equal operations share a class; the search compares classes. */
+/** Groups identical operations, such as all reads of 1, into numbered classes. The search works on class numbers. */
 export interface OperationClasses<O> {
+  /** The class of each operation. */
   readonly of: Int32Array
   /** One operation of each class. */
   readonly ops: readonly O[]
   readonly pure: Uint8Array
-  /** For models whose state grows: 1 if the class's operation overwrites the state instead of extending it. */
+  /** For each class, 1 if its operation overwrites the state instead of appending to it. Undefined without `Model.growing`. */
   readonly forgetful: Uint8Array | undefined
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { consistencyModels, findIsolationLevel, implies } from './promises.ts'
 
-test('linearizability implies every promise, and every promise implies best effort', () => {
+test('linearizability implies every consistency model, and every model implies best-effort', () => {
   for (const promise of consistencyModels)
     expect([implies('linearizable', promise), implies(promise, 'best-effort')]).toEqual([
       true,
@@ -9,7 +9,7 @@ test('linearizability implies every promise, and every promise implies best effo
     ])
 })
 
-test('only two pairs of promises imply each other', () => {
+test('only two pairs of consistency models are equivalent', () => {
   const pairs = consistencyModels.flatMap((one, at) =>
     consistencyModels
       .slice(at + 1)
@@ -27,6 +27,6 @@ test.each([
   ['repeatable-read', 'repeatable-read'],
   ['causal', 'causal'],
   ['eventual', undefined],
-])('the isolation level of %s is %s', (promise, level) => {
+])('the strongest isolation level that %s implies is %s', (promise, level) => {
   expect(findIsolationLevel(promise)).toBe(level)
 })

@@ -1,10 +1,10 @@
 /**
- * Everything that a system can promise, in one partial order: consistency models of single objects, isolation levels
- * of transactions (`isolation-lattice.ts`), and how often a message takes effect.
+ * The partial order of all guarantees that a system can promise: consistency models of single objects, isolation levels of
+ * transactions (`isolation-lattice.ts`), and message delivery guarantees.
  */
 import { violatedLevels, weakerThan } from './isolation-lattice.ts'
 
-/** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` knows finer ones. */
+/** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` accepts additional levels. */
 const isolationLevels = [
   'strict-serializable',
   'strong-session-serializable',
@@ -22,14 +22,14 @@ const isolationLevels = [
 ] as const
 export type IsolationLevel = (typeof isolationLevels)[number]
 
-/** All promises. */
+/** Every consistency model, isolation level and delivery guarantee that a system can promise. */
 export const consistencyModels = [
   'linearizable',
-  // Sequential, and writes are linearizable: ZooKeeper's promise (Lev-Ari, Bortnikov, Keidar and Shraer 2017).
+  // Sequential consistency with linearizable writes, as in ZooKeeper (Lev-Ari, Bortnikov, Keidar and Shraer 2017).
   'ordered-sequential',
   'sequential',
   ...isolationLevels,
-  // Reads may return any earlier state.
+  // Writes are linearizable, but reads may return any earlier state.
   'linearizable-writes',
   'consistent-prefix',
   'eventual',
@@ -41,8 +41,9 @@ export const consistencyModels = [
 export type ConsistencyModel = (typeof consistencyModels)[number]
 
 /**
- * The next weaker promises, in addition to the edges of the isolation lattice. An operation on one object is a transaction,
- * so two pairs imply each other: linearizable and strict-serializable, and sequential and strong-session-serializable.
+ * Maps each model to the next weaker models, in addition to the edges of the isolation lattice. An operation on one object
+ * counts as a transaction, so linearizable is equivalent to strict-serializable, and sequential to
+ * strong-session-serializable.
  */
 const weaker: { readonly [Model in ConsistencyModel]?: readonly ConsistencyModel[] } = {
   linearizable: ['strict-serializable', 'ordered-sequential'],
@@ -73,7 +74,7 @@ const implied = new Map<string, ReadonlySet<ConsistencyModel>>(
 )
 
 /**
- * Whether every system that keeps `promise` also keeps `other`. False for a name that is no promise.
+ * Whether every system that satisfies the consistency model `promise` also satisfies `other`. False if `promise` is unknown.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -87,7 +88,7 @@ export const implies = (promise: string, other: ConsistencyModel): boolean =>
   implied.get(promise)?.has(other) ?? false
 
 /**
- * A promise and all stronger ones, for the `promises` of a workload.
+ * Returns a consistency model and all stronger models. Use it for the `promises` of a workload.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -100,11 +101,11 @@ export const implies = (promise: string, other: ConsistencyModel): boolean =>
 export const atLeast = (promise: ConsistencyModel): readonly ConsistencyModel[] =>
   consistencyModels.filter((one) => implies(one, promise))
 
-/** The strongest isolation level that a promise includes; undefined if it says nothing about transactions. */
+/** Returns the strongest isolation level that a consistency model implies, or undefined if it implies none. */
 export const findIsolationLevel = (promise: string): IsolationLevel | undefined =>
   isolationLevels.find((level) => implies(promise, level))
 
-/** The promises that forbid a transactional anomaly, such as `G2-item`. */
+/** Returns the consistency models that forbid a transactional anomaly, such as `G2-item`. */
 export const forbidding = (anomaly: string): readonly ConsistencyModel[] => {
   const broken = violatedLevels([anomaly])
   const levels = isolationLevels.filter((level) => broken.has(level))

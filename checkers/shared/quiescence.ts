@@ -7,16 +7,16 @@ import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history
 import { appendTo } from '../core/maps.ts'
 import { findObservations, nameEpisode, readEpisodes } from './fault-events.ts'
 
-/** An ok read. */
+/** A read that completed with `ok`. */
 export interface Read {
   /** Position of its invocation and of its completion. */
   readonly start: number
   readonly end: number
-  /** The key's number; `keys.length` for operations without a key. */
+  /** The index of the read's key in `history.keys`, or `keys.length` if it has no key. */
   readonly key: number
 }
 
-/** The last reads of a key at one replica: those that no other read there follows in real time. */
+/** The last reads of a key at one replica. A read is among them if no other read at that replica began after it completed. */
 export interface ReplicaReads {
   readonly name: string
   /** Indices of the reads, in invocation order. */
@@ -30,7 +30,7 @@ export const findQuiescence = (history: History): number => {
   for (let position = history.length - 1; position >= 0; position--) {
     const disturbs =
       process[position] === NEMESIS
-        ? disturbsRest(value.at(position))
+        ? delaysQuiescence(value.at(position))
         : !reads[f[position]!] && (type[position] === INVOKE || type[position] === OK)
     if (disturbs) return position
   }
@@ -40,12 +40,12 @@ export const findQuiescence = (history: History): number => {
 /** The position of the last fault event; -1 if there is none. */
 export const findLastFault = ({ columns: { process, value }, length }: History): number => {
   for (let position = length - 1; position >= 0; position--)
-    if (process[position] === NEMESIS && disturbsRest(value.at(position))) return position
+    if (process[position] === NEMESIS && delaysQuiescence(value.at(position))) return position
   return NONE
 }
 
 /** Whether a nemesis event delays quiescence: any fault event, the recovery, or the start of a phase other than `end`. */
-const disturbsRest = (value: unknown): boolean => {
+const delaysQuiescence = (value: unknown): boolean => {
   if (typeof value !== 'object' || value === null || !('kind' in value)) return true
   const { kind, phase } = value as { readonly kind: string; readonly phase?: string }
   return kind === 'recovered' || (kind === 'phase' && phase !== 'end')
@@ -58,8 +58,8 @@ export const explainUnhealedFault = (history: History): string | undefined => {
 }
 
 /**
- * Whether this is the history of a run that was cut off before its final reads were over. A write that is missing from it
- * may only be late. Histories of other tools have no phases, and count as complete.
+ * Whether the run was cut off before its final reads completed. If so, a missing write may only be late, not lost. Histories
+ * from other tools record no phases and count as complete.
  */
 export const isCutOff = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
@@ -72,7 +72,7 @@ export const GROWING = {
   value: { kind: 'phase', phase: 'main' },
 } as const
 
-/** The reason why the last reads need not show the final state. */
+/** Returns the reason why the last reads may not show the final state: a fault was not healed, or the run was cut off. */
 export const explainUnsettled = (history: History): string | undefined =>
   explainUnhealedFault(history) ??
   (isCutOff(history) ? 'the run ended before replicas had time to converge' : undefined)
@@ -87,8 +87,8 @@ export const findNodeName = (history: History, start: number): string | undefine
 }
 
 /**
- * By key: the replicas that have a final read, sorted by name, with their last reads. If the history names no nodes, each
- * process counts as a replica.
+ * Returns, for each key, the replicas that have a final read, with their last reads. Replicas are sorted by name. If the
+ * history names no nodes, each process counts as a replica.
  */
 export const findFinalReads = (
   history: History,
@@ -99,13 +99,13 @@ export const findFinalReads = (
   reads.forEach((read, at) => {
     const name =
       findNodeName(history, read.start) ?? `process ${history.columns.process[read.start]}`
-    const sites = byKey.get(read.key) ?? new Map<string, number[]>()
-    byKey.set(read.key, sites)
-    appendTo(sites, name, at)
+    const byReplica = byKey.get(read.key) ?? new Map<string, number[]>()
+    byKey.set(read.key, byReplica)
+    appendTo(byReplica, name, at)
   })
   const result = new Map<number, readonly ReplicaReads[]>()
-  for (const [key, sites] of byKey) {
-    const final = [...sites]
+  for (const [key, byReplica] of byKey) {
+    const final = [...byReplica]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([name, some]): ReplicaReads => ({ name, last: findLastReads(reads, some) }))
       .filter(({ last }) => isFinal(reads[last.at(-1)!]!))
@@ -115,7 +115,7 @@ export const findFinalReads = (
 }
 
 const findLastReads = (reads: readonly Read[], some: readonly number[]): readonly number[] => {
-  const latest = some.reduce((most, at) => Math.max(most, reads[at]!.start), NONE)
+  const latest = some.reduce((max, at) => Math.max(max, reads[at]!.start), NONE)
   return some
     .filter((at) => reads[at]!.end > latest)
     .sort((a, b) => reads[a]!.start - reads[b]!.start)

@@ -15,13 +15,14 @@ import { makeAnomaly } from './format.ts'
 import type { Meter } from './limits.ts'
 import { explainUnhealedFault, findLastFault } from './quiescence.ts'
 
+/** One operation on a key, as the rules of `defineRules` see it. */
 export interface Step<Value = unknown> {
   readonly f: string
   readonly process: number
   /** The completion's value if the operation is ok, otherwise the invocation's. */
   readonly value: Value
   readonly outcome: 'ok' | 'fail' | 'info'
-  /** Positions in the history. An operation of unknown outcome never ends. */
+  /** The positions of the invocation and the completion. `end` is infinite if the outcome is unknown. */
   readonly start: number
   readonly end: number
 }
@@ -30,7 +31,7 @@ export interface Step<Value = unknown> {
 export type ValueOf<C extends Call, F> = NonNullable<(C & { readonly f: F })['value']>
 
 export interface KeyHistory<C extends Call> {
-  /** The reads that completed ok, and all other operations; in the order of their invocations. */
+  /** The successful reads and all other operations, each in invocation order. */
   readonly reads: readonly Step<ValueOf<C, 'read'>>[]
   readonly updates: readonly Step<ValueOf<C, Exclude<C['f'], 'read'>>>[]
   readonly meter: Meter
@@ -38,7 +39,7 @@ export interface KeyHistory<C extends Call> {
   precedes(a: Step, b: Step, byMs?: number): boolean
   /** Whether `read` was invoked at least `graceMs` after both the completion of `since` and the last heal. */
   isOverdue(since: Step, read: Step, graceMs: number): boolean
-  /** "the read of process 3 at 1.204 s" */
+  /** Describes an operation, such as "the read of process 3 at 1.204 s". */
   name(step: Step): string
   /** Reports an anomaly. Only the first of each type is kept. */
   report(type: string, summary: string, ...proof: readonly (Step | undefined)[]): void
@@ -47,7 +48,10 @@ export interface KeyHistory<C extends Call> {
 /** For each `f`: a description of the expected value, and a predicate that validates it. */
 type Shapes<C extends Call> = Readonly<Record<C['f'], readonly [string, (value: never) => boolean]>>
 
-/** @param judge returns why the key is undecided, if it is */
+/**
+ * Defines a checker from a function that judges the operations of one key.
+ * @param judge reports the key's anomalies, and returns a reason if the verdict for the key is unknown
+ */
 export const defineRules = <C extends Call>(
   name: string,
   shapes: Shapes<C>,
@@ -62,7 +66,7 @@ export const defineRules = <C extends Call>(
     const stats = { keys: 0, reads: 0 }
     let undecided: string | undefined
     for (const [key, steps] of readSteps(history, shapes, meter)) {
-      const place = key === undefined ? '' : `key ${key}: `
+      const prefix = key === undefined ? '' : `key ${key}: `
       const reads = steps.filter(({ f }) => f === 'read')
       const reason = judge({
         meter,
@@ -75,10 +79,10 @@ export const defineRules = <C extends Call>(
         report: (type, summary, ...proof) => {
           const positions = proof.flatMap((step) => step?.start ?? [])
           if (!found.has(type))
-            found.set(type, makeAnomaly(history, type, place + summary, positions))
+            found.set(type, makeAnomaly(history, type, prefix + summary, positions))
         },
       })
-      undecided ??= reason && place + reason
+      undecided ??= reason && prefix + reason
       stats.keys++
       stats.reads += reads.length
     }

@@ -7,19 +7,19 @@ import type { Read } from './quiescence.ts'
 import { Versions } from './registers/versions.ts'
 
 export interface SetRead extends Read {
-  /** Numbers of its elements, with repetitions. */
+  /** The numbers of the elements that the read returned, including duplicates. */
   readonly elements: Int32Array
 }
 
 export interface SetHistory {
   readonly elements: Versions
   readonly updates: readonly { readonly element: number; readonly start: number }[]
-  /** In the order of their completions. */
+  /** The successful reads, in completion order. */
   readonly reads: readonly SetRead[]
 }
 
 /**
- * O(operations + length of the reads).
+ * Extracts the updates and reads of a set history. O(operations + total length of the reads).
  * @param kinds the allowed update operations, such as `add`, `remove`
  * @throws NotInModel
  */

@@ -1,6 +1,6 @@
 /** Sorting and searching of numbers in typed arrays. */
 
-/** Items by bucket: those of bucket b are `items[offset[b] … offset[b + 1] - 1]`, ascending. */
+/** Items grouped by bucket. Bucket b holds `items[offset[b] … offset[b + 1] - 1]`, in ascending order. */
 export interface Buckets {
   readonly offset: Int32Array
   readonly items: Int32Array

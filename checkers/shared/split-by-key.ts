@@ -10,7 +10,7 @@ export interface KeyHistory {
   /** Undefined for the operations without a key. */
   readonly key: Key | undefined
   readonly history: History
-  /** By position in `history`: the position in the full history. */
+  /** For each event of `history`, its position in the full history. */
   readonly positions: Int32Array
 }
 
@@ -23,23 +23,23 @@ export const hasKeys = ({ keys, columns: { key, process } }: History): boolean =
  * @throws NotInModel if some operations have no key and it is unclear which object they apply to
  */
 export function* splitByKey(history: History): Generator<KeyHistory, void> {
-  const groups = groupsOf(history)
-  refuseStrays(history, groups)
-  const { ends, order, places, nemesis } = sorted(history, groups)
+  const groups = numberKeys(history)
+  rejectMissingKeys(history, groups)
+  const { ends, order, places, nemesis } = sortByKey(history, groups)
   for (const [group, end] of ends.entries()) {
     const own = order.subarray(ends[group - 1] ?? 0, end)
     if (own.length === 0) continue
-    const positions = nemesis.length === 0 ? own : merged(own, nemesis)
+    const positions = nemesis.length === 0 ? own : mergeSorted(own, nemesis)
     const key = history.keys[group]
     yield { key, history: history.part(positions, places, key), positions }
   }
 }
 
 /**
- * By position: the operation's key number, `keys.length` if it has no key, or NONE for the nemesis. A key that appears only
- * on the completion applies to the whole operation.
+ * Returns the key number of each event: `keys.length` if its operation has no key, and NONE for the nemesis. A key that
+ * appears only on the completion applies to the whole operation.
  */
-const groupsOf = ({ keys, length, columns }: History): Int32Array => {
+const numberKeys = ({ keys, length, columns }: History): Int32Array => {
   const { type, process, partner, key } = columns
   const groups = new Int32Array(length).fill(NONE)
   for (let position = 0; position < length; position++) {
@@ -52,25 +52,30 @@ const groupsOf = ({ keys, length, columns }: History): Int32Array => {
   return groups
 }
 
-const refuseStrays = ({ keys, fs, columns: { f, index } }: History, groups: Int32Array): void => {
+const rejectMissingKeys = (
+  { keys, fs, columns: { f, index } }: History,
+  groups: Int32Array,
+): void => {
   const keyed = new Set<number>()
-  const strays = new Map<number, number>()
+  const unkeyed = new Map<number, number>()
   groups.forEach((group, position) => {
     const kind = f[position]!
-    if (group === keys.length && !strays.has(kind)) strays.set(kind, position)
+    if (group === keys.length && !unkeyed.has(kind)) unkeyed.set(kind, position)
     else if (group !== NONE && group !== keys.length) keyed.add(kind)
   })
-  const [stray] = [...strays].toSorted(([a], [b]) => Number(keyed.has(a)) - Number(keyed.has(b)))
-  if (stray === undefined || keyed.size === 0) return
-  if (keyed.has(stray[0]) && keyed.size === strays.size) return
+  const [firstUnkeyed] = [...unkeyed].toSorted(
+    ([a], [b]) => Number(keyed.has(a)) - Number(keyed.has(b)),
+  )
+  if (firstUnkeyed === undefined || keyed.size === 0) return
+  if (keyed.has(firstUnkeyed[0]) && keyed.size === unkeyed.size) return
   throw new NotInModel(
-    `operation ${index[stray[1]]}: ${fs[stray[0]]} without a key, and other operations have one: ` +
+    `operation ${index[firstUnkeyed[1]]}: ${fs[firstUnkeyed[0]]} without a key, and other operations have one: ` +
       'expected a key with all of them, or the same kinds of operations with and without one',
   )
 }
 
 /** Sorts client events by group, and computes each one's position in its subhistory, counting the nemesis events. */
-const sorted = ({ keys, length }: History, groups: Int32Array) => {
+const sortByKey = ({ keys, length }: History, groups: Int32Array) => {
   const ends = new Int32Array(keys.length + 1)
   for (const group of groups) if (group !== NONE) ends[group]!++
   for (let group = 1; group < ends.length; group++) ends[group]! += ends[group - 1]!
@@ -89,7 +94,7 @@ const sorted = ({ keys, length }: History, groups: Int32Array) => {
 }
 
 /** Merges two ascending lists. */
-const merged = (own: Int32Array, others: readonly number[]): Int32Array => {
+const mergeSorted = (own: Int32Array, others: readonly number[]): Int32Array => {
   const all = new Int32Array(own.length + others.length)
   for (let place = 0, at = 0, other = 0; place < all.length; place++)
     all[place] =

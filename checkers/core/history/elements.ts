@@ -6,32 +6,32 @@ import { type Primitive, primitive } from '../primitive.ts'
 
 /** The code of null. */
 export const NULL_CODE = -(2 ** 31)
-/** Codes from this one up refer to `others`. Integers of this magnitude or more are stored there too. */
-const FIRST_PLACE = 2 ** 30
+/** Codes from this value up are indexes into `others`. Integers too large to be their own code are stored there too. */
+const FIRST_TABLE_CODE = 2 ** 30
 
 export class Elements {
-  private readonly places = new Map<Primitive, number>()
+  private readonly codes = new Map<Primitive, number>()
   private readonly others: unknown[] = []
 
-  /** O(1) for scalars, else O(value) */
+  /** Returns the code of a value, interning the value if it is new. O(1) for scalars, otherwise O(size of the value). */
   code(value: unknown): number {
-    if (typeof value === 'number' && (value | 0) === value && value < FIRST_PLACE)
-      if (value > -FIRST_PLACE) return value
-    return value === null ? NULL_CODE : this.place(value)
+    if (typeof value === 'number' && (value | 0) === value && value < FIRST_TABLE_CODE)
+      if (value > -FIRST_TABLE_CODE) return value
+    return value === null ? NULL_CODE : this.intern(value)
   }
 
-  /** Decodes a code. Of several equal values, it returns the first that was interned. */
+  /** Returns the value of a code. If several equal values were interned, it returns the first. */
   value(code: number): unknown {
     if (code === NULL_CODE) return null
-    return code < FIRST_PLACE ? code : this.others[code - FIRST_PLACE]
+    return code < FIRST_TABLE_CODE ? code : this.others[code - FIRST_TABLE_CODE]
   }
 
-  private place(value: unknown): number {
-    const same = primitive(value)
-    const known = this.places.get(same)
+  private intern(value: unknown): number {
+    const key = primitive(value)
+    const known = this.codes.get(key)
     if (known !== undefined) return known
-    const code = FIRST_PLACE + this.others.push(value) - 1
-    this.places.set(same, code)
+    const code = FIRST_TABLE_CODE + this.others.push(value) - 1
+    this.codes.set(key, code)
     return code
   }
 }

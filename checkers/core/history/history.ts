@@ -15,7 +15,7 @@ import { Values } from './values.ts'
 export type OpType = 'invoke' | 'ok' | 'fail' | 'info'
 export type Process = number | 'nemesis'
 
-/** An operation as a generator emits it and a client performs it. Its meaning depends only on `f`, `key` and `value`. */
+/** An operation as a generator emits it and a client performs it: a function `f`, an optional key, and a value. */
 export interface Call {
   readonly f: string
   readonly key?: Key
@@ -39,7 +39,7 @@ export interface Operation<C extends Call = Call> {
   readonly outcome: 'ok' | 'fail' | 'info'
 }
 
-/** An event that breaks a rule of histories. `message` says what was found and what was expected. */
+/** Thrown for an event that makes a history ill-formed. `message` says what was found and what was expected. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError'
 }
@@ -47,6 +47,7 @@ export class HistoryError extends Error {
 /** The placeholder error of a failed operation for which the history records no reason. */
 export const UNEXPLAINED = 'no reason given'
 
+/** Event types as stored in the `type` column. */
 export const INVOKE = 0
 export const OK = 1
 export const FAIL = 2
@@ -78,10 +79,13 @@ export interface Columns {
   readonly value: Values
 }
 
-/** A history, as a checker gets it: `operations()` pairs invocations with completions. `History.from` builds one. */
+/** The events of a run, as checkers receive them. Iterate with `operations()`, and build one with `History.from`. */
 export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>> {
   private hasTimes: boolean | undefined
-  /** False if events are ordered only within each process. Checkers ignore this flag, so their caller must check it. */
+  /**
+   * False if events are ordered only within each process. Checkers ignore this flag: the caller must not run a real-time
+   * checker on such a history.
+   */
   hasRealTime = true
 
   constructor(
@@ -89,9 +93,9 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     readonly columns: Columns,
     readonly fs: readonly string[],
     readonly keys: readonly Key[],
-    /** Index into `nodeNames` of each event, or NONE. */
+    /** For each event, the index of its node in `nodeNames`, or NONE. */
     private readonly node: Int32Array,
-    /** All nodes that events name. A subhistory shares the list of the full history. */
+    /** The names of all nodes that appear in events. A subhistory shares this list with the full history. */
     readonly nodeNames: readonly string[],
     private readonly errors: ReadonlyMap<number, string>,
   ) {}
@@ -194,7 +198,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     return part
   }
 
-  /** All events in order. Checkers use `columns`, which is faster. */
+  /** Iterates over all events in order. Checkers read `columns` instead, which is faster. */
   *[Symbol.iterator](): IterableIterator<HistoryEvent<C>> {
     for (let position = 0; position < this.length; position++) yield this.event(position)
   }
@@ -249,7 +253,7 @@ export class HistoryBuilder<C extends Call = Call> {
   private readonly fIds = new Map<string, number>()
   private readonly fs: string[] = []
   private readonly keyIds = new Map<Key, number>()
-  /** Position of each process' open invocation; RETIRED after an `info`. */
+  /** Maps each process to the position of its open invocation, to IDLE if it has none, or to RETIRED after an `info`. */
   private readonly open = new Map<number, number>()
 
   /** @throws HistoryError when the event cannot follow the ones before it. */
@@ -300,9 +304,9 @@ export class HistoryBuilder<C extends Call = Call> {
   }
 
   /**
-   * For formats in which `fail` only means that the operation did not take effect. Sets the error `UNEXPLAINED` on each
-   * failure without an error, so that no checker reads it as an observation, such as "the queue was empty". A
-   * compare-and-set that records the value it saw is left alone. O(n). Call it once, after `separate` and before `build`.
+   * Sets the error `UNEXPLAINED` on each failure that has no error. In some formats `fail` only means that the operation did
+   * not take effect, and a checker must not read it as an observation such as "the queue was empty". A compare-and-set that
+   * records the value it saw is left alone. O(n). Call it once, after `separate` and before `build`.
    */
   explainFailures(): void {
     const cas = this.fIds.get('cas')
@@ -332,7 +336,7 @@ export class HistoryBuilder<C extends Call = Call> {
     return new History<C>(length, columns, this.fs, keys, node, nodeNames, this.errors)
   }
 
-  /** Checks the rules of one process and returns the position of the invocation completed, or NONE. */
+  /** Checks that the process may emit this event. For a completion, returns the position of its invocation; otherwise NONE. */
   private pair(process: number, type: number, event: EventInput<C>, position: number): number {
     const open = this.open.get(process)
     if (type === INVOKE) {
@@ -363,7 +367,7 @@ export class HistoryBuilder<C extends Call = Call> {
     return this.fs[this.f[position]!]!
   }
 
-  /** The `f` column has 16 bits. No real system has more than 65,536 kinds of operation. */
+  /** Returns the number of a function name. Throws beyond 65,536 distinct names, because the `f` column has 16 bits. */
   private internF(f: string): number {
     const id = numberFor(this.fIds, f)
     if (id === this.fs.length) {

@@ -1,6 +1,7 @@
 /**
- * Stores the lists that transactions read, with shared prefixes. Reads of one key are nearly always prefixes of each other,
- * so only the longest is stored. It is called a spine, and a read is a spine and a length.
+ * Stores the lists that transactions read, sharing their prefixes. Reads of one key are nearly always prefixes of each
+ * other, so only the longest list is stored. That stored list is called a spine, and a read is represented by a spine's
+ * number and a length.
  *
  * For example, [1], [1, 2, 3] and [1, 2] share the spine [1, 2, 3], with the lengths 1, 3 and 2. The read [1, 4] diverges,
  * so it starts a second spine.
@@ -8,37 +9,40 @@
 import { Elements } from './elements.ts'
 import { growArray, Ints, NONE } from './typed-arrays.ts'
 
-/** A list is compared with this many of its key's newest spines before it starts a new one. */
-const TRIES = 4
-const SMALLEST = 8
+/** A new list is compared with this many of its key's most recently stored lists, to find one that it can share. */
+const MAX_COMPARISONS = 4
+const MIN_CAPACITY = 8
 
 export class Lists {
-  /** The codes of the elements of all spines. */
+  /** The element codes of all stored lists, concatenated. */
   items = new Int32Array(1024)
-  /** The start of each spine in `items`, and its length. */
+  /** For each stored list: its offset in `items`, and its length. */
   readonly start = new Ints()
   readonly length = new Ints()
-  /** The key of each spine. */
+  /** For each stored list: the number of its key. */
   readonly key = new Ints()
   private readonly capacity = new Ints()
-  /** A linked list of spines per key: `newest` is its head, and `older` is the next pointer. */
+  /** The stored lists of each key form a linked list: `newest` holds its head, and `older` the next pointers. */
   private readonly newest = new Ints()
   private readonly older = new Ints()
   private used = 0
 
   constructor(private readonly elements: Elements = new Elements()) {}
 
-  /** The number of spines. */
+  /** The number of stored lists. */
   get size(): number {
     return this.start.length
   }
 
-  /** Returns a spine that has the list as a prefix; extends or creates one if necessary. O(list) */
+  /**
+   * Returns the number of a stored list that starts with `list`. Extends or creates a stored list if necessary. O(list
+   * length).
+   */
   add(key: number, list: readonly unknown[]): number {
     while (this.newest.length <= key) this.newest.push(NONE)
     let spine = this.newest.items[key]!
-    for (let tries = 0; tries < TRIES && spine !== NONE; tries++) {
-      const same = this.common(spine, list)
+    for (let tries = 0; tries < MAX_COMPARISONS && spine !== NONE; tries++) {
+      const same = this.commonPrefixLength(spine, list)
       if (same === list.length) return spine
       if (same === this.length.items[spine]) {
         this.extend(spine, list)
@@ -49,24 +53,24 @@ export class Lists {
     return this.create(key, list)
   }
 
-  /** The codes of the first elements of a spine. */
+  /** Returns the codes of the first `length` elements of the stored list number `spine`. */
   codes(spine: number, length: number): Int32Array {
     const start = this.start.items[spine]!
     return this.items.subarray(start, start + length)
   }
 
-  /** The first elements of a spine. */
+  /** Returns the first `length` elements of the stored list number `spine`. */
   values(spine: number, length: number): unknown[] {
     return Array.from(this.codes(spine, length), (code) => this.elements.value(code))
   }
 
-  /** The length of the common prefix of the spine and the list. */
-  private common(spine: number, list: readonly unknown[]): number {
+  /** Returns the length of the common prefix of `list` and the stored list number `spine`. */
+  private commonPrefixLength(spine: number, list: readonly unknown[]): number {
     const { items, elements } = this
     const start = this.start.items[spine]!
-    const most = Math.min(list.length, this.length.items[spine]!)
+    const maxLength = Math.min(list.length, this.length.items[spine]!)
     let at = 0
-    while (at < most && items[start + at] === elements.code(list[at]!)) at++
+    while (at < maxLength && items[start + at] === elements.code(list[at]!)) at++
     return at
   }
 
@@ -75,9 +79,9 @@ export class Lists {
     const from = length.items[spine]!
     if (list.length > capacity.items[spine]!) {
       const old = start.items[spine]!
-      const place = this.reserve(list.length * 2)
-      this.items.copyWithin(place, old, old + from)
-      start.items[spine] = place
+      const offset = this.reserve(list.length * 2)
+      this.items.copyWithin(offset, old, old + from)
+      start.items[spine] = offset
       capacity.items[spine] = list.length * 2
     }
     this.write(start.items[spine]!, list, from)
@@ -85,10 +89,10 @@ export class Lists {
   }
 
   private create(key: number, list: readonly unknown[]): number {
-    const capacity = Math.max(SMALLEST, list.length)
-    const place = this.reserve(capacity)
-    this.write(place, list, 0)
-    const spine = this.start.push(place)
+    const capacity = Math.max(MIN_CAPACITY, list.length)
+    const offset = this.reserve(capacity)
+    this.write(offset, list, 0)
+    const spine = this.start.push(offset)
     this.length.push(list.length)
     this.capacity.push(capacity)
     this.key.push(key)
@@ -97,15 +101,15 @@ export class Lists {
     return spine
   }
 
-  private write(place: number, list: readonly unknown[], from: number): void {
+  private write(offset: number, list: readonly unknown[], from: number): void {
     for (let at = from; at < list.length; at++)
-      this.items[place + at] = this.elements.code(list[at]!)
+      this.items[offset + at] = this.elements.code(list[at]!)
   }
 
   private reserve(length: number): number {
-    const place = this.used
+    const offset = this.used
     this.used += length
     if (this.used > this.items.length) this.items = growArray(this.items, Int32Array, this.used)
-    return place
+    return offset
   }
 }

@@ -13,8 +13,8 @@ export type Key = string | number
 
 /** Marks a scalar in the `length` column. The `value` column then holds the scalar's code. */
 export const SCALAR = -1
-/** The `f` column has 8 bits. */
-const MOST_NAMES = 256
+/** The maximum number of distinct function names, because the `f` column has 8 bits. */
+const MAX_FUNCTIONS = 256
 
 export class MicroOperations {
   /** The number of micro-operations; the columns may be longer. */
@@ -23,7 +23,7 @@ export class MicroOperations {
   f = new Uint8Array(64)
   /** Index into `keys`. */
   key = new Int32Array(64)
-  /** The code of a scalar, or the spine of a list. */
+  /** For a scalar, its code in `elements`. For a list, the number of the stored list in `lists` that it is a prefix of. */
   value = new Int32Array(64)
   /** The length of a list, or SCALAR. */
   length = new Int32Array(64)
@@ -31,7 +31,7 @@ export class MicroOperations {
   readonly keys: Key[] = []
   readonly elements = new Elements()
   readonly lists = new Lists(this.elements)
-  /** Where each transaction begins; it ends where the next one begins. */
+  /** The index of each transaction's first micro-operation. A transaction ends where the next one begins. */
   private readonly begin = new Ints()
   private readonly fIds = new Map<string, number>()
   private readonly keyIds = new Map<Key, number>()
@@ -45,7 +45,7 @@ export class MicroOperations {
     return this.begin.items[transaction]!
   }
 
-  /** The index after its last micro-operation. */
+  /** The index just past a transaction's last micro-operation. */
   end(transaction: number): number {
     return this.begin.items[transaction + 1]!
   }
@@ -59,7 +59,7 @@ export class MicroOperations {
     if (value.length === 0) return NONE
     const { used } = this
     for (const step of value)
-      if (!this.take(step)) {
+      if (!this.append(step)) {
         this.used = used
         return NONE
       }
@@ -83,14 +83,14 @@ export class MicroOperations {
     return [this.fs[this.f[at]!]!, this.keys[this.key[at]!]!, value]
   }
 
-  private take(step: unknown): boolean {
+  private append(step: unknown): boolean {
     if (!Array.isArray(step) || step.length !== 3) return false
     const [f, key, value] = step as readonly unknown[]
     if (typeof f !== 'string' || !isKey(key) || value === undefined) return false
-    const name = intern(this.fIds, this.fs, f)
-    if (name >= MOST_NAMES) return false
+    const name = internInto(this.fIds, this.fs, f)
+    if (name >= MAX_FUNCTIONS) return false
     const list = Array.isArray(value)
-    const keyId = intern(this.keyIds, this.keys, key)
+    const keyId = internInto(this.keyIds, this.keys, key)
     const code = list ? this.lists.add(keyId, value) : this.elements.code(value)
     if (this.used === this.f.length) this.grow()
     this.f[this.used] = name
@@ -112,7 +112,7 @@ export class MicroOperations {
 const isKey = (key: unknown): key is Key =>
   typeof key === 'string' || (typeof key === 'number' && !Object.is(key, -0))
 
-const intern = <T>(ids: Map<T, number>, items: T[], item: T): number => {
+const internInto = <T>(ids: Map<T, number>, items: T[], item: T): number => {
   const number = numberFor(ids, item)
   if (number === items.length) items.push(item)
   return number

@@ -3,13 +3,13 @@
 /** The null value in a column of indexes. */
 export const NONE = -1
 
-/** Copies an array into one of twice the length, or of length `enough` if that is more. The new entries are zero. */
+/** Copies an array into a new array of twice the length, and at least `minLength`. The new entries are zero. */
 export const growArray = <A extends { readonly length: number; set(from: A): void }>(
   from: A,
   make: new (length: number) => A,
-  enough = 0,
+  minLength = 0,
 ): A => {
-  const to = new make(Math.max(from.length * 2, enough))
+  const to = new make(Math.max(from.length * 2, minLength))
   to.set(from)
   return to
 }
@@ -19,11 +19,11 @@ export class Ints {
   length = 0
 
   constructor(
-    /** May be longer than `length`. */
+    /** The backing array. Only its first `length` entries are in use. */
     public items = new Int32Array(16),
   ) {}
 
-  /** Amortised O(1). @returns the index of the item */
+  /** Appends an item and returns its index. Amortised O(1). */
   push(item: number): number {
     if (this.length === this.items.length) this.items = growArray(this.items, Int32Array, 16)
     this.items[this.length] = item

@@ -27,6 +27,7 @@ export interface Span {
   readonly greatest: number
 }
 
+/** The `value` column of a history. Each value is stored as a kind and a 32-bit code. */
 export class Values {
   length = 0
   private least = Number.POSITIVE_INFINITY
@@ -43,16 +44,16 @@ export class Values {
     private readonly others: unknown[] = [],
   ) {}
 
-  /** Amortised O(1). */
+  /** Appends a value. Amortised O(1). */
   push(value: unknown): void {
     const position = this.length++
     if (position === this.kind.length) {
       this.kind = growArray(this.kind, Uint8Array)
       this.code = growArray(this.code, Int32Array)
     }
-    if (isSmall(value)) {
+    if (isInt32(value)) {
       this.set(position, NUMBER, value)
-      this.meet(value)
+      this.widenSpan(value)
     } else if (value === undefined) this.set(position, ABSENT, 0)
     else if (value === null) this.set(position, NULL, 0)
     else if (isTuple(value))
@@ -100,7 +101,10 @@ export class Values {
     return Array.isArray(other) ? other.length : -1
   }
 
-  /** A fast path for equality: true if both positions hold the same small integer or pair. False is inconclusive. O(1). */
+  /**
+   * Returns true if both positions hold the same small integer or pair. This is only a fast path: values for which it
+   * returns false may still be equal.
+   */
   isPlainlyEqual(one: number, other: number): boolean {
     const { kind, code, elements } = this
     if (kind[one] !== kind[other]) return false
@@ -123,19 +127,19 @@ export class Values {
     const { elements, transactions, others } = this
     const kind = new Uint8Array(positions.length)
     const code = new Int32Array(positions.length)
-    const some = new Values(kind, code, elements, transactions, others)
-    some.length = positions.length
+    const picked = new Values(kind, code, elements, transactions, others)
+    picked.length = positions.length
     for (let place = 0; place < kind.length; place++) {
       kind[place] = this.kind[positions[place]!]!
       code[place] = this.code[positions[place]!]!
-      if (kind[place] === NUMBER) some.meet(code[place]!)
+      if (kind[place] === NUMBER) picked.widenSpan(code[place]!)
       const size = kind[place] === PAIR ? 2 : kind[place] === TRIPLE ? 3 : 0
       for (let nth = 0; nth < size; nth++) {
         const element = elements[code[place]! + nth]!
-        if (element !== NULL_ELEMENT) some.meet(element)
+        if (element !== NULL_ELEMENT) picked.widenSpan(element)
       }
     }
-    return some
+    return picked
   }
 
   private element(place: number): number | null {
@@ -143,7 +147,7 @@ export class Values {
     return element === NULL_ELEMENT ? null : element
   }
 
-  private meet(value: number): void {
+  private widenSpan(value: number): void {
     if (value < this.least) this.least = value
     if (value > this.greatest) this.greatest = value
   }
@@ -159,17 +163,17 @@ export class Values {
       this.elements = growArray(this.elements, Int32Array)
     for (const element of tuple) {
       this.elements[this.used++] = element ?? NULL_ELEMENT
-      if (element !== null) this.meet(element)
+      if (element !== null) this.widenSpan(element)
     }
     return place
   }
 }
 
-const isSmall = (value: unknown): value is number =>
+const isInt32 = (value: unknown): value is number =>
   typeof value === 'number' && Object.is(value | 0, value)
 
 const isElement = (value: unknown): boolean =>
-  value === null || (isSmall(value) && value !== NULL_ELEMENT)
+  value === null || (isInt32(value) && value !== NULL_ELEMENT)
 
 const isTuple = (value: unknown): value is readonly (number | null)[] =>
   Array.isArray(value) &&

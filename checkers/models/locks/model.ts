@@ -16,9 +16,9 @@ export interface LockState {
   readonly token: Exact | undefined
   /** The largest token issued so far. */
   readonly largest: Exact
-  /** When the lease of the holder expires, ns. */
+  /** When the holder's lease expires, in ns. */
   readonly until: number
-  /** The latest expiry of a lease whose lock was taken over, ns. No further operation can take effect before this time. */
+  /** A lower bound on the current time, in ns: the expiry of the last lease that another owner took over. */
   readonly now: number
   /** Owners whose leases may have ended before they released the lock. */
   readonly lapsed: readonly Owner[]
@@ -44,6 +44,7 @@ export interface LockKind {
   readonly reentrant: boolean
 }
 
+/** Returns the `configure` function of a lock model, reentrant or not. */
 export const lockModel = ({ reentrant, ...named }: LockKind) => {
   const configure = (settings: Settings = {}): Model<LockState, Op> => {
     const init = initialState(settings.initial)
@@ -62,9 +63,9 @@ export const lockModel = ({ reentrant, ...named }: LockKind) => {
       },
       pure: () => false,
       partition: (_op, key) => key,
-      // Dropping all of one owner's operations keeps an order legal: the lock is free more often, and tokens still grow. There
-      // are two exceptions: the initial holder would never release, and an operation of unknown outcome may belong to another
-      // owner.
+      // Operations are grouped by owner. Dropping all operations of one owner keeps an order legal, because the lock is only
+      // free more often. The initial holder has no group, because the lock would never be released. An operation of unknown
+      // outcome has no group, because its owner is uncertain.
       group: ({ owner, answered }) =>
         answered < Number.POSITIVE_INFINITY && owner !== init.holder ? owner : undefined,
     }
@@ -81,7 +82,7 @@ const operation = (recorded: Recorded): Op | undefined => {
   )
 }
 
-/** @throws NotInModel */
+/** Parses the `initial` setting: a holder, or an object with `holder` and `token`. @throws NotInModel */
 const initialState = (initial: unknown): LockState => {
   if (initial === undefined || initial === null) return free
   const given = typeof initial === 'object' ? initial : { holder: initial }

@@ -8,12 +8,12 @@
 import { NotInModel, primitive, type Recorded } from '../../core/model.ts'
 import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
 
-/** A client by name, or a process by number. */
+/** The owner of a lock: a client name or a process number. */
 export type Owner = string | number
 
 export type LockOp = {
   readonly owner: Owner
-  /** When it was acknowledged, ns; infinite for an unknown outcome. */
+  /** When the operation was acknowledged, in ns. Infinite if its outcome is unknown. */
   readonly answered: number
 } & (
   | {
@@ -25,7 +25,7 @@ export type LockOp = {
   | { readonly f: 'release' }
 )
 
-/** Returns undefined if the operation did not take effect. @throws NotInModel */
+/** Parses an acquire or a release. Returns undefined if it did not take effect. @throws NotInModel */
 export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
   const { f, outcome, value, result } = recorded
   if (f !== 'acquire' && f !== 'release')
@@ -49,7 +49,10 @@ export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
 export const readOwner = ({ process, value, result }: Recorded): Owner =>
   readName(result) ?? readName(value) ?? process
 
-/** Client names may appear only in responses, so an owner known only by process number may be any named client. */
+/**
+ * Whether two owners may be the same client. A process number may match any client name, because some histories name the
+ * client only in responses.
+ */
 export const mayBeSameOwner = (one: Owner, other: Owner): boolean =>
   one === other || typeof one !== typeof other
 

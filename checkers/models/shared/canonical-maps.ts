@@ -28,7 +28,7 @@ interface Leaf {
 interface Branch {
   readonly id: number
   readonly least: number
-  /** The entries whose key has a 0 in the bit of this level, and those with a 1. */
+  /** The subtrees for the keys that have a 0, and a 1, in this level's bit. */
   readonly zero: CanonicalMap
   readonly one: CanonicalMap
 }
@@ -38,12 +38,13 @@ export const EMPTY_MAP: CanonicalMap = { id: 0, least: Number.POSITIVE_INFINITY 
 /** Packs two ids into one safe integer. Ids stay below 2^26, because that many nodes would not fit in memory. */
 const pair = (high: number, low: number): number => high * 2 ** 26 + low
 
+/** Creates and interns immutable maps. Maps from the same instance are equal exactly when they are the same object. */
 export class CanonicalMaps {
   private readonly leaves = new Map<number, Leaf>()
   private readonly branches = new Map<number, Branch>()
   private readonly numbers = new Map<Primitive, number>()
   private readonly named: Primitive[] = []
-  private made = 0
+  private lastId = 0
 
   /** @param weight gives each key a weight; a map's `least` is the smallest weight among its keys */
   constructor(private readonly weight: (key: number) => number = () => 0) {}
@@ -98,7 +99,7 @@ export class CanonicalMaps {
     const name = pair(key, value)
     const known = this.leaves.get(name)
     if (known !== undefined) return known
-    const leaf = { id: ++this.made, least: this.weight(key), key, value }
+    const leaf = { id: ++this.lastId, least: this.weight(key), key, value }
     this.leaves.set(name, leaf)
     return leaf
   }
@@ -110,7 +111,7 @@ export class CanonicalMaps {
     const name = pair(zero.id, one.id)
     const known = this.branches.get(name)
     if (known !== undefined) return known
-    const branch = { id: ++this.made, least: Math.min(zero.least, one.least), zero, one }
+    const branch = { id: ++this.lastId, least: Math.min(zero.least, one.least), zero, one }
     this.branches.set(name, branch)
     return branch
   }

@@ -18,6 +18,7 @@ import { requireAcknowledgement } from '../../core/results.ts'
 import type { CollectionOp } from './collection-op.ts'
 import { reduceToRemovals } from './reduce-queue.ts'
 
+/** The names that one kind of collection uses for its operations, in histories and in reports. */
 export interface Vocabulary {
   /** Operation names accepted in histories. Error messages use the first of each list. */
   readonly insert: readonly [string, ...string[]]

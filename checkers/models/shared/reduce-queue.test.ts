@@ -11,7 +11,7 @@ import queue from '../queue.ts'
 interface Shape {
   readonly operations: number
   readonly threads: number
-  /** Percentage of operations that are dequeues. `unknown` is the percentage that have an unknown outcome. */
+  /** The percentage of operations that are dequeues. */
   readonly removals: number
   readonly unknown?: number
   /** Whether one dequeue returns the wrong element. */
@@ -19,49 +19,52 @@ interface Shape {
 }
 
 /** Simulates concurrent threads on a correct queue, using only the elements 1, 2 and 3. */
-const played = (seed: number, { operations, threads, removals, unknown = 0, wrong }: Shape) => {
+const simulateQueue = (
+  seed: number,
+  { operations, threads, removals, unknown = 0, wrong }: Shape,
+) => {
   let random = seed * 7919 + 13
-  const below = (most: number): number => {
+  const randomBelow = (bound: number): number => {
     random = (Math.imul(random, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((random / 2 ** 32) * most)
+    return Math.floor((random / 2 ** 32) * bound)
   }
   const events: EventInput[] = []
   const items: number[] = []
   const open = new Map<number, { f: string; value: number | null; done: boolean }>()
   const process = Array.from({ length: threads }, (_, thread) => thread)
   for (let invoked = 0; invoked < operations || open.size > 0; ) {
-    const thread = below(threads)
-    const own = open.get(thread)
-    if (own === undefined) {
+    const thread = randomBelow(threads)
+    const pending = open.get(thread)
+    if (pending === undefined) {
       if (invoked++ >= operations) continue
-      const value = below(100) < removals ? null : 1 + below(3)
+      const value = randomBelow(100) < removals ? null : 1 + randomBelow(3)
       const f = value === null ? 'dequeue' : 'enqueue'
       open.set(thread, { f, value, done: false })
       events.push({ process: process[thread]!, type: 'invoke', f, value })
       continue
     }
-    if (!own.done && below(3) < 2) {
-      own.done = true
-      if (own.value === null) own.value = items.shift() ?? null
-      else items.push(own.value)
-    } else if (own.done) {
+    if (!pending.done && randomBelow(3) < 2) {
+      pending.done = true
+      if (pending.value === null) pending.value = items.shift() ?? null
+      else items.push(pending.value)
+    } else if (pending.done) {
       open.delete(thread)
-      const type = below(100) < unknown ? 'info' : 'ok'
-      events.push({ process: process[thread]!, type, f: own.f, value: own.value })
+      const type = randomBelow(100) < unknown ? 'info' : 'ok'
+      events.push({ process: process[thread]!, type, f: pending.f, value: pending.value })
       if (type === 'info') process[thread]! += threads
     }
   }
   const answers = events.flatMap(({ type, f, value }, at) =>
     type === 'ok' && f === 'dequeue' && value !== null ? [at] : [],
   )
-  const at = answers[below(Math.max(1, answers.length))]
+  const at = answers[randomBelow(Math.max(1, answers.length))]
   if (wrong === true && at !== undefined)
     events[at] = { ...events[at]!, value: 1 + ((events[at]!.value as number) % 3) }
   return History.from(events)
 }
 
 /** Limits that suffice only for a search that rarely backtracks. */
-const few = (): Limits => {
+const tightLimits = (): Limits => {
   let polls = 0
   return { exceeded: () => (++polls > 200 ? 'too long' : undefined) }
 }
@@ -71,14 +74,19 @@ describe('a queue history with a few repeated elements', () => {
   for (const operations of [60, 1000])
     test(`is accepted with ${operations} operations`, () => {
       for (const seed of seeds) {
-        const history = played(seed, { operations, threads: 8, removals: 40 })
-        expect(linearizable(queue)(history, few())).toMatchObject({ valid: true })
+        const history = simulateQueue(seed, { operations, threads: 8, removals: 40 })
+        expect(linearizable(queue)(history, tightLimits())).toMatchObject({ valid: true })
       }
     })
   test('is always decided, and usually rejected, when one dequeue returns the wrong element', () => {
     const refused = seeds.filter((seed) => {
-      const history = played(seed, { operations: 200, threads: 8, removals: 40, wrong: true })
-      const { valid } = linearizable(queue)(history, few())
+      const history = simulateQueue(seed, {
+        operations: 200,
+        threads: 8,
+        removals: 40,
+        wrong: true,
+      })
+      const { valid } = linearizable(queue)(history, tightLimits())
       expect(valid).not.toBe('unknown')
       return valid === false
     })
@@ -94,12 +102,12 @@ describe('a queue history with a few repeated elements', () => {
       wrong: fc.boolean(),
     })
     fc.assert(
-      fc.property(fc.nat(100_000), shape, (seed, drawn) => {
-        const history = played(seed, drawn)
+      fc.property(fc.nat(100_000), shape, (seed, chosenShape) => {
+        const history = simulateQueue(seed, chosenShape)
         const linear = bruteForce(history, queue)
         seen[`${linear}`]++
-        expect(linearizable(queue)(history, few()).valid).toBe(linear)
-        expect(findWitness(history, queue, few()).valid).toBe(linear)
+        expect(linearizable(queue)(history, tightLimits()).valid).toBe(linear)
+        expect(findWitness(history, queue, tightLimits()).valid).toBe(linear)
       }),
       { seed: 20261121, numRuns: propertyRuns(2000) },
     )

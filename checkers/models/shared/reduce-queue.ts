@@ -8,8 +8,11 @@
  * Example: enqueues of a and b overlap, and much later one process dequeues b and then a. Trying a first fails immediately,
  * because the only removal that can come next returned b.
  *
- * With removals of unknown outcome or removals that found nothing, the greedy match may be wrong. Any order found is still
- * valid, but finding none proves nothing. docs/concepts/algorithms.md has the proof.
+ * The greedy match may be wrong if a removal has an unknown outcome or found the queue empty. A linearization that the
+ * search finds is then still valid, but finding none proves nothing.
+ *
+ * Cost: still exponential in the worst case, but in the number of overlapping operations, not in the length of the queue.
+ * Source: docs/concepts/algorithms.md has the proof.
  */
 import type { Model, Part, Primitive, Reduced } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -17,7 +20,7 @@ import { indicesWhere } from '../../shared/sorting.ts'
 import type { CollectionOp } from './collection-op.ts'
 import { type RemovalMatching, Removals } from './removals.ts'
 
-interface Numbered {
+interface NumberedOperation {
   readonly op: CollectionOp
   readonly number: number
 }
@@ -25,21 +28,22 @@ interface Numbered {
 export const reduceToRemovals = (
   part: Part<CollectionOp>,
   initial: readonly Primitive[],
-): Reduced<RemovalMatching, Numbered> | undefined => {
+): Reduced<RemovalMatching, NumberedOperation> | undefined => {
   const { ops, start, end } = part
   // A peek needs the contents of the queue, which this search does not keep.
   if (ops.some(({ f }) => f === 'peek')) return undefined
-  const begun = initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
-  const isLate = ({ f }: CollectionOp, number: number): boolean =>
-    f === 'empty' && end[number]! > begun
-  const removals = new Removals(part, ops.some(isLate) ? begun : NEVER)
+  const firstInsertStart =
+    initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
+  const isEmptyAfterInsert = ({ f }: CollectionOp, number: number): boolean =>
+    f === 'empty' && end[number]! > firstInsertStart
+  const removals = new Removals(part, ops.some(isEmptyAfterInsert) ? firstInsertStart : NEVER)
   const init = initial.reduce<RemovalMatching | undefined>(
     (matched, value) => matched && removals.withOne(matched, value, NEVER),
     removals.none,
   )
   if (init === undefined) return undefined
   return {
-    ...(ops.some(isLate)
+    ...(ops.some(isEmptyAfterInsert)
       ? { certain: indicesWhere(ops.length, (number) => ops[number]!.f !== 'empty') }
       : {}),
     part: { ...part, ops: ops.map((op, number) => ({ op, number })) },
@@ -52,7 +56,7 @@ const createRemovalModel = (
   { end }: Part<CollectionOp>,
   removals: Removals,
   init: RemovalMatching,
-): Model<RemovalMatching, Numbered> => ({
+): Model<RemovalMatching, NumberedOperation> => ({
   name: 'queue',
   summary: 'the removals of a queue in the order of its inserts',
   init,
@@ -62,7 +66,8 @@ const createRemovalModel = (
     if (op.f === 'empty') return removals.withNone(state, number)
     return removals.has(state, number) ? state : undefined
   },
-  // The search applies a removal that found nothing at once only if it does not change the state.
+  // Empty removals count as pure although they may change the state. That is safe, because the search applies a pure
+  // operation eagerly only if the state stays the same.
   pure: ({ op }) => op.f !== 'insert',
   stateKey: ({ id }) => id,
   opKey: ({ op, number }) => (op.f === 'insert' ? removals.kindOf(op.value, end[number]!) : number),
@@ -83,24 +88,24 @@ const findLegalOrder = (
   let lastOut = -1
   // Empty removals split the order into phases. Within a phase, insertions go before removals at the same moment.
   let turn = 0
-  const comeOut = (op: number | undefined): void => {
+  const placeRemoval = (op: number | undefined): void => {
     if (op === undefined) return
     lastOut = Math.max(lastOut, lastIn, start[op]!)
     moments.push({ op, at: lastOut, turn: turn + 1 })
   }
-  const goIn = (value: Primitive): void => {
-    comeOut(removals.nextOf(matched, value))
+  const matchInsertion = (value: Primitive): void => {
+    placeRemoval(removals.nextOf(matched, value))
     matched = removals.withOne(matched, value, NEVER) ?? matched
   }
-  for (const value of initial) goIn(value)
+  for (const value of initial) matchInsertion(value)
   for (const number of order) {
     const op = ops[number]!
     if (op.f === 'insert') {
       lastIn = Math.max(lastIn, start[number]!)
       moments.push({ op: number, at: lastIn, turn })
-      goIn(op.value)
+      matchInsertion(op.value)
     } else if (op.f === 'empty') {
-      for (const take of removals.takesOfLeft(matched)) comeOut(take)
+      for (const take of removals.takesOfLeft(matched)) placeRemoval(take)
       matched = removals.withNone(matched, number) ?? matched
       lastIn = Math.max(lastIn, lastOut, start[number]!)
       lastOut = lastIn

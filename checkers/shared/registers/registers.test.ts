@@ -11,8 +11,8 @@ import { Versions } from './versions.ts'
 
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 
-describe('registers in columns', () => {
-  test('hold the operations that the model reads, with the same values', () => {
+describe('the columns of a register history', () => {
+  test('hold the same operations and values that the cas-register model parses', () => {
     const choice = fc.constantFrom('observe' as const, 'drop' as const)
     fc.assert(
       fc.property(randomHistories(casSubject, 9), choice, (history, failedCas) => {
@@ -53,7 +53,7 @@ describe('registers in columns', () => {
     expect([...installed].map((version) => versions.key(version))).toEqual([0, 1, 2, 0])
   })
 
-  test('give an indeterminate operation no end', () => {
+  test('record NEVER as the end of an indeterminate operation', () => {
     const { end } = registers(
       lines('0 invoke write 1', '0 info write 1', '1 invoke write 2'),
       settings,
@@ -72,14 +72,14 @@ describe('registers in columns', () => {
   })
 })
 
-describe('versions', () => {
+describe('version numbers', () => {
   test('are equal exactly when both key and value are equal', () => {
     const value = fc.oneof(
       fc.integer({ min: -3, max: 3 }),
       fc.constantFrom(null, 'a', '1', 1.5, 2 ** 40, true, -0),
       fc.array(fc.nat(1), { maxLength: 2 }),
     )
-    // An empty range, one narrow enough for the direct table, and one too wide for it.
+    // The three ranges are: empty, narrow enough for the direct table, and too wide for it.
     const span = fc.constantFrom(
       { least: Number.POSITIVE_INFINITY, greatest: Number.NEGATIVE_INFINITY },
       { least: -1, greatest: 1 },

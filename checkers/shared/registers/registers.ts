@@ -22,7 +22,7 @@ import { describeDeleteArgument, requireAcknowledgements } from '../../core/resu
 import { NEVER } from '../part.ts'
 import { Versions } from './versions.ts'
 
-/** The relevant operations, numbered in invocation order. Each column has one entry per operation. */
+/** A register history in columns, with one entry per operation. Operations are numbered in invocation order. */
 export class Registers {
   private keys: Int32Array | undefined
   private processes: Int32Array | undefined
@@ -38,9 +38,9 @@ export class Registers {
     readonly observed: Int32Array,
     /** The version that the operation wrote, or NONE. */
     readonly installed: Int32Array,
-    /** Failed compare-and-sets that did not return the current value: operation → the version that it expected. */
+    /** Maps each failed compare-and-set that did not return the current value to the version that it expected. */
     readonly differs: ReadonlyMap<number, number>,
-    /** The first versions are the initial ones of the keys: key k starts with version k. */
+    /** The table of versions, which are numbered (key, value) pairs. Version k is the initial value of key k. */
     readonly versions: Versions,
   ) {}
 
@@ -63,11 +63,11 @@ export const keyAt = ({ columns: { key }, keys }: History, position: number): nu
 /** The key's name, or undefined for operations without one. */
 export const keyName = ({ history }: Registers, key: number): Key | undefined => history.keys[key]
 
-/** O(n). @throws NotInModel for an operation that registers do not support */
+/** Converts a register history to columns. O(n). @throws NotInModel for an operation that registers do not support */
 export const registers = (history: History, settings: RegisterSettings): Registers => {
   const { length, columns } = history
   const { type, partner, process, value } = columns
-  const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindOf, f) ?? OTHER)
+  const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindByName, f) ?? OTHER)
   const versions = initialVersions(history, settings)
   requireAcknowledgements(history, ['write', 'delete', 'cas'])
   // Hot loop: keep the columns in local variables, and build the object only at the end.
@@ -84,38 +84,44 @@ export const registers = (history: History, settings: RegisterSettings): Registe
     const kind = kinds[columns.f[position]!]!
     const key = keyAt(history, position)
     let saw = NONE
-    let left = NONE
+    let wrote = NONE
     if (kind === READ) {
       if (outcome !== OK) continue
       saw = versions.at(key, value, completion)
     } else if (kind === WRITE || kind === DELETE) {
       if (kind === DELETE) requireNoArgument(history, position)
       if (outcome === FAIL) continue
-      left = versions.at(key, value, position)
+      wrote = versions.at(key, value, position)
     } else {
-      if (kind !== CAS || !settings.cas) throw strange(history, position, settings)
-      if (value.listLength(position) < 2) throw noPair(history, position)
+      if (kind !== CAS || !settings.cas) throw unsupportedOperation(history, position, settings)
+      if (value.listLength(position) < 2) throw malformedCas(history, position)
       if (outcome === FAIL) {
         if (settings.failedCas === 'drop' || history.error(completion) !== undefined) continue
         if (value.listLength(completion) >= 3) saw = versions.element(key, value, completion, 2)
         else differs.set(size, versions.element(key, value, position, 0))
       } else {
         saw = versions.element(key, value, position, 0)
-        left = versions.element(key, value, position, 1)
+        wrote = versions.element(key, value, position, 1)
         // An indeterminate compare-and-set from a value to itself changes nothing either way.
-        if (outcome === INFO && saw === left) continue
+        if (outcome === INFO && saw === wrote) continue
       }
     }
     start[size] = position
     end[size] = outcome === INFO ? NEVER : completion
     observed[size] = saw
-    installed[size] = left
+    installed[size] = wrote
     size++
   }
-  const cut = (full: Int32Array): Int32Array => full.subarray(0, size)
+  const trim = (full: Int32Array): Int32Array => full.subarray(0, size)
   return new Registers(
-    ...([history, size, cut(start), cut(end), cut(observed), cut(installed)] as const),
-    ...([differs, versions] as const),
+    history,
+    size,
+    trim(start),
+    trim(end),
+    trim(observed),
+    trim(installed),
+    differs,
+    versions,
   )
 }
 
@@ -132,7 +138,7 @@ const READ = 1
 const WRITE = 2
 const CAS = 3
 const DELETE = 4
-const kindOf: Readonly<Record<string, number>> = {
+const kindByName: Readonly<Record<string, number>> = {
   read: READ,
   write: WRITE,
   cas: CAS,
@@ -145,13 +151,17 @@ const requireNoArgument = ({ columns: { index, value } }: History, position: num
     throw new NotInModel(`operation ${index[position]}: ${describeDeleteArgument(given)}`)
 }
 
-const noPair = ({ columns: { index, value } }: History, position: number): NotInModel =>
+const malformedCas = ({ columns: { index, value } }: History, position: number): NotInModel =>
   new NotInModel(
     `operation ${index[position]}: cas of ${JSON.stringify(value.at(position)) ?? 'nothing'}: ` +
       'expected [from, to]',
   )
 
-const strange = (history: History, position: number, { cas }: RegisterSettings): NotInModel =>
+const unsupportedOperation = (
+  history: History,
+  position: number,
+  { cas }: RegisterSettings,
+): NotInModel =>
   new NotInModel(
     `operation ${history.columns.index[position]}: ` +
       `f ${JSON.stringify(history.fs[history.columns.f[position]!])}: expected read, write${cas ? ', cas' : ''} or delete`,

@@ -17,13 +17,14 @@ import { type Primitive, primitive } from '../../core/model.ts'
 const SMALL = 0
 const INTERNED = 1
 
+/** Gives each (key, value) pair a number, called its version. */
 export class Versions {
   /** The number of versions. */
   size = 0
   /** Two integers per version, adjacent because they are read together: its code, and key * 2 + kind. */
   private entries: Int32Array
   /** The direct table: `width` entries per key, for the integers from `least` up. An entry is version + 1, or 0 if unused. */
-  private readonly near: Int32Array
+  private readonly direct: Int32Array
   private readonly least: number
   private readonly width: number
   /** The hash table for all other values. A slot is version + 1, or 0 if empty. */
@@ -46,24 +47,26 @@ export class Versions {
   ) {
     const capacity = keys + expected
     const width = greatest - least + 1
-    const isNear = width > 0 && width * keys <= capacity * 2
-    this.least = isNear ? least : 0
-    this.width = isNear ? width : 0
-    this.near = new Int32Array(this.width * keys)
+    const usesDirectTable = width > 0 && width * keys <= capacity * 2
+    this.least = usesDirectTable ? least : 0
+    this.width = usesDirectTable ? width : 0
+    this.direct = new Int32Array(this.width * keys)
     this.entries = new Int32Array(capacity * 2)
-    this.slots = new Int32Array(2 ** Math.ceil(Math.log2(isNear ? 16 : Math.max(16, capacity * 2))))
+    this.slots = new Int32Array(
+      2 ** Math.ceil(Math.log2(usesDirectTable ? 16 : Math.max(16, capacity * 2))),
+    )
     for (let key = 0; key < keys; key++)
       this.ofPrimitive(key, typeof initial === 'function' ? initial(key) : initial)
   }
 
-  /** The version of a key's value; a new one when it is seen for the first time. Amortised O(1). */
+  /** Returns the version number of a key's value, and assigns a new number to a new value. Amortised O(1). */
   of(key: number, value: unknown): number {
     return this.ofPrimitive(key, primitive(value))
   }
 
   /** Like `of`, for a value that is already a Primitive. Encoding it again would mistake an encoded list for a string. */
   ofPrimitive(key: number, value: Primitive): number {
-    if (typeof value === 'number' && (value | 0) === value) return this.number(key, value)
+    if (typeof value === 'number' && (value | 0) === value) return this.ofInteger(key, value)
     let id = this.otherIds.get(value)
     if (id === undefined) {
       id = this.others.length
@@ -73,20 +76,20 @@ export class Versions {
     return this.intern(key, INTERNED, id)
   }
 
-  /** As `of`, for the value at a position of a column. */
+  /** Returns the version number of the value at `position` in `values`. */
   at(key: number, values: Values, position: number): number {
     return values.kind[position] === NUMBER
-      ? this.number(key, values.code[position]!)
+      ? this.ofInteger(key, values.code[position]!)
       : this.of(key, values.at(position))
   }
 
-  /** As `of`, for an element of the list at a position of a column. */
+  /** Returns the version number of the `nth` element of the list at `position` in `values`. */
   element(key: number, values: Values, position: number, nth: number): number {
     const kind = values.kind[position]
     if (kind !== PAIR && kind !== TRIPLE)
       return this.of(key, (values.at(position) as readonly unknown[])[nth])
     const element = values.elements[values.code[position]! + nth]!
-    return element === NULL_ELEMENT ? this.of(key, null) : this.number(key, element)
+    return element === NULL_ELEMENT ? this.of(key, null) : this.ofInteger(key, element)
   }
 
   /** The value of a version. */
@@ -101,16 +104,16 @@ export class Versions {
   }
 
   get bytes(): number {
-    return this.entries.byteLength + this.near.byteLength + this.slots.byteLength
+    return this.entries.byteLength + this.direct.byteLength + this.slots.byteLength
   }
 
-  private number(key: number, value: number): number {
+  private ofInteger(key: number, value: number): number {
     const place = value - this.least
     if (place < 0 || place >= this.width) return this.intern(key, SMALL, value)
-    const version = this.near[key * this.width + place]!
+    const version = this.direct[key * this.width + place]!
     if (version > 0) return version - 1
     const fresh = this.append(key * 2 + SMALL, value)
-    this.near[key * this.width + place] = fresh + 1
+    this.direct[key * this.width + place] = fresh + 1
     return fresh
   }
 
@@ -118,7 +121,7 @@ export class Versions {
     const { slots, entries } = this
     const owner = key * 2 + kind
     const mask = slots.length - 1
-    for (let slot = hash(owner, code) & mask; ; slot = (slot + STEP) & mask) {
+    for (let slot = hash(owner, code) & mask; ; slot = (slot + PROBE_STEP) & mask) {
       const version = slots[slot]! - 1
       if (version < 0) return this.add(owner, code, slot)
       if (entries[version * 2] === code && entries[version * 2 + 1] === owner) return version
@@ -142,7 +145,7 @@ export class Versions {
     return version
   }
 
-  private isNear(version: number): boolean {
+  private isInDirectTable(version: number): boolean {
     const place = this.entries[version * 2]! - this.least
     const isNumber = (this.entries[version * 2 + 1]! & 1) === SMALL
     return isNumber && place >= 0 && place < this.width
@@ -156,9 +159,9 @@ export class Versions {
     const slots = new Int32Array(this.slots.length * 2)
     const mask = slots.length - 1
     for (let version = 0; version < this.size; version++) {
-      if (this.isNear(version)) continue
+      if (this.isInDirectTable(version)) continue
       let slot = hash(this.entries[version * 2 + 1]!, this.entries[version * 2]!) & mask
-      while (slots[slot] !== 0) slot = (slot + STEP) & mask
+      while (slots[slot] !== 0) slot = (slot + PROBE_STEP) & mask
       slots[slot] = version + 1
     }
     this.slots = slots
@@ -166,12 +169,12 @@ export class Versions {
 }
 
 /** This many consecutive codes hash to adjacent slots, which fill one 64-byte cache line. */
-const LINE = 16
+const SLOTS_PER_CACHE_LINE = 16
 /** The probe step: one cache line plus one slot. It is odd, so probing visits every slot. */
-const STEP = LINE + 1
+const PROBE_STEP = SLOTS_PER_CACHE_LINE + 1
 
 const hash = (owner: number, code: number): number => {
   let line = Math.imul(code >> 4, 0x9e3779b1) ^ Math.imul(owner + 1, 0x85ebca6b)
   line = Math.imul(line ^ (line >>> 15), 0x2c1b3c6d)
-  return ((line ^ (line >>> 13)) << 4) | (code & (LINE - 1))
+  return ((line ^ (line >>> 13)) << 4) | (code & (SLOTS_PER_CACHE_LINE - 1))
 }

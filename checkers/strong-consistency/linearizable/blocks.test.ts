@@ -36,9 +36,9 @@ const bySearch = (history: History): boolean =>
 
 describe('the block algorithm agrees with the search and with brute force', () => {
   const kinds: Record<string, Odds> = {
-    'where all is known': { unknown: 0, wrong: 15, tells: true },
-    'where much is indeterminate': { unknown: 35, wrong: 10, tells: true },
-    'where failed compare-and-sets do not tell what they saw': {
+    'when every outcome is known': { unknown: 0, wrong: 15, tells: true },
+    'when many operations are indeterminate': { unknown: 35, wrong: 10, tells: true },
+    'when failed compare-and-sets do not report the value they saw': {
       unknown: 15,
       wrong: 10,
       tells: false,

@@ -17,15 +17,19 @@ import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
 import { POLL_MASK, type VersionChains } from './version-chains.ts'
 
+/**
+ * Splits each register's operations into blocks (a write and all operations that depend on it) and checks that the blocks
+ * can be ordered.
+ */
 export class Blocks {
-  /** By history position: 1 + the first version of the block whose last invocation is there, or 0. */
+  /** Maps the position of each block's last invocation to 1 + the block's first version. Other entries are 0. */
   private readonly heads: Int32Array
-  /** By a block's first version: the position of the block's earliest completion; NONE for the initial value. */
+  /** The position of each block's earliest completion, indexed by the block's first version. NONE for the initial value. */
   private readonly first: Int32Array
-  /** By a block's first version: the position of the block's latest invocation, or NONE. */
+  /** The position of each block's latest invocation, or NONE, indexed by the block's first version. */
   private readonly last: Int32Array
 
-  /** Records any contradictions in `chains`. O(operations). @throws OutOfLimits */
+  /** Builds and compares the blocks, and records any contradictions in `chains`. O(operations). @throws OutOfLimits */
   constructor(private readonly chains: VersionChains) {
     const { history, versions } = chains.registers
     this.heads = new Int32Array(history.length)
@@ -40,8 +44,8 @@ export class Blocks {
   }
 
   /**
-   * By history position: 1 + the first version of the block placed there, or 0. Reading the array from left to right gives a
-   * legal order of the blocks of each linearizable key.
+   * Assigns each block a linearization point. Returns an array that maps that position to 1 + the block's first version, and
+   * other positions to 0. From left to right, it lists the blocks of each linearizable key in a legal order.
    */
   places(): Int32Array {
     const places = new Int32Array(this.heads.length)

@@ -45,7 +45,7 @@ describe('the stale read finder', () => {
 })
 
 describe('a proof for registers with unique values', () => {
-  test('is minimal: it becomes linearizable without any operation that explains no other', () => {
+  test('is minimal: dropping any operation that no other depends on makes it linearizable', () => {
     let proofs = 0
     const histories = uniqueHistories(9, { unknown: 10, wrong: 20, tells: true })
     fc.assert(
@@ -82,8 +82,14 @@ describe('a proof for registers with unique values', () => {
   test('is found when an unrelated write spans both the overwrite and the stale read', () => {
     const [{ type, ops }] = anomalies(
       lines(
-        ...['0 invoke write 1', '0 ok write 1', '1 invoke write 2'],
-        ...['2 invoke write 3', '2 ok write 3', '3 invoke read', '3 ok read 1', '1 ok write 2'],
+        '0 invoke write 1',
+        '0 ok write 1',
+        '1 invoke write 2',
+        '2 invoke write 3',
+        '2 ok write 3',
+        '3 invoke read',
+        '3 ok read 1',
+        '1 ok write 2',
       ),
     )
     expect(ops).toEqual([0, 3, 5])
@@ -93,8 +99,14 @@ describe('a proof for registers with unique values', () => {
   test('is found when an unrelated write begins after the overwrite and ends after the stale read', () => {
     const [{ type, ops }] = anomalies(
       lines(
-        ...['0 invoke write 1', '0 ok write 1', '2 invoke write 3', '2 ok write 3'],
-        ...['1 invoke write 2', '3 invoke read', '3 ok read 1', '1 ok write 2'],
+        '0 invoke write 1',
+        '0 ok write 1',
+        '2 invoke write 3',
+        '2 ok write 3',
+        '1 invoke write 2',
+        '3 invoke read',
+        '3 ok read 1',
+        '1 ok write 2',
       ),
     )
     expect(ops).toEqual([0, 2, 5])

@@ -34,11 +34,14 @@ export interface FastDecision<O> {
   readonly undecided: readonly UndecidedPart<O>[]
 }
 
-const MOST_SHOWN = 10
+const MAX_PROOFS = 10
 
-const COLUMNS_BYTES = 32
+const BYTES_PER_EVENT = 32
 
-/** @throws NotInModel @throws OutOfLimits */
+/**
+ * Decides the keys that need no search, and returns the others as `undecided`.
+ * @throws NotInModel, OutOfLimits
+ */
 export const decideWithoutSearch = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -53,21 +56,25 @@ export const decideWithoutSearch = <S, O>(
     indeterminate: ends.reduce((sum, end) => sum + countEqual(end, NEVER), 0),
     keys,
     violations: proofs.length,
-    anomalies: proofs.slice(0, MOST_SHOWN).map((prove) => prove()),
+    anomalies: proofs.slice(0, MAX_PROOFS).map((prove) => prove()),
     undecided: proofs.length > 0 ? [] : undecided,
   }
 }
 
-interface Decided<O> {
+interface KeyDecisions<O> {
   /** The completion positions of all operations. */
   readonly ends: readonly Int32Array[]
   readonly keys: number
-  /** One for each key that violates the model. */
+  /** For each key that violates the model, a function that builds the proof. */
   readonly proofs: readonly (() => Anomaly)[]
   readonly undecided: readonly UndecidedPart<O>[]
 }
 
-const decideParts = <S, O>(history: History, model: Model<S, O>, limits: Limits): Decided<O> => {
+const decideParts = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  limits: Limits,
+): KeyDecisions<O> => {
   const all = splitIntoParts(history, model)
   const decisions: PartDecision<O>[] = []
   keepingViolations(
@@ -90,8 +97,8 @@ const decideRegisters = <S, O>(
   model: Model<S, O>,
   settings: RegisterSettings,
   limits: Limits,
-): Decided<O> => {
-  checkLimits(limits, history.length * COLUMNS_BYTES)
+): KeyDecisions<O> => {
+  checkLimits(limits, history.length * BYTES_PER_EVENT)
   const all = registersOf(history, settings)
   const chains = new VersionChains(all, limits)
   let left: ReadonlySet<number> = new Set()
@@ -111,8 +118,9 @@ const decideRegisters = <S, O>(
   for (const one of undecided) {
     const staleRead = staleReads.get(one.key)
     if (staleRead === undefined) continue
-    const whole = (): Problem<S, O> => createClassifiedProblem(classifyKey(all, model, one), model)
-    const prove = (): Anomaly => proveStaleRead(all, staleRead, whole, model, limits)
+    const createKeyProblem = (): Problem<S, O> =>
+      createClassifiedProblem(classifyKey(all, model, one), model)
+    const prove = (): Anomaly => proveStaleRead(all, staleRead, createKeyProblem, model, limits)
     violations.push({ at: all.start[staleRead.observer]!, prove })
   }
   return {
@@ -123,7 +131,10 @@ const decideRegisters = <S, O>(
   }
 }
 
-/** Returns the keys that blocks cannot decide, because of repeated values or failed compare-and-sets. */
+/**
+ * Runs the block algorithm (blocks.ts). Returns the keys that it cannot decide because of repeated values or failed
+ * compare-and-sets.
+ */
 const findUndecidedKeys = (chains: VersionChains): ReadonlySet<number> => {
   const { repeats } = chains
   const left = new Set<number>()

@@ -1,6 +1,6 @@
 /**
- * Computes which operation classes each class may explain (`Model.explains`): a write of 1 explains a read of 1. If the
- * model reports observed and installed values, an index by value avoids comparing all pairs of classes.
+ * Computes which operations may depend on which (`Model.explains`): a read of 1 depends on a write of 1. It works on classes
+ * of identical operations. If the model reports observed and installed values, an index by value avoids comparing all pairs.
  */
 import { appendTo } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -10,8 +10,8 @@ export class Effects<S, O> {
   private readonly found = new Map<number, readonly number[]>()
   private readonly all: readonly number[]
   private readonly byObserved = new Map<Primitive, number[]>()
-  /** Pure classes that observe no particular value, so any write may explain them. */
-  private readonly loose: number[] = []
+  /** The classes of read-only operations that observe no particular value. They may depend on any write. */
+  private readonly unspecific: number[] = []
 
   constructor(
     private readonly classes: OperationClasses<O>,
@@ -21,7 +21,7 @@ export class Effects<S, O> {
     if (model.observed !== undefined) this.index()
   }
 
-  /** The classes that operations of a class may explain. */
+  /** Returns the operation classes that may depend on the class `cause`. */
   of(cause: number): readonly number[] {
     const known = this.found.get(cause)
     if (known !== undefined) return known
@@ -38,14 +38,14 @@ export class Effects<S, O> {
   private candidates(cause: O): readonly number[] {
     const installed = this.model.installed?.(cause)
     if (installed === undefined || this.model.explains === undefined) return this.all
-    return [...(this.byObserved.get(installed.value) ?? []), ...this.loose]
+    return [...(this.byObserved.get(installed.value) ?? []), ...this.unspecific]
   }
 
   private index(): void {
     for (const cls of this.all) {
       const seen = this.model.observed?.(this.classes.ops[cls]!)
       if (seen === undefined) {
-        if (this.classes.pure[cls] === 1) this.loose.push(cls)
+        if (this.classes.pure[cls] === 1) this.unspecific.push(cls)
         continue
       }
       appendTo(this.byObserved, seen.value, cls)

@@ -7,7 +7,10 @@ import type { Problem } from './problem.ts'
 
 type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
 
-/** The model must have `describeExpected`. @throws OutOfLimits */
+/**
+ * Explains a violation by the first operation that the model rejects. The model must have `describeExpected`.
+ * @throws OutOfLimits
+ */
 export const explainStep = <S, O>(
   history: History,
   proof: Problem<S, O>,

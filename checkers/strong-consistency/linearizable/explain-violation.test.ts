@@ -28,22 +28,22 @@ describe('the explanation of a violation', () => {
   })
 
   test('mentions a failed write that would have explained the read', () => {
-    const told = (...text: readonly string[]): string => {
+    const summarize = (...text: readonly string[]): string => {
       const history = lines(...text)
       return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
         .summary
     }
     const read = ['1 invoke read', '1 ok read 7']
-    expect(told(...read)).toMatch(/although 7 had not been written by then$/)
-    expect(told('0 invoke write 7', '0 fail write 7', ...read)).toMatch(
+    expect(summarize(...read)).toMatch(/although 7 had not been written by then$/)
+    expect(summarize('0 invoke write 7', '0 fail write 7', ...read)).toMatch(
       /although 7 had not been written by then; the write that process 0 began at event 0 failed$/,
     )
-    expect(told('0 invoke write 8', '0 fail write 8', ...read)).toMatch(/by then$/)
-    expect(told(...read, '0 invoke write 7', '0 fail write 7')).toMatch(/by then$/)
+    expect(summarize('0 invoke write 8', '0 fail write 8', ...read)).toMatch(/by then$/)
+    expect(summarize(...read, '0 invoke write 7', '0 fail write 7')).toMatch(/by then$/)
   })
 
   test('shows times in seconds, with more digits if milliseconds do not tell events apart', () => {
-    const told = (unit: number): string => {
+    const summarize = (unit: number): string => {
       const events = [...lines('0 invoke read', '0 ok read 7')].map((event) => ({
         ...event,
         time: 2e9 + event.time * unit,
@@ -55,7 +55,7 @@ describe('the explanation of a violation', () => {
       return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
         .summary
     }
-    expect(told(5e6)).toContain('process 0 read 7 between 2.000 and 2.005 s')
-    expect(told(5e3)).toContain('process 0 read 7 between 2.000000 and 2.000005 s')
+    expect(summarize(5e6)).toContain('process 0 read 7 between 2.000 and 2.005 s')
+    expect(summarize(5e3)).toContain('process 0 read 7 between 2.000000 and 2.000005 s')
   })
 })

@@ -1,6 +1,6 @@
 /**
  * Describes a minimized violation in one sentence. Names a read that is stale or returned a value that was never written,
- * and otherwise lists the operations. Makes no claims about values in `elsewhere`, because operations outside the proof may
+ * and otherwise lists the operations. Makes no claims about values in `writtenElsewhere`, because operations outside the proof may
  * have written them.
  *
  * A read of v is stale if some operation x completed before the read began, wrote or saw another value, and took effect
@@ -17,20 +17,23 @@ interface Explanation {
 }
 
 /**
- * Longer proofs are only listed, because finding the read takes cubic time. A proof can be this long when the limits cut its
- * minimization short, and then the check would be killed before it reports the violation.
+ * A proof with more operations is only listed, because finding its stale read takes cubic time. Proofs get this long when
+ * the limits cut minimization short, and the check would then be killed before it reports the violation.
  */
-const MOST_EXPLAINED = 200
+const MAX_EXPLAINED_OPERATIONS = 200
 
-/** @param elsewhere values that operations outside the violation may have written */
+/**
+ * Returns the anomaly type and a one-sentence summary of a violation.
+ * @param writtenElsewhere values that operations outside the proof may have written
+ */
 export const explainViolation = <S, O>(
   history: History,
   proof: Part<O>,
   model: Model<S, O>,
-  elsewhere: ReadonlySet<Primitive> = new Set(),
+  writtenElsewhere: ReadonlySet<Primitive> = new Set(),
 ): Explanation => {
-  const explainer = new ViolationExplainer(history, proof, model, elsewhere)
-  const read = proof.ops.length <= MOST_EXPLAINED ? explainer.explainRead() : undefined
+  const explainer = new ViolationExplainer(history, proof, model, writtenElsewhere)
+  const read = proof.ops.length <= MAX_EXPLAINED_OPERATIONS ? explainer.explainRead() : undefined
   const { type, summary } = read ?? {
     type: 'nonlinearizable',
     summary: explainer.describeAll(),
@@ -39,20 +42,20 @@ export const explainViolation = <S, O>(
 }
 
 class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
-  /** By operation: the value that it observed, and the value that it installed. */
-  private readonly seen: readonly (Primitive | undefined)[]
-  private readonly left: readonly (Primitive | undefined)[]
+  /** For each operation, the value that it observed and the value that it installed. */
+  private readonly observed: readonly (Primitive | undefined)[]
+  private readonly installed: readonly (Primitive | undefined)[]
   private readonly initial: Primitive
 
   constructor(
     history: History,
     proof: Part<O>,
     model: Model<S, O>,
-    private readonly elsewhere: ReadonlySet<Primitive>,
+    private readonly writtenElsewhere: ReadonlySet<Primitive>,
   ) {
     super(history, proof, model)
-    this.seen = proof.ops.map((op) => model.observed?.(op)?.value)
-    this.left = proof.ops.map((op) => model.installed?.(op)?.value)
+    this.observed = proof.ops.map((op) => model.observed?.(op)?.value)
+    this.installed = proof.ops.map((op) => model.installed?.(op)?.value)
     this.initial = model.stateKey(getObjectModel(model, proof.key).init)
   }
 
@@ -60,61 +63,64 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
   explainRead(): Explanation | undefined {
     const { ops, start, end } = this.proof
     for (let read = ops.length - 1; read >= 0; read--) {
-      const value = this.seen[read]
-      if (value === undefined || end[read] === NEVER || this.elsewhere.has(value)) continue
+      const value = this.observed[read]
+      if (value === undefined || end[read] === NEVER || this.writtenElsewhere.has(value)) continue
       const writers = this.writers(value)
       if (writers.length === 0 && value !== this.initial)
         return { type: 'nonlinearizable', summary: this.describeUnwritten(read, value) }
       const type = this.model.pure(ops[read]!) ? 'stale-read' : 'nonlinearizable'
       for (let x = ops.length - 1; x >= 0; x--)
-        if (this.movedOn(x, value, start[read]!))
+        if (this.showsOverwrite(x, value, start[read]!))
           return { type, summary: this.describeStale(read, x, value, writers) }
     }
     return undefined
   }
 
   private writers(value: Primitive): number[] {
-    return this.left.flatMap((left, op) => (left === value ? [op] : []))
+    return this.installed.flatMap((written, op) => (written === value ? [op] : []))
   }
 
   /** Whether `x` shows that the value was overwritten before `start` and never written again. */
-  private movedOn(x: number, value: Primitive, start: number): boolean {
+  private showsOverwrite(x: number, value: Primitive, start: number): boolean {
     if (this.proof.end[x]! >= start) return false
-    const left = this.left[x]
-    const shown = left ?? this.seen[x]
+    const written = this.installed[x]
+    const shown = written ?? this.observed[x]
     if (shown === undefined || shown === value) return false
     if (this.writers(value).every((writer) => this.isBefore(writer, x))) return true
-    const asked = new Set<string>()
-    return left === undefined ? this.cameAfter(shown, value, asked) : this.later(x, value, asked)
+    const visited = new Set<string>()
+    return written === undefined
+      ? this.isValueLater(shown, value, visited)
+      : this.isOperationLater(x, value, visited)
   }
 
   /** Whether every write of `after` took effect later than every write of `value`. */
-  private cameAfter(after: Primitive, value: Primitive, asked: Set<string>): boolean {
+  private isValueLater(after: Primitive, value: Primitive, visited: Set<string>): boolean {
     const sources = this.writers(after)
     return (
       after !== this.initial &&
-      !this.elsewhere.has(after) &&
+      !this.writtenElsewhere.has(after) &&
       sources.length > 0 &&
-      sources.every((source) => this.later(source, value, asked))
+      sources.every((source) => this.isOperationLater(source, value, visited))
     )
   }
 
   /** Whether an operation took effect later than every write of `value`, in every possible order. */
-  private later(op: number, value: Primitive, asked: Set<string>): boolean {
-    const question = `${op} ${typeof value} ${value}`
+  private isOperationLater(op: number, value: Primitive, visited: Set<string>): boolean {
+    const visitKey = `${op} ${typeof value} ${value}`
     const writers = this.writers(value)
-    if (asked.has(question) || writers.includes(op) || this.elsewhere.has(value)) return false
-    asked.add(question)
+    if (visited.has(visitKey) || writers.includes(op) || this.writtenElsewhere.has(value))
+      return false
+    visited.add(visitKey)
     const laterThan = (writer: number): boolean => {
       if (this.isBefore(writer, op)) return true
-      const from = this.seen[writer]
-      return from !== undefined && from !== value && this.later(op, from, asked)
+      const from = this.observed[writer]
+      return from !== undefined && from !== value && this.isOperationLater(op, from, visited)
     }
     if (writers.every(laterThan)) return true
-    const from = this.seen[op]
+    const from = this.observed[op]
     if (from === undefined) return false
     if (from === value) return writers.length === 1 && value !== this.initial
-    return this.cameAfter(from, value, asked)
+    return this.isValueLater(from, value, visited)
   }
 
   private isBefore(one: number, other: number): boolean {
@@ -126,7 +132,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
       read,
       (op) => this.model.installed?.(op)?.value === value,
     )
-    return `${this.doesDuring(read)}, although ${show(value)} had not been written by then${failed}`
+    return `${this.describeWithTimes(read)}, although ${show(value)} had not been written by then${failed}`
   }
 
   private describeStale(
@@ -141,12 +147,12 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
       last === undefined
         ? `${show(value)} is the value before the first write`
         : end[last]! < start[x]!
-          ? `${show(value)} was last written before that, by process ${this.process(last)}, ${this.over(last)}`
+          ? `${show(value)} was last written before that, by process ${this.process(last)}, ${this.describeCompletion(last)}`
           : `in every order that came after process ${this.process(last)} left ${show(value)}`
-    return `${this.doesDuring(read)}, although ${this.does(x)}, ${this.over(x)}; ${origin}`
+    return `${this.describeWithTimes(read)}, although ${this.describeAction(x)}, ${this.describeCompletion(x)}; ${origin}`
   }
 
-  private over(op: number): string {
+  private describeCompletion(op: number): string {
     const how = this.model.pure(this.proof.ops[op]!) ? 'completed' : 'acknowledged'
     return `${how} at ${this.moment(this.proof.end[op]!)}`
   }

@@ -16,16 +16,17 @@ import { NEVER } from '../../shared/part.ts'
 import { type Blocks, findLegalOrder } from './blocks.ts'
 import type { VersionChains } from './version-chains.ts'
 
-const REACH = 64
+/** The maximum number of compare-and-sets to follow when looking for proof that a version was already current. */
+const MAX_CHAIN_STEPS = 64
 
-/** Records definite violations in `chains`. @returns the keys that stay undecided */
+/** Checks the failed compare-and-sets, and records definite violations in `chains`. Returns the keys that stay undecided. */
 export const decideFailedCas = (chains: VersionChains, blocks: Blocks): ReadonlySet<number> => {
   const { differs, key } = chains.registers
   const open = [...differs].filter(([op]) => chains.isOpen(key[op]!))
   if (open.length === 0) return new Set()
   const order = findLegalOrder(chains, blocks)
-  const early = findMisfits(chains, open, scheduleEarliest(chains, order))
-  const late = findMisfits(chains, open, scheduleLatest(chains, order))
+  const early = findConflictingKeys(chains, open, scheduleEarliest(chains, order))
+  const late = findConflictingKeys(chains, open, scheduleLatest(chains, order))
   const undecided = new Set<number>()
   for (const [op, version] of open) {
     const one = key[op]!
@@ -44,7 +45,7 @@ interface Schedule {
 }
 
 /** Returns the keys on which a failed compare-and-set contradicts the schedule. */
-const findMisfits = (
+const findConflictingKeys = (
   { registers }: VersionChains,
   open: readonly (readonly [op: number, version: number])[],
   { from, to }: Schedule,
@@ -112,7 +113,7 @@ const findProofOfPresence = (
   if (after < end[op]!) return undefined
   if (version < versions.keys) return [after]
   let installer = chains.installer(version)
-  for (let reach = 0; reach < REACH && installer !== NONE; reach++) {
+  for (let reach = 0; reach < MAX_CHAIN_STEPS && installer !== NONE; reach++) {
     const here = installed[installer]!
     const before = Math.min(end[installer]!, firstEnd[here]!)
     if (before < start[op]!) return [before, after]

@@ -21,17 +21,17 @@ export interface StaleRead {
   readonly observer: number
   /** The operation that shows another value in between; NONE if the value had not been written. */
   readonly between: number
-  /** The last write of the value; NONE for the initial value. */
+  /** The last write of the stale value, or NONE if it is the initial value. */
   readonly install: number
 }
 
-/** Returns the first stale read of each wanted key. */
+/** Returns the first stale read of each key in `wanted`. */
 export const findStaleReads = (
   registers: Registers,
   wanted: ReadonlySet<number>,
   poll: () => void,
 ): ReadonlyMap<number, StaleRead> => {
-  const refuter = new StaleReadFinder(registers)
+  const finder = new StaleReadFinder(registers)
   const found = new Map<number, StaleRead>()
   const { key, start } = registers
   const opAt = getOperationsByPosition(registers, wanted)
@@ -39,16 +39,16 @@ export const findStaleReads = (
     if ((position & POLL_MASK) === 0) poll()
     const op = opAt[position]! - 1
     if (op < 0 || found.has(key[op]!)) continue
-    if (start[op] === position) refuter.begin(op)
+    if (start[op] === position) finder.begin(op)
     else {
-      const refutation = refuter.finish(op)
-      if (refutation !== undefined) found.set(key[op]!, refutation)
+      const staleRead = finder.finish(op)
+      if (staleRead !== undefined) found.set(key[op]!, staleRead)
     }
   }
   return found
 }
 
-/** By history position: 1 + the number of the event's operation, or 0 if its key is not wanted. */
+/** Maps each history position to 1 + the number of its operation, or to 0 if the operation's key is not in `wanted`. */
 const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<number>): Int32Array => {
   const { history, size, key, start, end } = registers
   const all = wanted.size === registers.versions.keys
@@ -62,13 +62,13 @@ const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<numbe
 }
 
 class StaleReadFinder {
-  /** By version: among its writes invoked so far, the write that completes last, or NONE. */
+  /** For each version, the write that completes last among those invoked so far, or NONE. */
   private readonly lastInstall: Int32Array
-  /** By key: the completed operation that was invoked last. */
+  /** For each key, the most recently invoked operation that has completed. */
   private readonly latest: Int32Array
-  /** By key: the last-invoked completed operation whose value differs from the value of `latest`. */
+  /** For each key, the most recently invoked completed operation that shows a different value than `latest` does. */
   private readonly other: Int32Array
-  /** By operation: `latest` and `other` at the time of its invocation. */
+  /** For each operation, the entries of `latest` and `other` at the time of its invocation. */
   private readonly latestThen: Int32Array
   private readonly otherThen: Int32Array
 
@@ -94,42 +94,42 @@ class StaleReadFinder {
 
   finish(op: number): StaleRead | undefined {
     const version = this.registers.observed[op]!
-    const refutation = version === NONE ? undefined : this.refute(op, version)
-    this.show(op)
-    return refutation
+    const staleRead = version === NONE ? undefined : this.checkRead(op, version)
+    this.recordCompletion(op)
+    return staleRead
   }
 
-  private refute(observer: number, version: number): StaleRead | undefined {
+  private checkRead(observer: number, version: number): StaleRead | undefined {
     const { start, end, versions } = this.registers
     const install = this.lastInstall[version]!
     if (install === NONE && version >= versions.keys)
       return { observer, between: NONE, install: NONE }
     const latest = this.latestThen[observer]!
     const between =
-      latest !== NONE && this.shown(latest) === version ? this.otherThen[observer]! : latest
+      latest !== NONE && this.versionAfter(latest) === version ? this.otherThen[observer]! : latest
     if (between === NONE) return undefined
-    const gone = install === NONE || end[install]! < start[between]!
-    return gone ? { observer, between, install } : undefined
+    const isOverwritten = install === NONE || end[install]! < start[between]!
+    return isOverwritten ? { observer, between, install } : undefined
   }
 
-  private show(op: number): void {
+  private recordCompletion(op: number): void {
     const { key, start } = this.registers
-    const value = this.shown(op)
+    const value = this.versionAfter(op)
     if (value === NONE) return
     const one = key[op]!
     const latest = this.latest[one]!
     if (latest === NONE) this.latest[one] = op
     else if (start[op]! > start[latest]!) {
-      if (this.shown(latest) !== value) this.other[one] = latest
+      if (this.versionAfter(latest) !== value) this.other[one] = latest
       this.latest[one] = op
-    } else if (this.shown(latest) !== value) {
+    } else if (this.versionAfter(latest) !== value) {
       const other = this.other[one]!
       if (other === NONE || start[op]! > start[other]!) this.other[one] = op
     }
   }
 
   /** The version that the register held just after the operation, or NONE. */
-  private shown(op: number): number {
+  private versionAfter(op: number): number {
     const { observed, installed } = this.registers
     return installed[op] === NONE ? observed[op]! : installed[op]!
   }

@@ -22,7 +22,7 @@ import { describeViolation } from './prove-violation.ts'
 import type { Search } from './search.ts'
 import { searchParts } from './search-parts.ts'
 
-/** A checker for one model: `linearizable(casRegister)`. */
+/** Returns a linearizability checker for a model, such as `linearizable(casRegister)`. */
 export const linearizable = <S, O>(model: Model<S, O>): Checker =>
   Object.assign(
     (history: History, limits: Limits) =>
@@ -31,14 +31,14 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
         const [first, ...more] = decided.anomalies
         if (first !== undefined)
           return { valid: false, anomalies: [first, ...more], stats: getStats(decided, 0) }
-        const held = history.length * EVENT_BYTES
+        const heldBytes = history.length * BYTES_PER_EVENT
         const { keys, undecided } = decided
         const { configurations, violation, reason } = searchParts(
           undecided,
           model,
           limits,
           keys,
-          held,
+          heldBytes,
         )
         const stats = getStats(decided, configurations)
         if (violation !== undefined) {
@@ -50,7 +50,7 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
     { model: model as Model },
   )
 
-const EVENT_BYTES = 32
+const BYTES_PER_EVENT = 32
 
 const proveViolation = <S, O>(
   history: History,

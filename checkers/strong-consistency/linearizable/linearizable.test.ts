@@ -21,7 +21,7 @@ const check = linearizable(casRegister)
 
 describe('a register is linearizable when', () => {
   const valid: Record<string, readonly string[]> = {
-    'nothing happened to it': ['0 invoke read', '0 ok read null'],
+    'a read before any write returns null': ['0 invoke read', '0 ok read null'],
     'a read concurrent with a write sees the old value': [
       '0 invoke write 1',
       '1 invoke read',
@@ -43,26 +43,29 @@ describe('a register is linearizable when', () => {
       '1 ok read 1',
     ],
     'a write that never completed is seen': ['0 invoke write 1', '1 invoke read', '1 ok read 1'],
-    'a failed compare-and-set sees what a write left': [
+    'a failed compare-and-set reports the value of the last write': [
       '0 invoke write 1',
       '0 ok write 1',
       '1 invoke cas [0,2]',
       '1 fail cas [0,2,1]',
     ],
-    'a refused compare-and-set carries an error, whatever the value was': [
+    'a compare-and-set that expects the current value fails with an error': [
       '0 invoke write 1',
       '0 ok write 1',
       '1 invoke cas [1,2]',
       '1 fail cas [1,2] !connection refused',
     ],
-    'a failed read says nothing': ['0 invoke read', '0 fail read 7 !timeout'],
+    'a failed read carries a value that was never written': [
+      '0 invoke read',
+      '0 fail read 7 !timeout',
+    ],
     'two keys hold different values': [
       '0 invoke write@x 1',
       '0 ok write@x 1',
       '0 invoke read@y',
       '0 ok read@y null',
     ],
-    'a write of the value that is there stays a choice': [
+    'a rewrite of the current value takes effect only after a concurrent write': [
       '0 invoke write 1',
       '0 ok write 1',
       '1 invoke write 1',
@@ -78,7 +81,7 @@ describe('a register is linearizable when', () => {
 })
 
 describe('a register is not linearizable when', () => {
-  const invalid: Record<string, { text: readonly string[]; says: RegExp; type: string }> = {
+  const invalid: Record<string, { text: readonly string[]; message: RegExp; type: string }> = {
     'a read sees an overwritten value': {
       text: [
         '0 invoke write 1',
@@ -88,15 +91,16 @@ describe('a register is not linearizable when', () => {
         '1 invoke read',
         '1 ok read 1',
       ],
-      says: /^process 1 read 1 .* although process 0 wrote 2, acknowledged at event 3; 1 was last/,
+      message:
+        /^process 1 read 1 .* although process 0 wrote 2, acknowledged at event 3; 1 was last/,
       type: 'stale-read',
     },
     'a read sees the initial value after a write': {
       text: ['0 invoke write@a 1', '0 ok write@a 1', '1 invoke read@a', '1 ok read@a null'],
-      says: /^key a: process 1 read nil .*; nil is the value before the first write$/,
+      message: /^key a: process 1 read nil .*; nil is the value before the first write$/,
       type: 'stale-read',
     },
-    'reads go back from a value that another read saw': {
+    'a read sees the old value after an earlier read saw the new value': {
       text: [
         '0 invoke write 1',
         '0 ok write 1',
@@ -106,10 +110,10 @@ describe('a register is not linearizable when', () => {
         '2 invoke read',
         '2 ok read 1',
       ],
-      says: /^process 2 read 1 .* although process 1 read 2, completed at event 4/,
+      message: /^process 2 read 1 .* although process 1 read 2, completed at event 4/,
       type: 'stale-read',
     },
-    'a read sees what was compared-and-set away': {
+    'a read sees a value that a completed compare-and-set replaced': {
       text: [
         '0 invoke write 1',
         '1 invoke cas [1,2]',
@@ -118,10 +122,11 @@ describe('a register is not linearizable when', () => {
         '2 ok read 1',
         '0 ok write 1',
       ],
-      says: /although process 1 did compare-and-set 1 to 2.* in every order that came after process 0/,
+      message:
+        /although process 1 did compare-and-set 1 to 2.* in every order that came after process 0/,
       type: 'stale-read',
     },
-    'a read goes back behind a value seen when its writes were over': {
+    'a read sees a value after an earlier read showed that a concurrent write had replaced it': {
       text: [
         '0 invoke write 1',
         '1 invoke write 2',
@@ -132,10 +137,10 @@ describe('a register is not linearizable when', () => {
         '2 invoke read',
         '2 ok read 2',
       ],
-      says: /^process 2 read 2 .* although process 2 read 1, completed at event 4; 2 was last/,
+      message: /^process 2 read 2 .* although process 2 read 1, completed at event 4; 2 was last/,
       type: 'stale-read',
     },
-    'a read sees a value from before a write that a compare-and-set pushed behind itself': {
+    'a read sees the result of a compare-and-set that a concurrent write must have overwritten': {
       text: [
         '0 invoke write 1',
         '0 ok write 1',
@@ -146,15 +151,16 @@ describe('a register is not linearizable when', () => {
         '2 invoke read',
         '2 ok read 2',
       ],
-      says: /^process 2 read 2 .* although process 0 wrote 3, .*; in every order that came after/,
+      message:
+        /^process 2 read 2 .* although process 0 wrote 3, .*; in every order that came after/,
       type: 'stale-read',
     },
-    'a read sees what nobody wrote': {
+    'a read sees a value before it was written': {
       text: ['0 invoke read', '0 ok read 7', '1 invoke write 7', '1 ok write 7'],
-      says: /^process 0 read 7 .*, although 7 had not been written by then$/,
+      message: /^process 0 read 7 .*, although 7 had not been written by then$/,
       type: 'nonlinearizable',
     },
-    'two compare-and-sets take the same value': {
+    'two compare-and-sets replace the same value': {
       text: [
         '0 invoke write 1',
         '0 ok write 1',
@@ -163,7 +169,7 @@ describe('a register is not linearizable when', () => {
         '1 ok cas [1,2]',
         '2 ok cas [1,3]',
       ],
-      says: /^no order of these 3 operations explains them all: /,
+      message: /^no order of these 3 operations explains them all: /,
       type: 'nonlinearizable',
     },
     'a failed compare-and-set saw an overwritten value': {
@@ -175,22 +181,23 @@ describe('a register is not linearizable when', () => {
         '1 invoke cas [5,6]',
         '1 fail cas [5,6,1]',
       ],
-      says: /^process 1 failed to compare-and-set 5 to 6 and saw 1 /,
+      message: /^process 1 failed to compare-and-set 5 to 6 and saw 1 /,
       type: 'stale-read',
     },
-    'a compare-and-set failed although the value was right': {
+    'a compare-and-set fails although the register held the expected value': {
       text: ['0 invoke write 1', '0 ok write 1', '1 invoke cas [1,2]', '1 fail cas [1,2]'],
-      says: /explains them all: process 0 wrote 1 .*; process 1 failed to compare-and-set 1 to 2/,
+      message:
+        /explains them all: process 0 wrote 1 .*; process 1 failed to compare-and-set 1 to 2/,
       type: 'nonlinearizable',
     },
   }
-  for (const [claim, { text, says, type }] of Object.entries(invalid))
+  for (const [claim, { text, message, type }] of Object.entries(invalid))
     test(claim, () => {
       const history = lines(...text)
       const verdict = check(history, unlimited)
       if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
       const [anomaly] = verdict.anomalies
-      expect(anomaly.summary).toMatch(says)
+      expect(anomaly.summary).toMatch(message)
       expect(anomaly.type).toBe(type)
       expect(check(restrictToOperations(history, anomaly.ops), unlimited).valid).toBe(false)
     })
@@ -252,7 +259,7 @@ describe('a proof', () => {
     register: registerSubject,
     'cas-register': casSubject,
   }))
-    test(`for a ${name} is minimal: it becomes linearizable without any operation that explains no other`, () => {
+    test(`for a ${name} is minimal: dropping any operation that no other depends on makes it linearizable`, () => {
       const { model } = subject
       let proofs = 0
       fc.assert(
@@ -262,17 +269,17 @@ describe('a proof', () => {
           proofs++
           const { ops } = verdict.anomalies[0]
           const [part] = splitIntoParts(restrictToOperations(history, ops), model)
-          for (const [gone, op] of part!.ops.entries()) {
+          for (const [dropped, op] of part!.ops.entries()) {
             // Dropping a possible cause of a kept operation would create a false violation, so skip those.
             const explains = part!.ops.some(
               (other, kept) =>
-                kept !== gone &&
+                kept !== dropped &&
                 !model.pure(op) &&
-                part!.end[kept]! > part!.start[gone]! &&
+                part!.end[kept]! > part!.start[dropped]! &&
                 model.explains!(op, other),
             )
             if (explains) continue
-            const rest = ops.filter((_, number) => number !== gone)
+            const rest = ops.filter((_, number) => number !== dropped)
             expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
@@ -309,12 +316,12 @@ describe('a proof', () => {
   })
 })
 
-describe('limits', () => {
+describe('time and memory limits', () => {
   /**
    * A violation that is expensive to find: many concurrent updates with repeated values, then reads of 7, 5 and 7. Only one
    * compare-and-set goes from 5 to 7. The other way to reach 7 is from 9, which the register can never hold.
    */
-  const hard = (): History => {
+  const hardHistory = (): History => {
     const text: string[] = []
     for (let i = 0; i < 30; i++) text.push(`${i} invoke cas [${i % 6},${(i * 5 + 1) % 6}]`)
     for (let i = 0; i < 30; i++) text.push(`${i} info cas [${i % 6},${(i * 5 + 1) % 6}] !timeout`)
@@ -329,7 +336,7 @@ describe('limits', () => {
   test('end a check with an unknown verdict that gives the reason and the progress', () => {
     let polls = 0
     const limits: Limits = { exceeded: () => (++polls > 5 ? 'out of time (1 s)' : undefined) }
-    const verdict = check(hard(), limits)
+    const verdict = check(hardHistory(), limits)
     expect(verdict.valid).toBe('unknown')
     expect(verdict).toMatchObject({
       reason: expect.stringMatching(
@@ -339,17 +346,17 @@ describe('limits', () => {
   })
 
   test('receive the size of the tables, and stop the check as soon as it exceeds the memory bound', () => {
-    let most = 0
+    let peakBytes = 0
     const watching: Limits = {
       exceeded: (bytes) => {
-        most = Math.max(most, bytes)
+        peakBytes = Math.max(peakBytes, bytes)
         return undefined
       },
     }
-    expect(check(hard(), watching).valid).toBe(false)
-    expect(most).toBeGreaterThan(20_000)
+    expect(check(hardHistory(), watching).valid).toBe(false)
+    expect(peakBytes).toBeGreaterThan(20_000)
     for (const share of [0.1, 0.5, 0.9]) {
-      const bound = most * share
+      const bound = peakBytes * share
       let last = 0
       const limits: Limits = {
         exceeded: (bytes) => {
@@ -358,7 +365,7 @@ describe('limits', () => {
           return bytes > bound ? `out of memory (${bytes} bytes)` : undefined
         },
       }
-      expect(check(hard(), limits)).toMatchObject({
+      expect(check(hardHistory(), limits)).toMatchObject({
         reason: expect.stringMatching(/^out of memory \(\d+ bytes\)/),
       })
     }
@@ -367,7 +374,10 @@ describe('limits', () => {
   test('do not hide a violation on another key', () => {
     const easy = lines('70 invoke read@z', '70 ok read@z 9')
     const both = History.from(
-      [...hard(), ...easy].map(({ index: _, time: __, ...event }) => ({ key: 'h', ...event })),
+      [...hardHistory(), ...easy].map(({ index: _, time: __, ...event }) => ({
+        key: 'h',
+        ...event,
+      })),
     )
     let polls = 0
     const limits: Limits = { exceeded: () => (++polls > 20 ? 'out of time' : undefined) }

@@ -20,13 +20,13 @@ export interface LongestPrefix {
   readonly before?: number
   /** The model's state after each of the last operations in `ops`, at most 100 states. */
   readonly states: readonly string[]
-  /** The operation whose completion no linearization explains. */
+  /** The first operation whose completion makes the history nonlinearizable. */
   readonly stuck: number
   /** Operations invoked before the completion of `stuck` that are not in `ops`, `stuck` included. */
   readonly pending: readonly number[]
 }
 
-const MOST_STATES = 100
+const MAX_STATES = 100
 
 export const findLongestPrefix = <S, O>(
   history: History,
@@ -35,7 +35,7 @@ export const findLongestPrefix = <S, O>(
 ): LongestPrefix => {
   const { part } = problem
   const { order, stuck } = findLongestOrder(problem, limits)
-  const name = (number: number): number => history.columns.index[part.start[number]!]!
+  const toIndex = (number: number): number => history.columns.index[part.start[number]!]!
   const done = new Set(order)
   const pending: number[] = []
   part.start.forEach((start, number) => {
@@ -43,10 +43,10 @@ export const findLongestPrefix = <S, O>(
   })
   return {
     key: part.key,
-    ops: order.map(name),
+    ops: order.map(toIndex),
     states: showStates(problem, order),
-    stuck: name(stuck),
-    pending: pending.map(name),
+    stuck: toIndex(stuck),
+    pending: pending.map(toIndex),
   }
 }
 
@@ -57,7 +57,8 @@ export const findLongestOrder = <S, O>(
 ): { readonly order: readonly number[]; readonly stuck: number } => {
   let end = searchToEnd(problem, limits).deepest
   let prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
-  // With look-ahead (R6), `deepest` may lie beyond the first impossible return, so cut again until the prefix is linearizable.
+  // The search looks ahead to the next read, so `deepest` may lie beyond the first impossible completion. Cut again until
+  // the prefix is linearizable.
   while (!prefix.found) {
     end = prefix.deepest
     prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
@@ -65,13 +66,13 @@ export const findLongestOrder = <S, O>(
   return { order: prefix.order, stuck: problem.part.returns[end]! }
 }
 
-/** Truncates the part just before a return. Operations that complete later become pending. */
+/** Truncates the operations just before completion number `end`. Operations that complete later become pending. */
 const cutBeforeReturn = <S, O>(problem: Problem<S, O>, end: number): Problem<S, O> => {
   const { part, classes } = problem
   const returns = part.returns.subarray(0, end)
   const at = part.end[part.returns[end]!]!
-  const begun = part.start.findIndex((start) => start > at)
-  const length = begun < 0 ? part.start.length : begun
+  const firstLater = part.start.findIndex((start) => start > at)
+  const length = firstLater < 0 ? part.start.length : firstLater
   const known = part.end.subarray(0, length).map((one) => (one < at ? one : NEVER))
   const prefix: Part<O> = {
     key: part.key,
@@ -100,7 +101,7 @@ const showStates = <S, O>({ part, model }: Problem<S, O>, order: readonly number
   let state = model.init
   order.forEach((number, at) => {
     state = model.step(state, part.ops[number]!) ?? state
-    if (at >= order.length - MOST_STATES) texts.push(show(model.stateKey(state)))
+    if (at >= order.length - MAX_STATES) texts.push(show(model.stateKey(state)))
   })
   return texts
 }

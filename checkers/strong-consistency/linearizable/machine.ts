@@ -5,12 +5,12 @@
 import { numberFor } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 
-/** What `step` returns for an operation that is not possible in a state. */
+/** `step` returns this if the model does not allow the operation in the state. */
 export const IMPOSSIBLE = -1
-/** What `stepToward` returns if the state after the operation cannot lead to the next read. */
+/** `stepToward` returns this if the state after the operation cannot lead to the next read. */
 export const CANNOT_REACH_READ = -2
 
-const largestCache = 2 ** 18
+const MAX_CACHE_LINES = 2 ** 18
 
 export class InternedModel<S, O> {
   readonly initial = 0
@@ -27,24 +27,29 @@ export class InternedModel<S, O> {
     private readonly ops: readonly O[],
   ) {
     let lines = 64
-    while (lines < ops.length * 8 && lines < largestCache) lines *= 2
+    while (lines < ops.length * 8 && lines < MAX_CACHE_LINES) lines *= 2
     this.cache = new Int32Array(lines * 3)
     this.mask = lines - 1
     this.bytes = this.cache.byteLength
     this.intern(model.init)
   }
 
-  /** The state after an operation of a class, or IMPOSSIBLE. */
+  /** Applies an operation of class `cls` to a state. Returns the next state, or IMPOSSIBLE. */
   step(state: number, cls: number): number {
     const line = this.line(state, cls)
     const { cache } = this
     if (cache[line] === state + 1 && cache[line + 1] === cls) return cache[line + 2]!
-    return this.learn(state, cls, line, this.model.step(this.states[state]!, this.ops[cls]!))
+    return this.cacheTransition(
+      state,
+      cls,
+      line,
+      this.model.step(this.states[state]!, this.ops[cls]!),
+    )
   }
 
   /**
-   * Like `step`, for models whose state grows, but returns CANNOT_REACH_READ if the new state cannot lead to the value that class
-   * `read` returned. Most states cannot, and this avoids interning them, which is the expensive part.
+   * Like `step`, but returns CANNOT_REACH_READ if appends cannot turn the new state into the result of the read in class
+   * `read`. Most states fail this test, so it saves the cost of interning them.
    */
   stepToward(state: number, cls: number, read: number): number {
     const line = this.line(state, cls)
@@ -53,14 +58,14 @@ export class InternedModel<S, O> {
     const after = model.step(this.states[state]!, ops[cls]!)
     if (after !== undefined && model.growing?.leadsTo(after, ops[read]!) === false)
       return CANNOT_REACH_READ
-    return this.learn(state, cls, line, after)
+    return this.cacheTransition(state, cls, line, after)
   }
 
   private line(state: number, cls: number): number {
     return ((Math.imul(state, this.ops.length) + cls) & this.mask) * 3
   }
 
-  private learn(state: number, cls: number, line: number, after: S | undefined): number {
+  private cacheTransition(state: number, cls: number, line: number, after: S | undefined): number {
     const { cache } = this
     const next = after === undefined ? IMPOSSIBLE : this.intern(after)
     cache[line] = state + 1

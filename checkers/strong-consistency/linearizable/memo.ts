@@ -1,7 +1,7 @@
 /**
- * The set of visited configurations, as an open-addressing hash table with integer rows [k + 1, state, mask…, used…]. A
- * configuration is dead (not worth exploring) if a visited configuration has the same k, state and mask and used a subset of
- * its indeterminate operations.
+ * The memoization table of the linearizability search: the set of configurations (see search.ts) already visited. It is an
+ * open-addressing hash table with integer rows [k + 1, state, mask…, used…]. A configuration is skipped if a visited one has
+ * the same k, state and mask and used a subset of its indeterminate operations.
  */
 export class VisitedConfigurations {
   private table: Int32Array
@@ -18,11 +18,14 @@ export class VisitedConfigurations {
 
   /** The size of the table, plus the size of its replacement if it is about to grow. */
   get bytes(): number {
-    const near = this.size * 2 + 4096 >= this.capacity && this.capacity > 4096
-    return near ? this.table.byteLength * 3 : this.table.byteLength
+    const isAboutToGrow = this.size * 2 + 4096 >= this.capacity && this.capacity > 4096
+    return isAboutToGrow ? this.table.byteLength * 3 : this.table.byteLength
   }
 
-  /** Adds the configuration [k, state, mask…, used…] that starts at `from[at]`. @returns false if it is dead */
+  /**
+   * Adds the configuration [k, state, mask…, used…] that starts at `from[at]`. Returns false if a visited configuration
+   * subsumes it.
+   */
   add(from: Int32Array, at: number): boolean {
     if (this.size * 2 >= this.capacity) this.grow()
     const { table, width } = this
@@ -36,8 +39,8 @@ export class VisitedConfigurations {
       }
       if (!this.sameKey(entry, from, at)) continue
       const order = this.compare(entry, from, at)
-      if (order === NO_MORE) return false
-      if (order !== FEWER) continue
+      if (order === SUBSET) return false
+      if (order !== STRICT_SUPERSET) continue
       for (let i = this.keyWords; i < width; i++) table[entry + i] = from[at + i]!
       return true
     }
@@ -58,8 +61,8 @@ export class VisitedConfigurations {
       if ((table[entry + i]! & ~from[at + i]!) !== 0) more = true
       if ((from[at + i]! & ~table[entry + i]!) !== 0) fewer = false
     }
-    if (!more) return NO_MORE
-    return fewer ? FEWER : INCOMPARABLE
+    if (!more) return SUBSET
+    return fewer ? STRICT_SUPERSET : INCOMPARABLE
   }
 
   private hash(from: Int32Array, at: number, less: number): number {
@@ -86,7 +89,7 @@ export class VisitedConfigurations {
   }
 }
 
-/** How a stored entry's used set compares with the new configuration's: subset, strict superset, or neither. */
-const NO_MORE = 0
-const FEWER = 1
+/** How the indeterminate operations used by a stored entry compare with those used by the new configuration. */
+const SUBSET = 0
+const STRICT_SUPERSET = 1
 const INCOMPARABLE = 2

@@ -12,33 +12,34 @@ import { minimize } from '../../shared/minimize.ts'
 import { NEVER } from '../../shared/part.ts'
 import { createSearch, type Problem, restrictProblem, runSearch } from './problem.ts'
 
+/** The statistics of a search that found a violation. */
 export interface FoundViolation {
-  /** The first return that no linearization gets past. */
+  /** The index, in completion order, of the first completion that no linearization gets past. */
   readonly deepest: number
   readonly configurations: number
 }
 
-/** Returns the remaining operation numbers, ascending. If the limits are reached, the result may not be minimal. */
+/** Returns the operation numbers of a minimal violation, ascending. If the limits are exceeded, the result may not be minimal. */
 export const minimizeViolation = <S, O>(
-  whole: Problem<S, O>,
+  problem: Problem<S, O>,
   { deepest, configurations }: FoundViolation,
   limits: Limits,
 ): readonly number[] => {
-  const dependents = new Dependents(whole)
+  const dependents = new Dependents(problem)
   const budget = 10_000 + 2 * configurations
   const violates = (kept: readonly number[]): boolean =>
-    runSearch(createSearch(restrictProblem(whole, kept)), limits, budget) === 'violation'
-  const all = whole.part.ops.map((_, number) => number)
-  const begun = unlessOutOfLimits(
-    () => cutAfterViolation(whole.part, deepest, dependents, violates),
+    runSearch(createSearch(restrictProblem(problem, kept)), limits, budget) === 'violation'
+  const all = problem.part.ops.map((_, number) => number)
+  const truncated = unlessOutOfLimits(
+    () => cutAfterViolation(problem.part, deepest, dependents, violates),
     () => all,
   )
-  return minimize(begun, violates, (kept, dropped) => dependents.without(kept, dropped))
+  return minimize(truncated, violates, (kept, dropped) => dependents.without(kept, dropped))
 }
 
 /**
- * Drops the operations invoked after the first impossible return, and everything that they may explain. If the rest no
- * longer violates the model, tries a later cut.
+ * Drops the operations invoked after the first impossible completion, and all operations that may depend on them. If the
+ * rest no longer violates the model, tries a later cut.
  */
 const cutAfterViolation = <S, O>(
   part: Part<O>,
@@ -57,27 +58,27 @@ const cutAfterViolation = <S, O>(
 }
 
 class Dependents<S, O> {
-  constructor(private readonly whole: Problem<S, O>) {}
+  constructor(private readonly problem: Problem<S, O>) {}
 
   /**
-   * Removes `dropped` from `kept`, along with everything that the dropped operations may explain, transitively. A completed
-   * operation that loses a cause is removed with all its effects. An indeterminate operation that loses a cause stays,
-   * because it need not take effect; only its effects from that position on are removed.
+   * Removes `dropped` from `kept`, along with all operations that may depend on them, transitively. A completed operation
+   * that loses a cause is removed, and so are its dependents. An indeterminate operation that loses a cause stays, because
+   * it need not take effect; only its later dependents are removed.
    */
   without(kept: readonly number[], dropped: readonly number[]): number[] {
-    const { part, classes } = this.whole
-    const gone = new Set(dropped)
-    if (dropped.length === 1 && this.isIdle(kept, dropped[0]!))
-      return kept.filter((number) => !gone.has(number))
+    const { part, classes } = this.problem
+    const removed = new Set(dropped)
+    if (dropped.length === 1 && this.hasNoDependents(kept, dropped[0]!))
+      return kept.filter((number) => !removed.has(number))
     const groups = new Set(dropped.map((number) => this.group(number)))
-    const alone = dropped.filter((number) => this.group(number) === undefined)
-    const lostFrom = new Map(alone.map((number) => [number, part.start[number]!]))
+    const ungrouped = dropped.filter((number) => this.group(number) === undefined)
+    const lostFrom = new Map(ungrouped.map((number) => [number, part.start[number]!]))
     for (let causes = new Map(lostFrom); causes.size > 0; ) {
       const lost = this.lostByClass(causes)
       causes = new Map()
       for (const number of kept) {
         const from = lost.get(classes.of[number]!)
-        if (from === undefined || from >= part.end[number]! || gone.has(number)) continue
+        if (from === undefined || from >= part.end[number]! || removed.has(number)) continue
         const group = this.group(number)
         if (group !== undefined) {
           groups.add(group)
@@ -86,21 +87,21 @@ class Dependents<S, O> {
         const optional = part.end[number] === NEVER
         const at = optional ? Math.max(from, part.start[number]!) : part.start[number]!
         if (at >= (lostFrom.get(number) ?? NEVER)) continue
-        if (!optional) gone.add(number)
+        if (!optional) removed.add(number)
         lostFrom.set(number, at)
         causes.set(number, at)
       }
     }
     groups.delete(undefined)
-    return kept.filter((number) => !gone.has(number) && !groups.has(this.group(number)))
+    return kept.filter((number) => !removed.has(number) && !groups.has(this.group(number)))
   }
 
   private group(number: number): Primitive | undefined {
-    return this.whole.model.group?.(this.whole.part.ops[number]!)
+    return this.problem.model.group?.(this.problem.part.ops[number]!)
   }
 
-  private isIdle(kept: readonly number[], number: number): boolean {
-    const { part, classes, effects } = this.whole
+  private hasNoDependents(kept: readonly number[], number: number): boolean {
+    const { part, classes, effects } = this.problem
     const explained = new Set(effects.of(classes.of[number]!))
     return kept.every(
       (other) =>
@@ -110,9 +111,9 @@ class Dependents<S, O> {
     )
   }
 
-  /** By class: the earliest position from which its operations may be missing a cause. */
+  /** Maps each operation class to the earliest position from which its operations may depend on a dropped operation. */
   private lostByClass(causes: ReadonlyMap<number, number>): Map<number, number> {
-    const { classes, effects } = this.whole
+    const { classes, effects } = this.problem
     const lost = new Map<number, number>()
     for (const [cause, from] of causes)
       for (const effect of effects.of(classes.of[cause]!))

@@ -3,6 +3,7 @@ import { FAIL, type History, NEMESIS, NONE } from '../../core/history/history.ts
 import type { Model, Part } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 
+/** The maximum number of operations that a summary lists. */
 export const MAX_SHOWN = 8
 
 export class OperationFormatter<S, O> {
@@ -24,23 +25,25 @@ export class OperationFormatter<S, O> {
   describeAll(): string {
     const { length } = this.proof.ops
     // Show the last operations, because the offending operation is at the end of a proof.
-    const shown = [...this.proof.ops.keys()].slice(-MAX_SHOWN).map((op) => this.doesDuring(op))
+    const shown = [...this.proof.ops.keys()]
+      .slice(-MAX_SHOWN)
+      .map((op) => this.describeWithTimes(op))
     const more = length > MAX_SHOWN ? `${length - MAX_SHOWN} earlier ones; ` : ''
     return length === 1
       ? `${shown[0]}, which is not possible in any order`
       : `no order of these ${length} operations explains them all: ${more}${shown.join('; ')}`
   }
 
-  /** "process 3 read 7 between 1.204 and 1.310 s" */
-  protected doesDuring(op: number): string {
-    return `${this.does(op)} ${this.during(op)}`
+  /** Describes an operation with its times, such as "process 3 read 7 between 1.204 and 1.310 s". */
+  protected describeWithTimes(op: number): string {
+    return `${this.describeAction(op)} ${this.describeInterval(op)}`
   }
 
-  protected does(op: number): string {
+  protected describeAction(op: number): string {
     return `process ${this.process(op)} ${this.model.describe(this.proof.ops[op]!)}`
   }
 
-  protected during(op: number): string {
+  protected describeInterval(op: number): string {
     const from = this.moment(this.proof.start[op]!)
     const end = this.proof.end[op]!
     return end === NEVER
@@ -57,14 +60,14 @@ export class OperationFormatter<S, O> {
   }
 
   /**
-   * Returns "; the write that process 3 began at 1.204 s failed" if a failed operation would explain what `seer` saw, else
-   * ''. Proofs omit failed operations, so a reader who found it in the history would otherwise think that the proof is
-   * wrong.
+   * Looks for a failed operation that would explain what `observer` saw. Returns a clause such as "; the write that process
+   * 3 began at 1.204 s failed", or ''. Proofs omit failed operations, so without this clause a reader who finds the write in
+   * the history might doubt the proof.
    */
-  protected describeFailedAttempt(seer: number, explains: (op: O) => boolean): string {
+  protected describeFailedAttempt(observer: number, explains: (op: O) => boolean): string {
     const { history, model, proof } = this
     const { columns, fs, keys } = history
-    for (let position = 0; position < proof.end[seer]!; position++) {
+    for (let position = 0; position < proof.end[observer]!; position++) {
       const completion = columns.partner[position]!
       const process = columns.process[position]!
       if (process === NEMESIS || completion < position || columns.type[completion] !== FAIL)
@@ -74,8 +77,8 @@ export class OperationFormatter<S, O> {
       // Models drop failed operations, so this one is read as if its outcome were unknown.
       const unknown = { outcome: 'info', result: undefined, error: false } as const
       const op = model.operation({ process, f, value, ...unknown })
-      const own = columns.key[position] === NONE ? undefined : keys[columns.key[position]!]
-      if (op !== undefined && explains(op) && model.partition?.(op, own) === proof.key)
+      const key = columns.key[position] === NONE ? undefined : keys[columns.key[position]!]
+      if (op !== undefined && explains(op) && model.partition?.(op, key) === proof.key)
         return `; the ${f} that process ${process} began at ${history.moment(position)} failed`
     }
     return ''

@@ -1,6 +1,6 @@
 /**
- * A search problem: a part plus the tables derived from its operation classes. Minimization creates many subproblems, which
- * share these tables.
+ * A search problem holds the operations on one object, the model, and lookup tables derived from both. Minimization creates
+ * many subproblems, which share these tables.
  */
 import type { Limits } from '../../core/checker.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
@@ -27,9 +27,9 @@ export const createProblem = <S, O>(part: Part<O>, model: Model<S, O>): Problem<
 
 export const createClassifiedProblem = <S, O>(
   { part, classes }: Classified<O>,
-  every: Model<S, O>,
+  baseModel: Model<S, O>,
 ): Problem<S, O> => {
-  const model = getObjectModel(every, part.key)
+  const model = getObjectModel(baseModel, part.key)
   return {
     part,
     model,
@@ -41,11 +41,11 @@ export const createClassifiedProblem = <S, O>(
 
 /** Restricts the problem to the operations in `keep`, which must be ascending. */
 export const restrictProblem = <S, O>(
-  whole: Problem<S, O>,
+  problem: Problem<S, O>,
   keep: readonly number[],
 ): Problem<S, O> => {
-  const of = Int32Array.from(keep, (op) => whole.classes.of[op]!)
-  return { ...whole, part: restrictPart(whole.part, keep), classes: { ...whole.classes, of } }
+  const of = Int32Array.from(keep, (op) => problem.classes.of[op]!)
+  return { ...problem, part: restrictPart(problem.part, keep), classes: { ...problem.classes, of } }
 }
 
 export const createSearch = <S, O>(of: Problem<S, O>, rules?: PruningRules): Search => {
@@ -53,13 +53,13 @@ export const createSearch = <S, O>(of: Problem<S, O>, rules?: PruningRules): Sea
   const reduced = model.reduced?.(part)
   if (reduced !== undefined && reduced.certain === undefined)
     return createSearch(createProblem(reduced.part, reduced.model), rules)
-  const laid = planSearch(part, classes, effects)
+  const plan = planSearch(part, classes, effects)
   const isRegister = model.registers !== undefined
   return new Search(
-    laid,
+    plan,
     machine,
     rules,
-    isRegister ? () => new RegisterValues(laid, classes, model) : undefined,
+    isRegister ? () => new RegisterValues(plan, classes, model) : undefined,
   )
 }
 
@@ -70,13 +70,13 @@ export const getFoundOrder = <S, O>({ part, model }: Problem<S, O>, search: Sear
   return reduced === undefined || reduced.certain !== undefined ? order : reduced.legalOrder(order)
 }
 
-/** Searches until the outcome is known, or for about `most` configurations. @throws OutOfLimits */
+/** Runs the search until the outcome is known, or for about `maxConfigurations` configurations. @throws OutOfLimits */
 export const runSearch = (
   search: Search,
   limits: Limits,
-  most = Number.POSITIVE_INFINITY,
+  maxConfigurations = Number.POSITIVE_INFINITY,
 ): Outcome => {
-  while (search.run(0) === 'undecided' && search.configurations < most) {
+  while (search.run(0) === 'undecided' && search.configurations < maxConfigurations) {
     checkLimits(limits, search.bytes)
     search.run(1024)
   }

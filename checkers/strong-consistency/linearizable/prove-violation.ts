@@ -13,26 +13,26 @@ import { minimizeViolation } from './minimize-violation.ts'
 import { createProblem, createSearch, type Problem, restrictProblem } from './problem.ts'
 import type { Contradiction, VersionChains } from './version-chains.ts'
 
-/** Maximum size of a proof, and of a proof that is reported without minimization. */
-const MOST_OPS = 64
-const MOST_UNMINIMIZED = 8
-const PATIENCE = 100_000
+/** The maximum number of operations in a proof, and in a proof that is reported without minimization. */
+const MAX_PROOF_OPERATIONS = 64
+const MAX_UNMINIMIZED_OPERATIONS = 8
+const SHORT_SEARCH_CONFIGURATIONS = 100_000
 /** How many operations to scan in each direction when looking for a nearby write. */
-const REACH = 10_000
+const MAX_SCAN = 10_000
 
 export const describeViolation = <S, O>(
   history: History,
   model: Model<S, O>,
   key: Key | undefined,
   positions: readonly number[],
-  elsewhere?: ReadonlySet<Primitive>,
+  writtenElsewhere?: ReadonlySet<Primitive>,
 ): Anomaly => {
   const part = readPart(history, model, key, positions)
-  const { type, summary } = explainViolation(history, part, model, elsewhere)
+  const { type, summary } = explainViolation(history, part, model, writtenElsewhere)
   return { type, summary, ops: positions.map((at) => history.columns.index[at]!) }
 }
 
-/** Proves a contradiction that blocks.ts or version-chains.ts found. */
+/** Builds a minimized anomaly from a contradiction that blocks.ts or version-chains.ts found. */
 export const proveContradiction = <S, O>(
   chains: VersionChains,
   { key, ops }: Contradiction,
@@ -41,37 +41,41 @@ export const proveContradiction = <S, O>(
 ): Anomaly => {
   const { registers, producer, happened } = chains
   const { history, observed, end, versions } = registers
-  /** The write that `op` observed and, if `op` is indeterminate, an operation that proves that it took effect. */
+  /**
+   * Returns the write that `op` observed. If `op` is indeterminate, also returns an operation that proves that it took
+   * effect.
+   */
   const causesOf = (op: number): readonly number[] => [
     observed[op] === NONE ? NONE : producer[observed[op]!]!,
     end[op] === NEVER ? (happened.get(op) ?? NONE) : NONE,
   ]
-  const all = addCauses(ops, MOST_OPS, causesOf)
+  const all = addCauses(ops, MAX_PROOF_OPERATIONS, causesOf)
   const positions = getPositions(registers, all)
   const name = keyName(registers, key)
   const incomplete = [...all].filter((op) =>
     causesOf(op).some((cause) => cause !== NONE && !all.has(cause)),
   )
-  const elsewhere = new Set(incomplete.map((op) => versions.value(observed[op]!)))
-  if (elsewhere.size > 0) return describeViolation(history, model, name, positions, elsewhere)
-  const whole = createProblem(readPart(history, model, name, positions), model)
-  const search = createSearch(whole)
-  if (search.run(PATIENCE) !== 'violation')
+  const writtenElsewhere = new Set(incomplete.map((op) => versions.value(observed[op]!)))
+  if (writtenElsewhere.size > 0)
+    return describeViolation(history, model, name, positions, writtenElsewhere)
+  const problem = createProblem(readPart(history, model, name, positions), model)
+  const search = createSearch(problem)
+  if (search.run(SHORT_SEARCH_CONFIGURATIONS) !== 'violation')
     return describeViolation(history, model, name, positions)
-  const kept = minimizeViolation(whole, search, limits).map((number) => positions[number]!)
+  const kept = minimizeViolation(problem, search, limits).map((number) => positions[number]!)
   return describeViolation(history, model, name, kept)
 }
 
 /**
- * Proves a stale read with the read, the last write of its value, the intervening operation that shows another value, and a
- * write of each value that those operations saw. If that set is not a minimal proof, minimizes the key's history up to the
- * read instead.
- * @param whole creates the problem for the whole key
+ * Builds the anomaly for a stale read. The proof holds the read, the last write of its value, an operation in between that
+ * shows another value, and the writes that these operations observed. If that set is not minimal, the key's history up to
+ * the read is minimized instead.
+ * @param createKeyProblem creates the search problem for all operations on the key
  */
 export const proveStaleRead = <S, O>(
   registers: Registers,
   staleRead: StaleRead,
-  whole: () => Problem<S, O>,
+  createKeyProblem: () => Problem<S, O>,
   model: Model<S, O>,
   limits: Limits,
 ): Anomaly => {
@@ -79,39 +83,40 @@ export const proveStaleRead = <S, O>(
   const { observer, install } = staleRead
   const core = [observer, findWriteBetween(registers, staleRead), install]
   const name = keyName(registers, key[observer]!)
-  const all = addCauses(core, MOST_UNMINIMIZED, (op, known) =>
+  const all = addCauses(core, MAX_UNMINIMIZED_OPERATIONS, (op, known) =>
     op === observer ? [] : [findMissingWrite(registers, op, known)],
   )
   const positions = getPositions(registers, all)
   const small = createProblem(readPart(history, model, name, positions), model)
   if (!limits.isProofUnread && !isMinimal(small, start[observer]!)) {
-    const full = whole()
+    const full = createKeyProblem()
     const { part } = full
     const deepest = part.returns.findIndex((number) => part.end[number] === end[observer])
     const kept = minimizeViolation(full, { deepest, configurations: part.ops.length }, limits)
-    if (kept.length <= MOST_OPS) {
+    if (kept.length <= MAX_PROOF_OPERATIONS) {
       const invocations = kept.map((number) => part.start[number]!)
       return describeViolation(history, model, name, invocations)
     }
   }
-  // All writes of the value that the read returned have been considered, but not all writes of other values.
-  const elsewhere = new Set([...all].map((op) => observed[op]!))
-  elsewhere.delete(observed[observer]!)
-  elsewhere.delete(NONE)
-  const values = new Set([...elsewhere].map((version) => versions.value(version)))
+  // The proof accounts for every write of the stale value. Other observed values may have writes outside the proof.
+  const writtenElsewhere = new Set([...all].map((op) => observed[op]!))
+  writtenElsewhere.delete(observed[observer]!)
+  writtenElsewhere.delete(NONE)
+  const values = new Set([...writtenElsewhere].map((version) => versions.value(version)))
   return describeViolation(history, model, name, positions, values)
 }
 
-/** Adds the causes of `ops` transitively, up to `most` operations in total. Ignores NONE. */
+/** Adds the causes of `ops` transitively, up to `maxOperations` in total. Ignores NONE. */
 const addCauses = (
   ops: readonly number[],
-  most: number,
+  maxOperations: number,
   causesOf: (op: number, all: ReadonlySet<number>) => readonly number[],
 ): ReadonlySet<number> => {
   const all = new Set(ops.filter((op) => op !== NONE))
   // The loop also visits the operations that it adds.
   for (const op of all)
-    for (const cause of causesOf(op, all)) if (cause !== NONE && all.size < most) all.add(cause)
+    for (const cause of causesOf(op, all))
+      if (cause !== NONE && all.size < maxOperations) all.add(cause)
   return all
 }
 
@@ -122,15 +127,16 @@ const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] 
 const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
   const rest = [...small.part.ops.keys()].filter((number) => small.part.start[number] !== read)
   return (
-    createSearch(small).run(PATIENCE) === 'violation' &&
+    createSearch(small).run(SHORT_SEARCH_CONFIGURATIONS) === 'violation' &&
     (rest.length === 0 ||
-      createSearch(restrictProblem(small, rest)).run(PATIENCE) === 'linearizable')
+      createSearch(restrictProblem(small, rest)).run(SHORT_SEARCH_CONFIGURATIONS) ===
+        'linearizable')
   )
 }
 
 /**
- * Looks for a nearby blind write that overwrote the value, because it needs no other operations in the proof. Falls back to
- * `between`.
+ * Looks for a plain write that overwrote the stale value, and falls back to `between`. A plain write is preferred because it
+ * observes nothing, so the proof needs no further operations.
  */
 const findWriteBetween = (
   registers: Registers,
@@ -139,7 +145,7 @@ const findWriteBetween = (
   const { key, start, end, observed, installed } = registers
   if (between === NONE || observed[between] === NONE) return between
   const after = install === NONE ? -1 : end[install]!
-  const least = Math.max(0, observer - REACH)
+  const least = Math.max(0, observer - MAX_SCAN)
   for (let op = observer - 1; op >= least && start[op]! > after; op--)
     if (key[op] === key[observer] && end[op]! < start[observer]!)
       if (observed[op] === NONE && installed[op] !== NONE && installed[op] !== observed[observer])
@@ -165,9 +171,9 @@ const findInstallBefore = (
   version: number,
 ): number => {
   let at = op + 1
-  while (at < size && at < op + REACH && end[op] !== NEVER && start[at]! < end[op]!) at++
+  while (at < size && at < op + MAX_SCAN && end[op] !== NEVER && start[at]! < end[op]!) at++
   let found = NONE
-  for (const least = Math.max(0, op - REACH); --at >= least; ) {
+  for (const least = Math.max(0, op - MAX_SCAN); --at >= least; ) {
     if (installed[at] !== version || at === op) continue
     if (observed[at] === NONE) return at
     if (found === NONE && observed[at] !== version) found = at

@@ -1,4 +1,4 @@
-/** Builds search parts from the columnar form of a register history. The model parses only one operation per class. */
+/** Converts the columns of a register history into search problems, one per key. Identical operations are parsed only once. */
 import { NONE } from '../../core/history/history.ts'
 import { numberFor } from '../../core/maps.ts'
 import type { Model, Part } from '../../core/model.ts'
@@ -14,11 +14,11 @@ export interface KeyOperations {
   readonly returns: Int32Array
 }
 
-/** O(events). */
+/** Collects the operations of each key in `wanted`. O(events). */
 export const groupByKey = (registers: Registers, wanted: ReadonlySet<number>): KeyOperations[] => {
   const { history, key, end, versions } = registers
   const { offset, items } = bucketSort(key, versions.keys)
-  // By completion position: the operation's key, and its index among that key's operations.
+  // These map the position of a completion to its operation's key, and to its index among that key's operations.
   const keyAt = new Int32Array(history.length).fill(NONE)
   const numberAt = new Int32Array(history.length)
   items.forEach((op, at) => {

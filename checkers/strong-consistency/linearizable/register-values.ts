@@ -16,18 +16,18 @@ import type { SearchPlan } from './search-plan.ts'
 const NO_VALUE = -1
 
 export class RegisterValues {
-  /** By class: the number of the value that it observes (`seen`) and of the value that it installs (`left`). */
-  readonly seen: Int32Array
-  readonly left: Int32Array
-  /** Completed operations that see, and that install, each value. */
+  /** For each operation class, the number of the value that it observes and of the value that it installs. */
+  readonly observed: Int32Array
+  readonly installed: Int32Array
+  /** The completed operations that observe each value, and those that install it. */
   readonly observers: RanksByValue
   readonly producers: RanksByValue
-  /** The same for indeterminate operations, numbered from 0. */
+  /** The indeterminate operations that observe each value, and those that install it. They are numbered from 0. */
   readonly optionalObservers: RanksByValue
   readonly optionalProducers: RanksByValue
   readonly bytes: number
-  /** Whether R7 applies. */
-  readonly absorbs: boolean
+  /** Whether the search may hide unobserved writes behind other writes (rule R7). */
+  readonly canHideWrites: boolean
   private readonly ofStates: number[] = []
   private readonly numbers = new Map<Primitive, number>()
 
@@ -38,23 +38,25 @@ export class RegisterValues {
   ) {
     const number = (of: { readonly value: Primitive } | undefined): number =>
       of === undefined ? NO_VALUE : numberFor(this.numbers, of.value)
-    this.seen = Int32Array.from(classes.ops, (op) => number(model.observed?.(op)))
-    this.left = Int32Array.from(classes.ops, (op, cls) =>
+    this.observed = Int32Array.from(classes.ops, (op) => number(model.observed?.(op)))
+    this.installed = Int32Array.from(classes.ops, (op, cls) =>
       classes.pure[cls] === 1 ? NO_VALUE : number(model.installed?.(op)),
     )
     const count = this.numbers.size
     const { cls, required } = plan
     const done = cls.subarray(0, required)
     const optional = cls.subarray(required)
-    this.observers = new RanksByValue(done, this.seen, count)
-    this.producers = new RanksByValue(done, this.left, count)
-    this.optionalObservers = new RanksByValue(optional, this.seen, count)
-    this.optionalProducers = new RanksByValue(optional, this.left, count)
+    this.observers = new RanksByValue(done, this.observed, count)
+    this.producers = new RanksByValue(done, this.installed, count)
+    this.optionalObservers = new RanksByValue(optional, this.observed, count)
+    this.optionalProducers = new RanksByValue(optional, this.installed, count)
     this.bytes = cls.length * 8 + count * 16 + classes.ops.length * 8
-    this.absorbs = done.every((one) => this.seen[one] !== NO_VALUE || classes.pure[one] === 0)
+    this.canHideWrites = done.every(
+      (one) => this.observed[one] !== NO_VALUE || classes.pure[one] === 0,
+    )
   }
 
-  /** The number of the value of a state, or NO_VALUE if no operation sees or installs it. */
+  /** Returns the number of the value that the register holds in `state`, or NO_VALUE if no operation observes or installs it. */
   of(machine: InternedModel<unknown, unknown>, state: number): number {
     const known = this.ofStates[state]
     if (known !== undefined) return known
@@ -64,6 +66,7 @@ export class RegisterValues {
   }
 }
 
+/** Lists, for each register value, the ranks of the operations that observe or install it. */
 export class RanksByValue {
   private readonly ranks: Buckets
 

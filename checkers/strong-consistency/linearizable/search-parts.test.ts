@@ -14,18 +14,18 @@ const seed = 20261121
 const runs = propertyRuns(2000)
 
 /**
- * Concurrent indeterminate compare-and-sets and writes over a few values, followed by reads. One compare-and-set goes from 5
- * to 7 and another from 9 to 7, but 9 is reachable only from 8. So reading 7, 5, 7 is a violation unless 8 is written. The
- * search needs one or several turns to decide such a key.
+ * Generates a key that is hard to decide: concurrent indeterminate compare-and-sets and writes over a few values, followed
+ * by reads. One compare-and-set goes from 5 to 7 and another from 9 to 7, but 9 is reachable only from 8. So reading 7, 5, 7
+ * is a violation unless 8 is written.
  */
 const hardKey = fc
   .record({
     cas: fc.array(fc.tuple(fc.nat(5), fc.nat(5)), { minLength: 14, maxLength: 26 }),
     writes: fc.array(fc.nat(5), { minLength: 8, maxLength: 16 }),
     reads: fc.constantFrom([7, 5, 7], [7, 5], [7, 4]),
-    way: fc.boolean(),
+    writesEight: fc.boolean(),
   })
-  .map(({ cas, writes, reads, way }): EventInput[] => {
+  .map(({ cas, writes, reads, writesEight }): EventInput[] => {
     const odd = [
       [5, 7],
       [7, 5],
@@ -35,7 +35,7 @@ const hardKey = fc
     ]
     const calls = [
       ...[...cas, ...odd].map((value) => ({ f: 'cas', value, type: 'info' as const })),
-      ...[...writes, ...(way ? [8] : [])].map((value) => ({
+      ...[...writes, ...(writesEight ? [8] : [])].map((value) => ({
         f: 'write',
         value,
         type: 'ok' as const,
@@ -53,7 +53,7 @@ const hardKey = fc
   })
 
 /** Interleaves histories event by event, giving each its own keys and processes. */
-const together = (all: readonly (readonly EventInput[])[]): History => {
+const interleave = (all: readonly (readonly EventInput[])[]): History => {
   const events: EventInput[] = []
   const longest = Math.max(...all.map(({ length }) => length))
   for (let at = 0; at < longest; at++)
@@ -71,7 +71,7 @@ const easyKeys = (subject: Subject<unknown>): fc.Arbitrary<EventInput[]> =>
   randomHistories(subject, 10).map((history) => [...history])
 
 const manyKeys = (key: fc.Arbitrary<EventInput[]>): fc.Arbitrary<History> =>
-  fc.array(key, { minLength: 2, maxLength: 7 }).map(together)
+  fc.array(key, { minLength: 2, maxLength: 7 }).map(interleave)
 
 const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs: number }> = {
   'easy registers': {
@@ -84,7 +84,7 @@ const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs:
     of: manyKeys(fc.oneof(hardKey, easyKeys(casSubject as Subject<unknown>))),
     runs: Math.ceil(runs / 60),
   },
-  'strings by key': {
+  'key-value stores': {
     model: kv as Model,
     of: manyKeys(easyKeys(kvSubject as Subject<unknown>)),
     runs,
@@ -115,10 +115,10 @@ describe('keys that are searched in turns', () => {
     })
 
   test('are reported as a count of undecided keys when the limits end the search', () => {
-    const history = together(fc.sample(hardKey, { numRuns: 30, seed }))
-    const reasons = [25, 30, 35, 40].map((most) => {
+    const history = interleave(fc.sample(hardKey, { numRuns: 30, seed }))
+    const reasons = [25, 30, 35, 40].map((maxPolls) => {
       let polls = 0
-      const limits = { exceeded: () => (++polls > most ? 'out of memory' : undefined) }
+      const limits = { exceeded: () => (++polls > maxPolls ? 'out of memory' : undefined) }
       const verdict = linearizable(casRegister)(history, limits)
       return verdict.valid === 'unknown' ? verdict.reason : ''
     })

@@ -8,10 +8,10 @@ import { type Classified, createClassifiedProblem, createSearch, type Problem } 
 import type { Search } from './search.ts'
 import { countOpenEntries } from './search-plan.ts'
 
-/** Creates a part when its first turn comes. */
+/** A function that builds the operations of an undecided key. It is called only when the search reaches that key. */
 export type UndecidedPart<O> = () => Classified<O>
 
-/** If neither `violation` nor `reason` is set, every part is linearizable. */
+/** The result of searching all keys. If neither `violation` nor `reason` is set, every key is linearizable. */
 export interface SearchResult<S, O> {
   readonly configurations: number
   readonly violation?: SearchedPart<S, O>
@@ -24,15 +24,16 @@ interface SearchedPart<S, O> {
   readonly search: Search
 }
 
-/** A part's budget for its first turn, in configurations, and the factor by which it grows each turn. */
+/** Keys are searched in turns. These are the budget of the first turn, in configurations, and its growth factor per turn. */
 const FIRST_TURN = 1024
 const GROWTH = 8
-/** Configurations between two checks of the limits: about a millisecond. */
-const STEP = 1024
+/** The limits are checked once per this many configurations, which take about a millisecond. */
+const CONFIGURATIONS_PER_POLL = 1024
 
 /**
- * @param keys number of parts in the history, including decided parts
- * @param heldBytes memory already used by the history and its parts
+ * Searches the undecided keys in turns, until one violates the model, all are linearizable, or a limit is exceeded.
+ * @param keys the number of keys in the history, including those already decided
+ * @param heldBytes the memory that the history already uses
  */
 export const searchParts = <S, O>(
   parts: readonly UndecidedPart<O>[],
@@ -51,19 +52,19 @@ export const searchParts = <S, O>(
     return { configurations, reason: `${reason}: ${progress}` }
   }
   for (let turn = FIRST_TURN; undecided.size > 0; turn *= GROWTH)
-    for (const [part, begun] of undecided) {
-      let searched = begun
+    for (const [part, resumed] of undecided) {
+      let searched = resumed
       if (searched === undefined) {
-        const laidOut = part()
-        // The plan is by far the largest table before the search begins.
-        const reason = limits.exceeded(bytes + countOpenEntries(laidOut.part) * 8)
+        const classified = part()
+        // Check the memory limit before building the search plan, which is by far the largest table.
+        const reason = limits.exceeded(bytes + countOpenEntries(classified.part) * 8)
         if (reason !== undefined) return stop(reason)
-        const problem = createClassifiedProblem(laidOut, model)
+        const problem = createClassifiedProblem(classified, model)
         searched = { problem, search: createSearch(problem) }
         undecided.set(part, searched)
       } else bytes -= searched.search.bytes
       const { search } = searched
-      const before = begun === undefined ? 0 : search.configurations
+      const before = resumed === undefined ? 0 : search.configurations
       const reason = searchFor(turn, search, (held) => limits.exceeded(bytes + held))
       configurations += search.configurations - before
       if (reason !== undefined) return stop(reason)
@@ -75,22 +76,22 @@ export const searchParts = <S, O>(
   return { configurations }
 }
 
-/** Searches for one turn. @returns the reason if the limits ended it */
+/** Runs the search for `budget` more configurations. Returns the reason if a limit stopped it. */
 const searchFor = (
-  turn: number,
+  budget: number,
   search: Search,
   exceeded: (bytes: number) => string | undefined,
 ): string | undefined => {
-  const until = search.configurations + turn
+  const until = search.configurations + budget
   while (search.run(0) === 'undecided' && search.configurations < until) {
     const reason = exceeded(search.bytes)
     if (reason !== undefined) return reason
-    search.run(STEP)
+    search.run(CONFIGURATIONS_PER_POLL)
   }
   return undefined
 }
 
-/** "2 of 6 keys undecided; hardest: key x, 40 of 100 completions put in order" */
+/** Describes how far the search got, such as "2 of 6 keys undecided; hardest: key x, 40 of 100 completions put in order". */
 const describeProgress = <S, O>(
   undecided: readonly (SearchedPart<S, O> | undefined)[],
   keys: number,
@@ -101,6 +102,6 @@ const describeProgress = <S, O>(
   const count = `${undecided.length} of ${keys} keys undecided`
   if (hardest === undefined) return count
   const { key, returns } = hardest.problem.part
-  const place = key === undefined ? 'the object' : `key ${key}`
-  return `${count}; hardest: ${place}, ${hardest.search.deepest} of ${returns.length} completions put in order`
+  const name = key === undefined ? 'the object' : `key ${key}`
+  return `${count}; hardest: ${name}, ${hardest.search.deepest} of ${returns.length} completions put in order`
 }

@@ -9,32 +9,32 @@ import { NEVER, type OperationClasses } from '../../shared/part.ts'
 import type { Effects } from './effects.ts'
 
 export interface SearchPlan {
-  /** How many operations must take effect: ranks 0 … required-1. */
+  /** The number of completed operations, which must take effect. They have the ranks 0 … required-1, in completion order. */
   readonly required: number
-  /** How many may take effect: numbers required … required+optional-1. */
+  /** The number of indeterminate operations, which may take effect. Their ranks follow those of the completed operations. */
   readonly optional: number
-  /** By rank: the operation's number in the part. */
+  /** Maps each rank to the operation's number in the `Part`. */
   readonly op: Int32Array
   readonly cls: Int32Array
   readonly pure: Uint8Array
   readonly slot: Int32Array
   readonly slots: number
-  /** `open[offset[k] … offset[k+1]-1]` lists the ranks of the operations open at return k, ascending. */
+  /** `open[offset[k] … offset[k+1]-1]` lists the ranks of the operations that are running at the k-th completion, ascending. */
   readonly offset: Int32Array
   readonly open: Int32Array
-  /** For each rank: the first return at which it is open. */
+  /** For each operation, the index of the first completion at which it is running. */
   readonly since: Int32Array
-  /** For each entry of `open`: the previous entry with the same class at the same return, or -1. */
+  /** For each entry of `open`, the previous entry for an identical operation at the same completion, or -1. */
   readonly twin: Int32Array
-  /** How many optional operations were invoked before return k. */
+  /** `available[k]` is the number of indeterminate operations invoked before the k-th completion. */
   readonly available: Int32Array
-  /** For each optional operation, numbered from 0: the previous optional operation of the same class, or -1. */
+  /** For each indeterminate operation, numbered from 0, the previous identical indeterminate operation, or -1. */
   readonly optionalTwin: Int32Array
   readonly ahead: LookAhead | undefined
   readonly bytes: number
 }
 
-/** O(operations × concurrency). */
+/** Builds the lookup tables for searching the operations on one object. O(operations × concurrency). */
 export const planSearch = <S, O>(
   part: Part<O>,
   classes: OperationClasses<O>,
@@ -82,7 +82,10 @@ export const planSearch = <S, O>(
   }
 }
 
-/** Returns the indeterminate operations that may explain a completed operation, directly or transitively, in invocation order. */
+/**
+ * Returns the indeterminate operations that a completed operation may depend on, directly or transitively, in invocation
+ * order.
+ */
 const findUsefulOptional = <S, O>(
   part: Part<O>,
   classes: OperationClasses<O>,
@@ -108,7 +111,7 @@ const findUsefulOptional = <S, O>(
   return indeterminate.filter((number) => kept.has(classes.of[number]!))
 }
 
-/** The length of `SearchPlan.open`: the sum of the concurrency over all returns. */
+/** Returns the length that `SearchPlan.open` will have: the number of running operations, summed over all completions. */
 export const countOpenEntries = <O>(part: Part<O>): number => {
   const { start, end, returns } = part
   let entries = 0
@@ -174,18 +177,17 @@ const findTwins = (
 }
 
 /**
- * Tables for rule R6 of the search, for states that only grow, such as lists and appended strings. The current state must be
- * a prefix of the next read's result, unless an operation that resets ("forgets") the state, such as a put, can still come
- * first. The tables count the resets, so the search can tell when all resets invoked before the read completed have taken
- * effect.
+ * Tables that let the search look ahead to the next read (rule R6), for states that only grow, such as appended strings. The
+ * current state must be a prefix of that read's result, unless an overwrite, such as a put, can still come first. The tables
+ * count overwrites, so that the search can tell when none is left before the read.
  */
 export interface LookAhead {
-  /** By rank: the first pure operation at or after that rank, or the number of ranks if there is none. */
+  /** For each rank, the first read-only operation at or after it, or the number of ranks if there is none. */
   readonly read: Int32Array
-  /** By rank: how many resets were invoked before the operation completed. */
-  readonly forgetting: Int32Array
-  /** By rank: how many resets have a lower rank. */
-  readonly forgotten: Int32Array
+  /** For each rank, the number of overwrites invoked before that operation completed. */
+  readonly overwritesInvoked: Int32Array
+  /** For each rank, the number of overwrites that completed earlier. */
+  readonly overwritesCompleted: Int32Array
   readonly forgetful: Uint8Array
 }
 
@@ -197,17 +199,17 @@ export const planLookAhead = <O>(
   if (forgetful === undefined) return undefined
   const required = part.returns.length
   const read = new Int32Array(required + 1).fill(required)
-  const forgotten = new Int32Array(required + 1)
-  const forgetting = new Int32Array(required + 1)
-  const forgets = (op: number): boolean => forgetful[classes.of[op]!] === 1
+  const overwritesCompleted = new Int32Array(required + 1)
+  const overwritesInvoked = new Int32Array(required + 1)
+  const isOverwrite = (op: number): boolean => forgetful[classes.of[op]!] === 1
   for (let rank = 0, begun = 0, invoked = 0; rank < required; rank++) {
     const op = part.returns[rank]!
     for (; invoked < part.ops.length && part.start[invoked]! < part.end[op]!; invoked++)
-      if (forgets(invoked)) begun++
-    forgetting[rank] = begun
-    forgotten[rank + 1] = forgotten[rank]! + (forgets(op) ? 1 : 0)
+      if (isOverwrite(invoked)) begun++
+    overwritesInvoked[rank] = begun
+    overwritesCompleted[rank + 1] = overwritesCompleted[rank]! + (isOverwrite(op) ? 1 : 0)
   }
   for (let rank = required - 1; rank >= 0; rank--)
     read[rank] = classes.pure[classes.of[part.returns[rank]!]!] === 1 ? rank : read[rank + 1]!
-  return { read, forgetting, forgotten, forgetful }
+  return { read, overwritesInvoked, overwritesCompleted, forgetful }
 }

@@ -15,8 +15,8 @@ import { findOrderError } from './verify-order.ts'
 
 const numRuns = propertyRuns(1500)
 
-const atOnce: PruningRules = { ...allRules, valuesAfter: 0 }
-const none: PruningRules = {
+const allRulesFromStart: PruningRules = { ...allRules, valuesAfter: 0 }
+const noRules: PruningRules = {
   pureFirst: false,
   twins: false,
   needed: false,
@@ -39,8 +39,8 @@ const search = <S, O>(history: History, model: Model<S, O>, rules: PruningRules)
 describe('the search, with all pruning rules on from the start or all off,', () => {
   const histories: Record<string, fc.Arbitrary<History>> = {
     registers: randomHistories(registerSubject as Subject<unknown>, 7),
-    'compare-and-set': randomHistories(casSubject as Subject<unknown>, 7),
-    'unique values': uniqueHistories(7, { unknown: 20, wrong: 8, tells: false }),
+    'compare-and-set registers': randomHistories(casSubject as Subject<unknown>, 7),
+    'registers with unique values': uniqueHistories(7, { unknown: 20, wrong: 8, tells: false }),
     'key-value stores': randomHistories(kvSubject as Subject<unknown>, 6),
   }
   for (const [name, arbitrary] of Object.entries(histories))
@@ -51,7 +51,7 @@ describe('the search, with all pruning rules on from the start or all off,', () 
         fc.property(arbitrary, fc.boolean(), (history, all) => {
           const linear = bruteForce(history, model)
           seen[`${linear}`]++
-          const orders = search(history, model, all ? atOnce : none)
+          const orders = search(history, model, all ? allRulesFromStart : noRules)
           expect(orders !== undefined).toBe(linear)
           if (orders !== undefined) expect(findOrderError(history, model, orders)).toBeUndefined()
         }),
@@ -61,23 +61,42 @@ describe('the search, with all pruning rules on from the start or all off,', () 
     })
 })
 
-describe('rule R7 does not hide a write', () => {
+describe('pruning unobserved writes (rule R7) still finds a linearization', () => {
   const right: Record<string, readonly string[]> = {
-    'while a read of it is open': [
-      ...['0 invoke write 0', '1 invoke write 1', '2 invoke read', '2 ok read 0'],
-      ...['0 ok write 0', '1 ok write 1', '2 invoke read', '2 ok read 1'],
+    'when a running read observes the write': [
+      '0 invoke write 0',
+      '1 invoke write 1',
+      '2 invoke read',
+      '2 ok read 0',
+      '0 ok write 0',
+      '1 ok write 1',
+      '2 invoke read',
+      '2 ok read 1',
     ],
-    'while an indeterminate compare-and-set may expect it': [
-      ...['0 invoke write 0', '1 invoke write 1', '2 invoke cas [0,2]', '3 invoke read'],
-      ...['3 ok read 1', '3 invoke read', '3 ok read 2', '0 ok write 0', '1 ok write 1'],
+    'when an indeterminate compare-and-set may expect the written value': [
+      '0 invoke write 0',
+      '1 invoke write 1',
+      '2 invoke cas [0,2]',
+      '3 invoke read',
+      '3 ok read 1',
+      '3 invoke read',
+      '3 ok read 2',
+      '0 ok write 0',
+      '1 ok write 1',
     ],
-    'while a failed compare-and-set may need that something else was there': [
-      ...['0 invoke write 0', '1 invoke write 5', '3 invoke read', '3 ok read 5'],
-      ...['2 invoke cas [5,6]', '2 fail cas [5,6]', '0 ok write 0', '1 ok write 5'],
+    'when a failed compare-and-set needs the write to have replaced its expected value': [
+      '0 invoke write 0',
+      '1 invoke write 5',
+      '3 invoke read',
+      '3 ok read 5',
+      '2 invoke cas [5,6]',
+      '2 fail cas [5,6]',
+      '0 ok write 0',
+      '1 ok write 5',
     ],
   }
   for (const [claim, text] of Object.entries(right))
-    test(claim, () => expect(search(lines(...text), casRegister, atOnce)).toBeDefined())
+    test(claim, () => expect(search(lines(...text), casRegister, allRulesFromStart)).toBeDefined())
 })
 
 test('unobserved blind writes do not blow up the search: 100,000 configurations suffice for a long history', () => {

@@ -33,7 +33,7 @@ export interface PruningRules {
   readonly twins: boolean
   readonly needed: boolean
   readonly lookAhead: boolean
-  /** R7 and R8 start after this many configurations. */
+  /** The register-specific rules R7 and R8 are enabled after this many configurations. */
   readonly valuesAfter: number
 }
 export const allRules: PruningRules = {
@@ -44,9 +44,9 @@ export const allRules: PruningRules = {
   valuesAfter: 2000,
 }
 
-/** A frame of the stack: [cursor, before, k, state, mask…, used…]. */
+/** The offsets of the fields in a stack frame: [cursor, before, k, state, mask…, used…]. */
 const CURSOR = 0
-/** For R5: the state before the indeterminate operation that was just applied, or -1. */
+/** The state before the last step if that step applied an indeterminate operation, otherwise -1. Rule R5 uses it. */
 const BEFORE = 1
 const K = 2
 const STATE = 3
@@ -54,7 +54,7 @@ const MASK = 4
 
 export class Search {
   configurations = 0
-  /** The first return that no order has got past so far. */
+  /** The index, in completion order, of the first completion that the search has not got past. */
   deepest = 0
   private readonly used: number
   private readonly stride: number
@@ -65,12 +65,12 @@ export class Search {
   private values: RegisterValues | undefined
   private examined = 0
 
-  /** @param lookUp creates the tables for R7 and R8; only for registers */
+  /** @param createValueIndex builds the tables for the register-specific rules R7 and R8; omitted for other models */
   constructor(
     private readonly plan: SearchPlan,
     private readonly machine: InternedModel<unknown, unknown>,
     private readonly rules = allRules,
-    private readonly lookUp?: () => RegisterValues,
+    private readonly createValueIndex?: () => RegisterValues,
   ) {
     const maskWords = (plan.slots + 31) >>> 5
     const usedWords = (plan.optional + 31) >>> 5
@@ -79,7 +79,7 @@ export class Search {
     this.memo = new VisitedConfigurations(maskWords, usedWords)
     this.stack = new Int32Array(this.stride * 64)
     this.stack[STATE] = machine.initial
-    this.arrive(0, -1)
+    this.enter(0, -1)
   }
 
   get bytes(): number {
@@ -98,7 +98,7 @@ export class Search {
       const base = frame * stride
       const cursor = stack[base - stride + CURSOR]! - 1
       const chosen = frame === 0 ? -1 : this.candidate(stack[base - stride + K]!, cursor)
-      const others = this.doneSince(base).filter((rank) => rank !== chosen)
+      const others = this.appliedSince(base).filter((rank) => rank !== chosen)
       const isPure = (rank: number): boolean => plan.pure[plan.cls[rank]!] === 1
       for (const rank of others) if (!isPure(rank)) order.push(plan.op[rank]!)
       if (chosen >= 0) order.push(plan.op[chosen]!)
@@ -113,8 +113,8 @@ export class Search {
     return cursor < completed ? open[offset[k]! + cursor]! : required + cursor - completed
   }
 
-  /** Returns the ranks that are applied in the frame at `base` but not in its parent. */
-  private doneSince(base: number): number[] {
+  /** Returns the ranks of the operations that are applied in the stack frame at `base` but not in its parent. */
+  private appliedSince(base: number): number[] {
     const { offset, open, required } = this.plan
     const { stack, stride } = this
     const k = stack[base + K]!
@@ -122,31 +122,31 @@ export class Search {
     const ranks: number[] = []
     for (let rank = from; rank < k; rank++) ranks.push(rank)
     for (let entry = offset[k]!; k < required && entry < offset[k + 1]!; entry++)
-      if (this.done(base, open[entry]!)) ranks.push(open[entry]!)
+      if (this.isApplied(base, open[entry]!)) ranks.push(open[entry]!)
     const before = base - stride
     return base === 0
       ? ranks
-      : ranks.filter((rank) => !(this.isOpen(from, rank) && this.done(before, rank)))
+      : ranks.filter((rank) => !(this.isOpen(from, rank) && this.isApplied(before, rank)))
   }
 
   /** Explores about this many more configurations, or fewer if each has very many candidates. */
   run(configurations: number): Outcome {
     const until = this.configurations + configurations
-    const patience = this.examined + configurations * 256
+    const maxExamined = this.examined + configurations * 256
     while (
       this.outcome === 'undecided' &&
       this.configurations < until &&
-      this.examined < patience
+      this.examined < maxExamined
     ) {
       if (this.values === undefined && this.configurations >= this.rules.valuesAfter)
-        this.values = this.lookUp?.()
+        this.values = this.createValueIndex?.()
       if (this.depth < 0) this.outcome = 'violation'
       else if (!this.descend()) this.depth--
     }
     return this.outcome
   }
 
-  /** Pushes the next child of the top frame that is not known to be dead. @returns false if there is none */
+  /** Pushes the next unvisited child of the top stack frame. Returns false if there is none. */
   private descend(): boolean {
     const { plan, machine, stride } = this
     const base = this.depth * stride
@@ -155,7 +155,7 @@ export class Search {
     const k = stack[base + K]!
     const state = stack[base + STATE]!
     const before = stack[base + BEFORE]!
-    const aim = this.aim(base)
+    const nextRead = this.nextRead(base)
     const from = plan.offset[k]!
     const completed = plan.offset[k + 1]! - from
     const all = completed + plan.available[k]!
@@ -163,11 +163,13 @@ export class Search {
       this.examined++
       const optional = cursor - completed
       const op = optional < 0 ? plan.open[from + cursor]! : plan.required + optional
-      if (optional < 0 && this.done(base, op)) continue
+      if (optional < 0 && this.isApplied(base, op)) continue
       const cls = plan.cls[op]!
       const next =
-        aim < 0 ? machine.step(state, cls) : machine.stepToward(state, cls, plan.cls[aim]!)
-      if (next === CANNOT_REACH_READ && aim > this.deepest) this.deepest = aim
+        nextRead < 0
+          ? machine.step(state, cls)
+          : machine.stepToward(state, cls, plan.cls[nextRead]!)
+      if (next === CANNOT_REACH_READ && nextRead > this.deepest) this.deepest = nextRead
       if (next === IMPOSSIBLE || next === CANNOT_REACH_READ) continue
       if (optional < 0) {
         if (!this.isItsTurn(base, from + cursor)) continue
@@ -180,16 +182,19 @@ export class Search {
     return false
   }
 
-  /** Whether R2 allows the operation at an entry of `open`. */
+  /** Whether all identical operations that complete before the one at `open[entry]` have been applied (rule R2). */
   private isItsTurn(base: number, entry: number): boolean {
     const { open, twin } = this.plan
     if (!this.rules.twins) return true
     for (let other = twin[entry]!; other >= 0; other = twin[other]!)
-      if (!this.done(base, open[other]!)) return false
+      if (!this.isApplied(base, open[other]!)) return false
     return true
   }
 
-  /** Whether an indeterminate operation is unused and R2 and R3 allow it. */
+  /**
+   * Whether an indeterminate operation may be applied now. It must be unused, and no identical operation may be ahead of it
+   * (R2, R3).
+   */
   private mayUse(base: number, optional: number, k: number): boolean {
     const { plan } = this
     if (this.isUsed(base, optional)) return false
@@ -200,12 +205,12 @@ export class Search {
     this.examined += plan.offset[k + 1]! - plan.offset[k]!
     for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
       const op = plan.open[entry]!
-      if (plan.cls[op] === cls && !this.done(base, op)) return false
+      if (plan.cls[op] === cls && !this.isApplied(base, op)) return false
     }
     return true
   }
 
-  private done(base: number, op: number): boolean {
+  private isApplied(base: number, op: number): boolean {
     const slot = this.plan.slot[op]!
     return ((this.stack[base + MASK + (slot >>> 5)]! >>> (slot & 31)) & 1) === 1
   }
@@ -217,25 +222,28 @@ export class Search {
   /** Applies an operation to the configuration at `base` and pushes the result. */
   private visit(base: number, optional: number, op: number, next: number, state: number): boolean {
     const { stack, stride } = this
-    if (next !== state && this.strands(base, op, state)) return false
+    if (next !== state && this.losesNeededValue(base, op, state)) return false
     const to = base + stride
     for (let i = K; i < stride; i++) stack[to + i] = stack[base + i]!
     stack[to + STATE] = next
     if (optional < 0) this.complete(to, op)
     else stack[to + this.used + (optional >>> 5)]! |= 1 << (optional & 31)
-    return this.arrive(to, optional < 0 || !this.rules.needed ? -1 : state)
+    return this.enter(to, optional < 0 || !this.rules.needed ? -1 : state)
   }
 
-  /** Marks a completed operation as applied, along with the blind writes that it hides (R7). */
+  /**
+   * Marks a completed operation as applied. If it is a plain write, also marks the unobserved writes that it overwrites
+   * (rule R7).
+   */
   private complete(base: number, op: number): void {
     this.mark(base, op)
     const { values, plan } = this
-    if (values === undefined || !values.absorbs || !this.isBlind(op)) return
+    if (values === undefined || !values.canHideWrites || !this.isBlind(op)) return
     const k = this.stack[base + K]!
     for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
       const other = plan.open[entry]!
-      if (!this.isBlind(other) || this.done(base, other)) continue
-      const value = values.left[plan.cls[other]!]!
+      if (!this.isBlind(other) || this.isApplied(base, other)) continue
+      const value = values.installed[plan.cls[other]!]!
       if (!this.isAwaited(base, value, op) && !values.optionalObservers.some(value, 0, always))
         this.mark(base, other)
     }
@@ -243,15 +251,15 @@ export class Search {
 
   private isBlind(op: number): boolean {
     const cls = this.plan.cls[op]!
-    return this.values!.left[cls]! >= 0 && this.values!.seen[cls]! < 0
+    return this.values!.installed[cls]! >= 0 && this.values!.observed[cls]! < 0
   }
 
-  /** Whether a remaining completed operation other than `except` sees a value. */
+  /** Whether a completed operation other than `except` has yet to be applied and observes `value`. */
   private isAwaited(base: number, value: number, except: number): boolean {
-    return this.isLeft(this.values!.observers, base, value, except)
+    return this.hasRemaining(this.values!.observers, base, value, except)
   }
 
-  private isLeft(ranks: RanksByValue, base: number, value: number, except: number): boolean {
+  private hasRemaining(ranks: RanksByValue, base: number, value: number, except: number): boolean {
     const k = this.stack[base + K]!
     const last = ranks.last(value)
     if (last < k) return false
@@ -259,18 +267,18 @@ export class Search {
     return ranks.some(
       value,
       k,
-      (rank) => rank !== except && !(this.isOpen(k, rank) && this.done(base, rank)),
+      (rank) => rank !== except && !(this.isOpen(k, rank) && this.isApplied(base, rank)),
     )
   }
 
-  /** R8: whether `op` overwrites a value that a remaining operation must observe and that nothing can install again. */
-  private strands(base: number, op: number, state: number): boolean {
+  /** Whether `op` overwrites a value that a remaining operation must observe and that nothing can install again (rule R8). */
+  private losesNeededValue(base: number, op: number, state: number): boolean {
     const { values } = this
     if (values === undefined) return false
     const value = values.of(this.machine, state)
     return (
       value >= 0 &&
-      !this.isLeft(values.producers, base, value, op) &&
+      !this.hasRemaining(values.producers, base, value, op) &&
       this.isAwaited(base, value, op) &&
       !values.optionalProducers.some(value, 0, (optional) => !this.isUsed(base, optional))
     )
@@ -281,49 +289,53 @@ export class Search {
     this.stack[base + MASK + (slot >>> 5)]! |= 1 << (slot & 31)
   }
 
-  /** Settles the new configuration at `base` and pushes it. @returns false if it is dead */
-  private arrive(base: number, before: number): boolean {
+  /**
+   * Applies the possible reads to the new configuration at `base` and pushes it. Returns false if the configuration is
+   * pruned.
+   */
+  private enter(base: number, before: number): boolean {
     this.configurations++
     const { stack } = this
     stack[base + CURSOR] = 0
-    stack[base + BEFORE] = this.settle(base) ? -1 : before
+    stack[base + BEFORE] = this.applyPure(base) ? -1 : before
     const k = stack[base + K]!
     if (k > this.deepest) this.deepest = k
     if (k === this.plan.required) this.outcome = 'linearizable'
-    if (!this.viable(base)) return false
+    if (!this.canReachRead(base)) return false
     if (!this.memo.add(stack, base + K)) return false
     this.depth = base / this.stride
     return true
   }
 
-  /** R6: whether the state can still lead to what the next read saw. */
-  private viable(base: number): boolean {
-    const aim = this.aim(base)
-    if (aim < 0 || this.machine.leadsTo(this.stack[base + STATE]!, this.plan.cls[aim]!)) return true
-    if (aim > this.deepest) this.deepest = aim
+  /** Whether appends can still turn the state into the result of the next read (rule R6). */
+  private canReachRead(base: number): boolean {
+    const nextRead = this.nextRead(base)
+    if (nextRead < 0 || this.machine.leadsTo(this.stack[base + STATE]!, this.plan.cls[nextRead]!))
+      return true
+    if (nextRead > this.deepest) this.deepest = nextRead
     return false
   }
 
-  /** The rank of the next read that the state must lead to; -1 if there is none. */
-  private aim(base: number): number {
+  /** Returns the rank of the next read, if no overwrite can come before it; otherwise -1. */
+  private nextRead(base: number): number {
     const { ahead, required } = this.plan
     if (ahead === undefined || !this.rules.lookAhead) return -1
     const k = this.stack[base + K]!
     let read = ahead.read[k]!
-    while (read < required && this.isOpen(k, read) && this.done(base, read))
+    while (read < required && this.isOpen(k, read) && this.isApplied(base, read))
       read = ahead.read[read + 1]!
     if (read === required) return -1
-    const undone = ahead.forgetting[read]! - ahead.forgotten[k]!
-    return undone === 0 || undone === this.forgettingDone(base, k) ? read : -1
+    const undone = ahead.overwritesInvoked[read]! - ahead.overwritesCompleted[k]!
+    return undone === 0 || undone === this.countOverwrites(base, k) ? read : -1
   }
 
-  /** Counts the applied operations that are open at return k and reset the state. */
-  private forgettingDone(base: number, k: number): number {
+  /** Counts the overwrites that are running at the k-th completion and have already been applied. */
+  private countOverwrites(base: number, k: number): number {
     const { ahead, offset, open, cls } = this.plan
     let done = 0
     for (let entry = offset[k]!; entry < offset[k + 1]!; entry++) {
       const op = open[entry]!
-      if (ahead!.forgetful[cls[op]!] === 1 && this.done(base, op)) done++
+      if (ahead!.forgetful[cls[op]!] === 1 && this.isApplied(base, op)) done++
     }
     return done
   }
@@ -332,31 +344,31 @@ export class Search {
     return rank >= k && this.plan.since[rank]! <= k
   }
 
-  /** Applies R1 and advances k past applied operations. @returns whether it applied a pure operation */
-  private settle(base: number): boolean {
+  /** Applies every read-only operation that the state allows (rule R1), and advances k. Returns whether it applied any. */
+  private applyPure(base: number): boolean {
     const { plan, machine, stack } = this
     const state = stack[base + STATE]!
     let k = stack[base + K]!
-    let did = false
+    let hasApplied = false
     for (let passed = true; passed && k < plan.required; ) {
       if (this.rules.pureFirst)
         for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
           const op = plan.open[entry]!
           const cls = plan.cls[op]!
           if (plan.pure[cls] === 0 || machine.step(state, cls) !== state) continue
-          if (this.done(base, op)) continue
+          if (this.isApplied(base, op)) continue
           this.mark(base, op)
-          did = true
+          hasApplied = true
         }
       passed = false
-      for (; k < plan.required && this.done(base, k); k++) {
+      for (; k < plan.required && this.isApplied(base, k); k++) {
         const slot = plan.slot[k]!
         stack[base + MASK + (slot >>> 5)]! &= ~(1 << (slot & 31))
         passed = true
       }
     }
     stack[base + K] = k
-    return did
+    return hasApplied
   }
 }
 

@@ -6,7 +6,7 @@ import type { History, Key } from '../../core/history/history.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
 import { NEVER, splitIntoParts } from '../../shared/part.ts'
 
-/** The operations of one key that took effect, by the `index` of their invocations. */
+/** The linearization of one key: the operations that took effect, in order, each given by the `index` of its invocation. */
 export interface Order {
   readonly key: Key | undefined
   readonly ops: readonly number[]

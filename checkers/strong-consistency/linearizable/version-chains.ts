@@ -19,23 +19,24 @@ export interface Contradiction {
 /** Loops check the limits whenever these bits of their counter are zero. */
 export const POLL_MASK = 0xffff
 
+/** Indexes who wrote, read and replaced each register value, for keys whose written values are unique. */
 export class VersionChains {
-  /** By version: the operation that installed it, or NONE. */
+  /** For each version (a key's value), the operation that installed it, or NONE. */
   readonly producer: Int32Array
-  /** By version: the compare-and-set that replaced it, or NONE. */
+  /** For each version, the compare-and-set that replaced it, or NONE. */
   readonly consumer: Int32Array
-  /** By version: its readers' earliest completion (or NEVER) and latest invocation (or NONE). */
+  /** For each version, the earliest completion (or NEVER) and the latest invocation (or NONE) among its readers. */
   readonly firstEnd: Int32Array
   readonly lastStart: Int32Array
-  /** Indeterminate operations that took effect, each with an operation that saw its version. */
+  /** Maps each indeterminate operation that is known to have taken effect to an operation that observed its value. */
   readonly happened = new Map<number, number>()
-  /** By key: 1 if a value was installed twice, or the initial value was written. */
+  /** For each key, 1 if a value was installed twice or the initial value was written again. */
   readonly repeats: Uint8Array
-  /** By key: 1 while its values do not repeat and no contradiction was found. */
+  /** For each key, 1 as long as its values are unique and no contradiction has been found. */
   private readonly open: Uint8Array
   readonly contradictions = new Map<number, Contradiction>()
 
-  /** O(operations). @throws OutOfLimits */
+  /** Builds the index, and records the contradictions that it finds on the way. O(operations). @throws OutOfLimits */
   constructor(
     readonly registers: Registers,
     private readonly limits: Limits,
@@ -49,7 +50,7 @@ export class VersionChains {
     this.repeats = new Uint8Array(versions.keys)
     this.findProducers()
     this.open = this.repeats.map((repeats) => 1 - repeats)
-    this.link()
+    this.linkObservers()
   }
 
   get bytes(): number {
@@ -62,6 +63,7 @@ export class VersionChains {
     return this.open[key] === 1
   }
 
+  /** Whether an operation certainly took effect: it completed, or another operation observed its value. */
   counts(op: number): boolean {
     return this.registers.end[op] !== NEVER || this.happened.has(op)
   }
@@ -108,7 +110,7 @@ export class VersionChains {
     }
   }
 
-  private link(): void {
+  private linkObservers(): void {
     const { producer, firstEnd, lastStart } = this
     const { size, start, end, observed, installed } = this.registers
     for (let op = 0; op < size; op++) {
@@ -116,9 +118,9 @@ export class VersionChains {
       const version = observed[op]!
       if (version === NONE || end[op] === NEVER) continue
       const cause = producer[version]!
-      if (cause === NONE || end[cause] === NEVER) this.follow(op)
+      if (cause === NONE || end[cause] === NEVER) this.markObservedWrites(op)
       if (installed[op] !== NONE && installed[op] !== version) {
-        this.take(op)
+        this.recordConsumer(op)
         continue
       }
       if (end[op]! < firstEnd[version]!) firstEnd[version] = end[op]!
@@ -127,26 +129,29 @@ export class VersionChains {
     }
   }
 
-  /** Marks the indeterminate write that `seer` observed as having happened, and follows indeterminate compare-and-sets back. */
-  private follow(seer: number): void {
+  /**
+   * Marks the indeterminate write that `observer` saw as having taken effect. If that is a compare-and-set, repeats for the
+   * value that it expected.
+   */
+  private markObservedWrites(observer: number): void {
     const { start, end, observed, versions } = this.registers
-    for (let op = seer; observed[op] !== NONE; ) {
+    for (let op = observer; observed[op] !== NONE; ) {
       const version = observed[op]!
       const cause = this.producer[version]!
       if (cause === NONE && version >= versions.keys)
         this.contradict(versions.key(version), [start[op]!])
       if (cause === NONE || end[cause] !== NEVER || this.happened.has(cause)) return
       this.happened.set(cause, op)
-      if (observed[cause] !== NONE) this.take(cause)
+      if (observed[cause] !== NONE) this.recordConsumer(cause)
       op = cause
     }
   }
 
-  private take(op: number): void {
+  private recordConsumer(op: number): void {
     const { observed, start, versions } = this.registers
     const version = observed[op]!
-    const taker = this.consumer[version]!
-    if (taker !== NONE) this.contradict(versions.key(version), [start[taker]!, start[op]!])
+    const previous = this.consumer[version]!
+    if (previous !== NONE) this.contradict(versions.key(version), [start[previous]!, start[op]!])
     this.consumer[version] = op
   }
 }

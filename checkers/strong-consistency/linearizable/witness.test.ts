@@ -18,14 +18,14 @@ const subjects: Record<
   string,
   { model: Subject<unknown>['model']; histories: fc.Arbitrary<History> }
 > = {
-  'unique values': { model: casRegister, histories: unique },
+  'registers with unique values': { model: casRegister, histories: unique },
   registers: { model: registerSubject.model, histories: randomHistories(registerSubject, 6) },
-  'compare-and-set': { model: casRegister, histories: randomHistories(casSubject, 6) },
+  'compare-and-set registers': { model: casRegister, histories: randomHistories(casSubject, 6) },
   'key-value stores': { model: kvSubject.model, histories: randomHistories(kvSubject, 6) },
 }
 
 /** Truncates a key's history at event `until`. Operations that complete later become pending, or are dropped if they fail. */
-const known = (history: History, key: Key | undefined, until: number): History => {
+const truncateAt = (history: History, key: Key | undefined, until: number): History => {
   const operations = [...history.operations()].filter(
     ({ invoke, completion, outcome }) =>
       invoke.key === key &&
@@ -38,7 +38,7 @@ const known = (history: History, key: Key | undefined, until: number): History =
   return History.from(events.sort((a, b) => a.index - b.index))
 }
 
-describe('a witness', () => {
+describe('findWitness', () => {
   for (const [name, { model, histories }] of Object.entries(subjects))
     test(`agrees with the checker on histories of ${name}, and locates the first impossible completion`, () => {
       const seen = { true: 0, false: 0 }
@@ -52,8 +52,8 @@ describe('a witness', () => {
           expect(pending).toContain(stuck)
           // The history is linearizable up to just before the stuck operation completes, but not including that completion.
           const end = history.columns.partner[history.columns.index.indexOf(stuck)]!
-          const before = known(history, found.partial.key, end - 1)
-          const until = known(history, found.partial.key, end)
+          const before = truncateAt(history, found.partial.key, end - 1)
+          const until = truncateAt(history, found.partial.key, end)
           expect(bruteForce(until, model)).toBe(false)
           expect(findOrderError(before, model, [{ key: found.partial.key, ops }])).toBeUndefined()
         }),
@@ -62,7 +62,7 @@ describe('a witness', () => {
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
     })
 
-  test('for a long history with unique values contains every operation', () => {
+  test('returns an order with every operation for a long history with unique values', () => {
     const history = longHistory(5, 20_000)
     const found = findWitness(history, casRegister, unlimited)
     if (found.valid !== true) throw new Error('not found')
@@ -73,16 +73,19 @@ describe('a witness', () => {
 describe('findOrderError rejects', () => {
   const history = lines('0 invoke write 1', '0 ok write 1', '1 invoke read', '1 ok read 1')
   const wrong: Record<string, readonly [readonly number[], string]> = {
-    'what the model does not allow': [[2, 0], 'operation 2 is not possible where it stands'],
-    'an operation that stands twice': [
+    'an order with a step that the model does not allow': [
+      [2, 0],
+      'operation 2 is not possible where it stands',
+    ],
+    'an order that contains an operation twice': [
       [0, 0, 2],
       'operation 0 does not belong there, or not twice',
     ],
-    'an order without an operation': [[0], 'operation 2 is missing'],
+    'an order that omits a completed operation': [[0], 'operation 2 is missing'],
   }
-  for (const [what, [ops, says]] of Object.entries(wrong))
+  for (const [what, [ops, message]] of Object.entries(wrong))
     test(what, () =>
-      expect(findOrderError(history, casRegister, [{ key: undefined, ops }])).toBe(says),
+      expect(findOrderError(history, casRegister, [{ key: undefined, ops }])).toBe(message),
     )
 
   test('an order that violates real time', () => {

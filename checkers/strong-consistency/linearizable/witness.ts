@@ -51,7 +51,7 @@ export const findWitness = <S, O>(
   }
 }
 
-/** Returns orders for the keys that blocks can decide, and search problems for the other keys. */
+/** Returns linearizations of the keys that the block algorithm (blocks.ts) decides, and search problems for the other keys. */
 const orderRegisters = <S, O>(
   history: History,
   model: Model<S, O>,

@@ -9,22 +9,22 @@ import { bucketSort } from '../../shared/sorting.ts'
 import type { RegisterBlocks } from './blocks.ts'
 
 export class BlockGraph {
-  /** Operations first, then the closes of the blocks. */
+  /** The number of nodes. The operations come first, followed by one node per block that marks the block's end. */
   readonly nodes: number
-  /** Number of edges that were added. */
+  /** The number of block-order edges added so far. */
   added = 0
-  /** By added edge: its source and target blocks. */
+  /** The source block and the target block of each added edge. */
   before: Int32Array = new Int32Array(1024)
   after: Int32Array = new Int32Array(1024)
-  /** By added edge: a logical time. An inferred edge depends only on the history and on edges with smaller stamps. */
+  /** The logical time of each added edge. An inferred edge depends only on the history and on edges with smaller stamps. */
   stamp: Int32Array = new Int32Array(1024)
-  /** Base edges of a node: `to[offset[node] … offset[node + 1] - 1]`. */
+  /** The edges that come directly from the history. A node's successors are `to[offset[node] … offset[node + 1] - 1]`. */
   readonly offset: Int32Array
   readonly to: Int32Array
   /** Linked lists of added edges: `lastOut` is each block's newest outgoing edge, and `previousOut` links to the next older. */
   readonly lastOut: Int32Array
   previousOut: Int32Array = new Int32Array(1024)
-  /** The same for edges into a node or block. */
+  /** The incoming edges of each node and block, in the same layout as the outgoing edges above. */
   private readonly offsetIn: Int32Array
   private readonly from: Int32Array
   private readonly lastIn: Int32Array
@@ -54,11 +54,12 @@ export class BlockGraph {
     )
   }
 
+  /** Returns the node that marks the end of a block. It follows all operations of the block. */
   close(block: number): number {
     return this.blocks.block.length + block
   }
 
-  /** Adds an edge from block `before` to block `after`, which must have a head. */
+  /** Adds an edge from block `before` to block `after`. The block `after` must start with a write. */
   add(before: number, after: number, stamp: number): void {
     if (this.added === this.before.length) this.grow()
     const edge = this.added++
@@ -80,7 +81,10 @@ export class BlockGraph {
     }
   }
 
-  /** Visits the direct successors of a node, each with the added edge, or NONE for a base edge. */
+  /**
+   * Calls `visit` for each direct successor of a node. `edge` is the number of the added edge, or NONE for an edge from the
+   * history.
+   */
   each(node: number, visit: (to: number, edge: number) => void): void {
     for (let at = this.offset[node]!; at < this.offset[node + 1]!; at++) visit(this.to[at]!, NONE)
     const block = node - this.blocks.block.length
@@ -105,8 +109,8 @@ export class BlockGraph {
   }
 
   /**
-   * Finds a shortest nonempty path from any node in `from` to a wanted node. Uses base edges, and added edges with stamps
-   * smaller than `stamp`.
+   * Finds a shortest nonempty path from any node in `from` to a node that satisfies `wanted`. Of the added edges, it uses
+   * only those with a stamp smaller than `stamp`.
    */
   path(
     from: readonly number[],
@@ -129,11 +133,11 @@ export class BlockGraph {
       })
     }
     if (found === undefined) return undefined
-    const way = [found]
+    const path = [found]
     const starts = new Set(from)
-    do way.push(cameFrom.get(way.at(-1)!)!)
-    while (!starts.has(way.at(-1)!))
-    return way.reverse()
+    do path.push(cameFrom.get(path.at(-1)!)!)
+    while (!starts.has(path.at(-1)!))
+    return path.reverse()
   }
 
   /** Returns the added edges along a path. Of parallel edges it picks the oldest. */
@@ -179,11 +183,11 @@ const listBaseEdges = ({
   for (let at = 1; at < chains.op.length; at++)
     if (chains.place[chains.op[at]!]! > 0) add(chains.op[at - 1]!, chains.op[at]!)
   // Two compare-and-sets that replace the same value are already a violation, so there is no need to track a third.
-  const takers = [0, 1].map(() => new Int32Array(versions.size).fill(NONE))
+  const replacers = [0, 1].map(() => new Int32Array(versions.size).fill(NONE))
   for (let op = 0; op < size; op++) {
     const version = observed[op]!
     if (counts[op] === 0 || version === NONE || installed[op] === NONE) continue
-    const free = takers.find((taker) => taker[version] === NONE)
+    const free = replacers.find((replacer) => replacer[version] === NONE)
     if (free !== undefined) free[version] = op
   }
   for (let op = 0; op < size; op++) {
@@ -192,8 +196,8 @@ const listBaseEdges = ({
     const version = observed[op]!
     if (version === NONE) continue
     if (producer[version] !== NONE) add(producer[version]!, op)
-    for (const taker of takers)
-      if (taker[version] !== NONE && taker[version] !== op) add(op, taker[version]!)
+    for (const replacer of replacers)
+      if (replacer[version] !== NONE && replacer[version] !== op) add(op, replacer[version]!)
   }
   return { from: Int32Array.from(from), to: Int32Array.from(to) }
 }

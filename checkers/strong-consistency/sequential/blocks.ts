@@ -13,31 +13,35 @@ import { bucketSort } from '../../shared/sorting.ts'
 
 export interface RegisterBlocks {
   readonly registers: Registers
+  /** For each operation, 1 if it certainly took effect: it completed, or such an operation observed its value. */
   readonly counts: Uint8Array
-  /** For each counted operation of unknown outcome: an operation that observed its value. */
+  /** For each indeterminate operation that took effect, an operation that observed its value. */
   readonly shownBy: Int32Array
-  /** By operation: the version that it installed, or NONE. */
+  /** For each operation, the version that it installed, or NONE. */
   readonly installed: Int32Array
-  /** By version: the operation that installed it, or NONE. */
+  /** For each version, the operation that installed it, or NONE. */
   readonly producer: Int32Array
-  /** By operation: its block; NONE if it does not count or only shows that a value was absent. */
+  /** The block of each operation. NONE if the operation may not have taken effect, or only shows that a value was absent. */
   readonly block: Int32Array
-  /** Number of blocks. The first ones are the initial blocks of the keys. */
+  /** The number of blocks. Block k is the initial block of key k. */
   readonly size: number
   /** Number of keys. */
   readonly keys: number
-  /** By block: its write; NONE for an initial block. */
+  /** The write that starts each block, or NONE for a key's initial block. */
   readonly head: Int32Array
   readonly key: Int32Array
   readonly chains: ProcessChains
 }
 
-/** The counted operations of each process (chain). `op[offset[c] … offset[c + 1] - 1]` lists chain c in program order. */
+/**
+ * The operations that took effect, grouped by process. `op[offset[c] … offset[c + 1] - 1]` lists process c's in program
+ * order.
+ */
 export interface ProcessChains {
   readonly size: number
   readonly offset: Int32Array
   readonly op: Int32Array
-  /** By operation: its chain, and its index in that chain. */
+  /** For each operation, the number of its process and its index among that process's operations. */
   readonly of: Int32Array
   readonly place: Int32Array
 }
@@ -49,23 +53,24 @@ export const findProducers = (registers: Registers): Int32Array | string => {
   for (let op = 0; op < size; op++) {
     const version = installed[op]!
     if (version === NONE || version === observed[op]) continue
-    if (version < versions.keys) return `the initial value of ${place(registers, op)} is written`
+    if (version < versions.keys)
+      return `the initial value of ${describeKey(registers, op)} is written`
     if (producer[version] !== NONE)
-      return `${String(versions.value(version))} is written more than once to ${place(registers, op)}`
+      return `${String(versions.value(version))} is written more than once to ${describeKey(registers, op)}`
     producer[version] = op
   }
   return producer
 }
 
-const place = (registers: Registers, op: number): string => {
+const describeKey = (registers: Registers, op: number): string => {
   const key: Key | undefined = keyName(registers, registers.key[op]!)
   return key === undefined ? 'the register' : `key ${key}`
 }
 
-/** O(n). */
+/** Groups the operations into blocks: a write, the reads of its value, the compare-and-set that replaced it, and so on. O(n). */
 export const createBlocks = (registers: Registers, producer: Int32Array): RegisterBlocks => {
   const { size, observed, versions } = registers
-  const { counts, shownBy } = countedOps(registers, producer)
+  const { counts, shownBy } = findEffectiveOperations(registers, producer)
   const installed = registers.installed.map((version, op) =>
     version === observed[op] ? NONE : version,
   )
@@ -83,7 +88,7 @@ export const createBlocks = (registers: Registers, producer: Int32Array): Regist
     const walked: number[] = []
     let at = version
     while (blockOf[at] === NONE) {
-      blockOf[at] = WALKED
+      blockOf[at] = VISITING
       walked.push(at)
       const from = producer[at] === NONE ? NONE : observed[producer[at]!]!
       if (from === NONE) break
@@ -110,18 +115,18 @@ export const createBlocks = (registers: Registers, producer: Int32Array): Regist
     key: Int32Array.from(keys),
     size: heads.length,
     keys: versions.keys,
-    head: headsOf(heads, observed),
+    head: findHeads(heads, observed),
     chains: createChains(registers.process, counts),
   }
 }
 
-const WALKED = -2
+const VISITING = -2
 
-/** A block that begins with a compare-and-set is a cycle and has no head. */
-const headsOf = (heads: readonly number[], observed: Int32Array): Int32Array =>
+/** Returns the write that starts each block. A block that starts with a compare-and-set is a cycle, and gets NONE. */
+const findHeads = (heads: readonly number[], observed: Int32Array): Int32Array =>
   Int32Array.from(heads, (op) => (op !== NONE && observed[op] === NONE ? op : NONE))
 
-const countedOps = (
+const findEffectiveOperations = (
   { size, end, observed }: Registers,
   producer: Int32Array,
 ): Pick<RegisterBlocks, 'counts' | 'shownBy'> => {

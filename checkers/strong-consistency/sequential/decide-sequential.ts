@@ -30,7 +30,7 @@ export interface Contradiction {
   readonly refuted?: { readonly refutation: Refutation; readonly blocks: RegisterBlocks }
 }
 
-/** The outcome, or the reason why blocks cannot decide. */
+/** Decides a register history by ordering its blocks (order-blocks.ts). If that method does not apply, returns the reason.  */
 export const decideByBlocks = (all: Registers, limits: Limits): SequentialOutcome | string => {
   const thinAir = findThinAirReads(all)
   const [first, ...others] = thinAir.cores.map((core) => ({ core }))
@@ -81,7 +81,7 @@ const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlyS
 const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
   [...ops].sort((a, b) => a - b).map((op) => start[op]!)
 
-/** @throws OutOfLimits, NotInModel */
+/** Decides whether a history is sequentially consistent, trying the cheapest method first. @throws OutOfLimits, NotInModel */
 export const decideSequential = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -93,12 +93,12 @@ export const decideSequential = <S, O>(
     if (typeof outcome !== 'string') return outcome
     why = outcome
   }
-  const real = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
-  if (real.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
+  const linearizability = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
+  if (linearizability.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
   return new AlternatingSearch(createProgram(history, model), limits, why).run()
 }
 
-/** Budget for the linearizability shortcut, counted in limit checks: about ten seconds. */
+/** How long to try proving linearizability, which implies sequential consistency. Counted in limit checks; about ten seconds. */
 const LINEARIZABLE_POLLS = 1000
 
 /** Wraps `limits` so that they are also exceeded after `polls` checks. */
@@ -114,16 +114,16 @@ export const limitPolls = (limits: Limits, polls: number): Limits => {
  * find a violation cheaply, but only the joint search can show that the history is valid.
  */
 export class AlternatingSearch<S, O> {
-  private readonly whole: SequentialSearch<S, O>
-  private alone: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
+  private readonly joint: SequentialSearch<S, O>
+  private perObject: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
 
   constructor(
     private readonly program: Program<S, O>,
     private readonly limits: Limits,
     private readonly why: string,
   ) {
-    this.whole = new SequentialSearch(program, () => true)
-    this.alone =
+    this.joint = new SequentialSearch(program, () => true)
+    this.perObject =
       program.keys.length < 2
         ? []
         : program.keys.map((_, part) => ({
@@ -134,44 +134,48 @@ export class AlternatingSearch<S, O> {
 
   run(): SequentialOutcome {
     const { program } = this
-    for (let budget = STEP; ; budget *= 4) {
-      for (const { part, search } of this.alone) {
-        const outcome = this.goOn(search, budget)
-        if (outcome === 'violation') return this.refuted((op) => program.object[op] === part)
+    for (let budget = CONFIGURATIONS_PER_POLL; ; budget *= 4) {
+      for (const { part, search } of this.perObject) {
+        const outcome = this.continueSearch(search, budget)
+        if (outcome === 'violation') return this.toViolation((op) => program.object[op] === part)
       }
-      this.alone = this.alone.filter(({ search }) => search.run(0) === 'undecided')
-      const outcome = this.goOn(this.whole, budget)
-      if (outcome === 'violation') return this.refuted(() => true)
-      if (outcome === 'valid' || (budget === STEP && this.findsFrugalOrder()))
+      this.perObject = this.perObject.filter(({ search }) => search.run(0) === 'undecided')
+      const outcome = this.continueSearch(this.joint, budget)
+      if (outcome === 'violation') return this.toViolation(() => true)
+      if (
+        outcome === 'valid' ||
+        (budget === CONFIGURATIONS_PER_POLL && this.findsOrderWithFewIndeterminate())
+      )
         return { valid: true, stats: this.stats() }
     }
   }
 
   /**
-   * Runs short searches that use at most 0, 1 or 2 operations of unknown outcome. After a wrong choice, the full search
-   * tries every subset of those operations before it backtracks. Any order found here is legal; finding none proves nothing.
+   * Runs short searches that apply at most 0, 1 or 2 operations of unknown outcome. They avoid a weakness of the full
+   * search, which tries every subset of those operations before it undoes a wrong choice. An order found here is legal, but
+   * finding none proves nothing.
    */
-  private findsFrugalOrder(): boolean {
+  private findsOrderWithFewIndeterminate(): boolean {
     if (!this.program.end.includes(NEVER)) return false
-    return [0, 1, 2].some((most) => {
-      const search = new SequentialSearch(this.program, () => true, most)
-      return this.goOn(search, 2 * STEP) === 'valid'
+    return [0, 1, 2].some((maxIndeterminate) => {
+      const search = new SequentialSearch(this.program, () => true, maxIndeterminate)
+      return this.continueSearch(search, 2 * CONFIGURATIONS_PER_POLL) === 'valid'
     })
   }
 
-  private goOn(
+  private continueSearch(
     search: SequentialSearch<S, O>,
     budget: number,
   ): ReturnType<SequentialSearch<S, O>['run']> {
-    for (let done = 0; done < budget; done += STEP) {
-      checkLimits(this.limits, this.whole.bytes + (search === this.whole ? 0 : search.bytes))
-      const outcome = search.run(STEP)
+    for (let done = 0; done < budget; done += CONFIGURATIONS_PER_POLL) {
+      checkLimits(this.limits, this.joint.bytes + (search === this.joint ? 0 : search.bytes))
+      const outcome = search.run(CONFIGURATIONS_PER_POLL)
       if (outcome !== 'undecided') return outcome
     }
     return 'undecided'
   }
 
-  private refuted(wanted: (op: number) => boolean): SequentialOutcome {
+  private toViolation(wanted: (op: number) => boolean): SequentialOutcome {
     const core = [...this.program.start].filter((_, op) => wanted(op))
     return { valid: false, stats: this.stats(), contradictions: [{ core }] }
   }
@@ -180,19 +184,19 @@ export class AlternatingSearch<S, O> {
     return {
       operations: this.program.ops.length,
       processes: this.program.chains.length,
-      configurations: this.whole.configurations,
+      configurations: this.joint.configurations,
       searched: this.why,
     }
   }
 }
 
-const STEP = 1024
+const CONFIGURATIONS_PER_POLL = 1024
 
 /**
  * Whether the order contains every completed operation once, respects program order, and has each operation observe the
  * current value of its key. O(n).
  *
- * @param order operation numbers; larger numbers (close nodes) are ignored
+ * @param order operation numbers; larger numbers (nodes that mark the end of a block) are ignored
  */
 export const isLegalOrder = (registers: Registers, order: Int32Array): boolean => {
   const { size, key, process, observed, installed, end, versions, differs } = registers

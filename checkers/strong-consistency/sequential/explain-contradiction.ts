@@ -12,22 +12,25 @@ import type { Contradiction } from './decide-sequential.ts'
 import type { Step } from './order-blocks.ts'
 import { createProgram, type Program } from './program.ts'
 
-const SHOWN = 12
+const MAX_SHOWN = 12
 
-/** @param whole the complete history, for the times of the operations */
+/**
+ * Builds the anomaly for a minimized violation of sequential consistency.
+ * @param original the complete history, which supplies the times of the operations
+ */
 export const explainContradiction = <S, O>(
-  whole: History,
+  original: History,
   { history, from }: RestrictedHistory,
   model: Model<S, O>,
   refuted: Contradiction['refuted'],
 ): Anomaly => {
   const program = createProgram(history, model)
   const formatter = new ProcessFormatter(history, program, (position) =>
-    whole.moment(from[position]!),
+    original.moment(from[position]!),
   )
   const ops = [...program.start].map((position) => history.columns.index[position]!)
   if (program.ops.length === 1 && model.registers !== undefined)
-    return { type: 'thin-air-read', summary: formatter.invented(), ops }
+    return { type: 'thin-air-read', summary: formatter.describeThinAirRead(), ops }
   if (refuted?.refutation.steps === undefined)
     return { type: nameAnomaly(program, undefined), summary: formatter.all(), ops }
   const edges = new EdgeFormatter(history, refuted.blocks, formatter).of(refuted.refutation.steps)
@@ -40,7 +43,7 @@ export const explainContradiction = <S, O>(
 }
 
 const formatCycle = (cycle: readonly Edge[]): string => {
-  const shown = cycle.slice(0, SHOWN).map(({ why }) => why)
+  const shown = cycle.slice(0, MAX_SHOWN).map(({ why }) => why)
   const more = cycle.length - shown.length
   return `${shown.join('; ')}${more > 0 ? `; and ${more} more steps` : ''}; so each would come before itself`
 }
@@ -74,22 +77,22 @@ class ProcessFormatter<S, O> {
     })
   }
 
-  /** The operation at a position: `read 7 (key x)`. */
-  does(position: number): string {
+  /** Describes the operation invoked at a position, such as `read 7 (key x)`. */
+  describeAction(position: number): string {
     const op = this.opAt.get(position)!
     const key = this.program.keys[this.program.object[op]!]
-    const words = this.program.model.describe(this.program.ops[op]!)
-    return key === undefined ? words : `${words} (key ${key})`
+    const description = this.program.model.describe(this.program.ops[op]!)
+    return key === undefined ? description : `${description} (key ${key})`
   }
 
   process(position: number): string {
     return `process ${this.history.columns.process[position]!}`
   }
 
-  invented(): string {
+  describeThinAirRead(): string {
     const [at] = this.program.start
     return (
-      `${this.process(at!)} ${this.does(at!)} at ${this.moment(at!)}, ` +
+      `${this.process(at!)} ${this.describeAction(at!)} at ${this.moment(at!)}, ` +
       'although nothing that can have happened left this value there'
     )
   }
@@ -97,21 +100,21 @@ class ProcessFormatter<S, O> {
   all(): string {
     const { program } = this
     const { length } = program.ops
-    let left = SHOWN
-    const stories = program.chains.flatMap((chain) => {
+    let left = MAX_SHOWN
+    const perProcess = program.chains.flatMap((chain) => {
       if (left <= 0) return []
       const shown = chain.slice(0, left)
       left -= shown.length
-      const acts = shown.map((op) => {
+      const actions = shown.map((op) => {
         const at = program.start[op]!
         const unknown = program.end[op] === NEVER ? ', outcome unknown' : ''
-        return `${this.does(at)} at ${this.moment(at)}${unknown}`
+        return `${this.describeAction(at)} at ${this.moment(at)}${unknown}`
       })
-      return `${this.process(program.start[chain[0]!]!)} ${acts.join(', then ')}`
+      return `${this.process(program.start[chain[0]!]!)} ${actions.join(', then ')}`
     })
-    const more = length > SHOWN ? `; and ${length - SHOWN} more operations` : ''
+    const more = length > MAX_SHOWN ? `; and ${length - MAX_SHOWN} more operations` : ''
     return (
-      `${stories.join('; ')}${more} – ` +
+      `${perProcess.join('; ')}${more} – ` +
       'no single order that keeps the order of each process explains them all'
     )
   }
@@ -125,36 +128,41 @@ class EdgeFormatter<S, O> {
   ) {}
 
   of(steps: readonly Step[]): ExplainedEdges {
-    const told = steps.map(({ nodes, claim }) => this.merged(nodes, claim === undefined))
-    const [cycle] = told
-    const edges = told.map((pairs) => pairs.map(([from, to]) => this.edge(from, to, steps)))
+    const paths = steps.map(({ nodes, claim }) => this.toPairs(nodes, claim === undefined))
+    const [cycle] = paths
+    const edges = paths.map((pairs) => pairs.map(([from, to]) => this.edge(from, to, steps)))
     return { cycle: edges[0]!.slice(0, cycle!.length), all: edges.flat() }
   }
 
-  /** Turns a path into pairs of operations, skipping close nodes and merging consecutive steps within one process. */
-  private merged(nodes: readonly number[], cycle: boolean): [number, number][] {
+  /**
+   * Turns a path into pairs of operations. It skips the nodes that mark a block's end, and merges consecutive steps of one
+   * process.
+   */
+  private toPairs(nodes: readonly number[], cycle: boolean): [number, number][] {
     const operations = this.blocks.block.length
     let ops = nodes.filter((node) => node < operations)
     if (cycle) {
       if (nodes[0]! < operations) ops.pop()
-      ops = this.rotated(ops)
+      ops = this.rotateCycle(ops)
       ops.push(ops[0]!)
     }
     const stops = ops.filter(
       (op, at) =>
-        at === 0 || at === ops.length - 1 || !this.straight(ops[at - 1]!, op, ops[at + 1]!),
+        at === 0 ||
+        at === ops.length - 1 ||
+        !this.areInProgramOrder(ops[at - 1]!, op, ops[at + 1]!),
     )
     return stops.slice(1).map((to, at) => [stops[at]!, to])
   }
 
   /** Rotates the cycle to start at an operation whose predecessor belongs to another process. */
-  private rotated(ops: readonly number[]): number[] {
+  private rotateCycle(ops: readonly number[]): number[] {
     const { of } = this.blocks.chains
     const begin = ops.findIndex((op, at) => of[op] !== of[ops.at(at - 1)!])
     return begin <= 0 ? [...ops] : [...ops.slice(begin), ...ops.slice(0, begin)]
   }
 
-  private straight(before: number, op: number, after: number): boolean {
+  private areInProgramOrder(before: number, op: number, after: number): boolean {
     return this.precedes(before, op) && this.precedes(op, after)
   }
 
@@ -166,27 +174,27 @@ class EdgeFormatter<S, O> {
   private edge(from: number, to: number, steps: readonly Step[]): Edge {
     const { index } = this.history.columns
     const { start } = this.blocks.registers
-    const [relation, why] = this.reason(from, to, steps)
+    const [relation, why] = this.explainEdge(from, to, steps)
     return { from: index[start[from]!]!, to: index[start[to]!]!, relation, why }
   }
 
-  private reason(from: number, to: number, steps: readonly Step[]): [string, string] {
+  private explainEdge(from: number, to: number, steps: readonly Step[]): [string, string] {
     const { registers, installed, producer, block, head } = this.blocks
     const { observed, start, versions } = registers
     const process = (op: number): string => this.formatter.process(start[op]!)
-    const does = (op: number): string => this.formatter.does(start[op]!)
+    const action = (op: number): string => this.formatter.describeAction(start[op]!)
     if (this.precedes(from, to))
-      return ['process', `${process(from)} ${does(from)} before it ${does(to)}`]
+      return ['process', `${process(from)} ${action(from)} before it ${action(to)}`]
     const value = (version: number): string => show(versions.value(version))
     if (observed[to] !== NONE && producer[observed[to]!] === from)
       return [
         'wr',
-        `${process(to)} ${does(to)} after ${process(from)} had left ${value(observed[to]!)} there`,
+        `${process(to)} ${action(to)} after ${process(from)} had left ${value(observed[to]!)} there`,
       ]
     const left = installed[from] === NONE ? observed[from]! : installed[from]!
     const observes = installed[from] === NONE || observed[from] === observed[to]
     const relation = observes && observed[from] !== NONE ? 'rw' : 'ww'
-    const order = `${process(from)} ${does(from)} before ${process(to)} ${does(to)}`
+    const order = `${process(from)} ${action(from)} before ${process(to)} ${action(to)}`
     if (head[block[to]!] !== to)
       return [relation, `${order}, which took ${value(observed[to]!)} away`]
     if (block[from]! < this.blocks.keys)
@@ -199,7 +207,7 @@ class EdgeFormatter<S, O> {
     const because =
       first === undefined || last === undefined || (first === from && last === to)
         ? ''
-        : `, because ${process(first)} ${does(first)} before ${process(last)} ${does(last)}`
+        : `, because ${process(first)} ${action(first)} before ${process(last)} ${action(last)}`
     return [relation, `${order}${because}`]
   }
 }

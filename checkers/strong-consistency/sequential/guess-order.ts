@@ -21,24 +21,24 @@ export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
   const place = first.slice()
   const ordered = Int32Array.from({ length: size - keys }, (_, i) => keys + i)
   ordered.sort((a, b) => key[a]! - key[b]! || first[a]! - first[b]!)
-  const long = ordered.filter((one) => first[one]! < last[one]!)
+  const forwardZones = ordered.filter((one) => first[one]! < last[one]!)
   for (const one of ordered) {
     if (first[one]! < last[one]!) continue
     const isBehind = (at: number): boolean => {
-      const zone = long[at]!
+      const zone = forwardZones[at]!
       return key[zone] === key[one] ? first[zone]! >= last[one]! : key[zone]! > key[one]!
     }
-    const around = long[binarySearch(0, long.length, isBehind) - 1]
+    const around = forwardZones[binarySearch(0, forwardZones.length, isBehind) - 1]
     const inside = around !== undefined && key[around] === key[one] && last[one]! < last[around]!
     place[one] = inside ? last[around]! : last[one]!
   }
-  const isLong = (one: number): number => (first[one]! < last[one]! ? 0 : 1)
+  const zoneKind = (one: number): number => (first[one]! < last[one]! ? 0 : 1)
   return ordered.sort(
-    (a, b) => place[a]! - place[b]! || isLong(a) - isLong(b) || last[a]! - last[b]!,
+    (a, b) => place[a]! - place[b]! || zoneKind(a) - zoneKind(b) || last[a]! - last[b]!,
   )
 }
 
-/** By block: the latest moment at which its write can have taken effect in real time. */
+/** Returns, for each block, the latest time at which its write can have taken effect: the block's earliest completion. */
 export const getLatestWriteTimes = ({
   registers,
   block,

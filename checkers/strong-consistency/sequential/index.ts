@@ -19,7 +19,7 @@ import { type Contradiction, decideSequential } from './decide-sequential.ts'
 import { explainContradiction } from './explain-contradiction.ts'
 import { minimizeContradiction } from './minimize-contradiction.ts'
 
-/** A checker for one model: `sequential(casRegister)`. */
+/** Returns a sequential consistency checker for a model, such as `sequential(casRegister)`. */
 export const sequential =
   <S, O>(model: Model<S, O>): Checker =>
   (history, limits) =>
@@ -28,8 +28,8 @@ export const sequential =
       const { stats } = outcome
       if (outcome.valid) return { valid: true, stats }
       const [first, ...rest] = outcome.contradictions
-      const told = (one: Contradiction): Anomaly => proveContradiction(history, model, one, limits)
-      return { valid: false, anomalies: [told(first), ...rest.map(told)], stats }
+      const prove = (one: Contradiction): Anomaly => proveContradiction(history, model, one, limits)
+      return { valid: false, anomalies: [prove(first), ...rest.map(prove)], stats }
     })
 
 /** Minimizes a contradiction, then checks the minimized history again to get the cycle that explains it. */

@@ -1,6 +1,6 @@
 /**
- * Shrinks a contradiction to a minimal set of operations. Each operation is dropped together with everything that it may
- * explain; otherwise dropping a write would make a correct read look wrong.
+ * Shrinks a violation of sequential consistency to a minimal set of operations. Each operation is dropped together with all
+ * operations that may depend on it. Otherwise, dropping a write would make a correct read look wrong.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -11,10 +11,13 @@ import { registers } from '../../shared/registers/registers.ts'
 import { AlternatingSearch, decideByBlocks, limitPolls } from './decide-sequential.ts'
 import { createProgram, Dependents } from './program.ts'
 
-/** Budget for checking one candidate, counted in limit checks. */
-const PATIENCE = 64
+/** The time budget for checking one candidate subset, counted in limit checks. */
+const POLLS_PER_CANDIDATE = 64
 
-/** Returns the positions of the remaining invocations, ascending. If the limits are reached, the result may not be minimal. */
+/**
+ * Returns the invocation positions of a minimal violation, ascending. If the limits are exceeded, the result may not be
+ * minimal.
+ */
 export const minimizeContradiction = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -31,7 +34,7 @@ export const minimizeContradiction = <S, O>(
       history,
       Array.from(ops, (op) => positionOf[op]!),
     )
-    return contradicts(rest.history, model, limitPolls(limits, PATIENCE))
+    return contradicts(rest.history, model, limitPolls(limits, POLLS_PER_CANDIDATE))
   }
   const all = program.ops.map((_, op) => op)
   const kept = minimize(all, violates, (some, dropped) => dependents.without(some, dropped))

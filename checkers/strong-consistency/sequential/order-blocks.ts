@@ -30,6 +30,7 @@ import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 /** An ordered pair of blocks of the same key. */
 type Pair = readonly [before: number, after: number]
 
+/** One step of a refutation: either the cycle itself, or a path that justifies one of its edges. */
 export interface Step {
   /** The block order that the path `nodes` proves; undefined if `nodes` is the cycle itself. */
   readonly claim: { readonly before: number; readonly after: number } | undefined
@@ -37,6 +38,7 @@ export interface Step {
   readonly nodes: readonly number[]
 }
 
+/** A proof that the blocks of a register history cannot be ordered. */
 export interface Refutation {
   /** The operations of all cycles found. Together they are not sequentially consistent. */
   readonly core: ReadonlySet<number>
@@ -44,24 +46,24 @@ export interface Refutation {
 }
 
 /** One branching decision: the order of a pair of blocks. */
-interface Level {
+interface BranchDecision {
   readonly before: number
   readonly after: number
   readonly kept: number
   edge: number
-  /** Set once the decision has been reversed: the other decisions involved in the conflict of its first branch. */
+  /** Set once this decision has been reversed. Lists the other decisions that contributed to the conflict of its first branch. */
   blamed: Set<number> | undefined
 }
 
-/** How many times a guess is repaired before the search starts to branch. */
-const REPAIRS = 12
+/** How many times to fix up a guessed block order before the search starts to branch. */
+const MAX_REPAIRS = 12
 
 export class BlockOrdering {
   readonly order: BlockGraph
   readonly saturation: Saturation
   decisions = 0
   private readonly moments: Float64Array
-  private readonly levels: Level[] = []
+  private readonly levels: BranchDecision[] = []
   private readonly levelOf = new Map<number, number>()
   private readonly core = new Set<number>()
   private members: Buckets | undefined
@@ -80,24 +82,25 @@ export class BlockOrdering {
     const { saturation } = this
     checkLimits(this.limits, saturation.bytes)
     saturation.begin()
-    const asRecorded = this.asRecorded()
-    if (asRecorded !== undefined) return asRecorded
+    const realTimeOrder = this.tryRealTimeOrder()
+    if (realTimeOrder !== undefined) return realTimeOrder
     for (;;) {
       const outcome = saturation.round()
       if (typeof outcome !== 'boolean') {
         const { used, steps } = this.explain(outcome)
-        if (!this.turn(used)) return { core: this.core, steps: used.size === 0 ? steps : undefined }
+        if (!this.backjump(used))
+          return { core: this.core, steps: used.size === 0 ? steps : undefined }
         checkLimits(this.limits, saturation.bytes)
         continue
       }
-      const doubtful = this.repair()
-      if (doubtful instanceof Int32Array) return doubtful
-      if (!outcome) this.choose(doubtful)
+      const conflicts = this.repair()
+      if (conflicts instanceof Int32Array) return conflicts
+      if (!outcome) this.branch(conflicts)
     }
   }
 
   /** Tries the blocks in real-time order, which succeeds if the history is linearizable. */
-  private asRecorded(): Int32Array | undefined {
+  private tryRealTimeOrder(): Int32Array | undefined {
     const kept = this.order.added
     addBlockOrder(this.order, orderByRealTime(this.blocks), this.saturation.stamp)
     const sorted = sortTopologically(this.order)
@@ -113,11 +116,11 @@ export class BlockOrdering {
     const { order, saturation } = this
     const kept = order.added
     let first: readonly Pair[] | undefined
-    for (let tries = 0; tries < REPAIRS; tries++) {
+    for (let tries = 0; tries < MAX_REPAIRS; tries++) {
       checkLimits(this.limits, saturation.bytes)
       const sorted = sortTopologically(order, this.moments)
       if (!(sorted instanceof Int32Array)) break
-      const outcome = this.attempt(getBlockOrder(this.blocks, sorted))
+      const outcome = this.tryOrder(getBlockOrder(this.blocks, sorted))
       if (outcome instanceof Int32Array) return outcome
       first ??= outcome
       for (const [before, after] of outcome) order.add(after, before, saturation.stamp)
@@ -126,8 +129,8 @@ export class BlockOrdering {
     return first!
   }
 
-  /** Sorts with a guessed order. @returns an order, or the pairs of the guess that conflict */
-  private attempt(inOrder: Int32Array): Int32Array | readonly Pair[] {
+  /** Sorts the graph under a guessed block order. Returns a topological order, or the guessed pairs that cause cycles. */
+  private tryOrder(inOrder: Int32Array): Int32Array | readonly Pair[] {
     const { order, moments } = this
     const kept = order.added
     addBlockOrder(order, inOrder, this.saturation.stamp)
@@ -140,7 +143,7 @@ export class BlockOrdering {
   }
 
   /** Branches on each conflicting pair whose order is not yet forced, trying the reverse of the guess first. */
-  private choose(pairs: readonly Pair[]): void {
+  private branch(pairs: readonly Pair[]): void {
     const { order } = this
     const isOpen = ([before, after]: Pair): boolean => {
       const head = this.blocks.head[after]!
@@ -152,18 +155,18 @@ export class BlockOrdering {
       this.decisions++
       const level = { before: after, after: before, kept: order.added, edge: NONE }
       this.levels.push({ ...level, blamed: undefined })
-      this.put(this.levels.at(-1)!, after, before)
+      this.addDecisionEdge(this.levels.at(-1)!, after, before)
     }
   }
 
-  private put(level: Level, before: number, after: number): void {
+  private addDecisionEdge(level: BranchDecision, before: number, after: number): void {
     level.edge = this.order.added
     this.levelOf.set(level.edge, this.levels.length - 1)
     this.order.add(before, after, this.saturation.stamp++)
   }
 
-  /** Backjumps to the latest decision involved in the conflict and reverses it. @returns false if none is left to reverse */
-  private turn(used: Set<number>): boolean {
+  /** Backjumps to the latest decision involved in the conflict and reverses it. Returns false if no such decision is left. */
+  private backjump(used: Set<number>): boolean {
     const blamed = new Set(used)
     for (let top = this.levels.length - 1; top >= 0; top--) {
       const level = this.levels[top]!
@@ -172,7 +175,7 @@ export class BlockOrdering {
       if (blamed.delete(top)) {
         if (level.blamed === undefined) {
           level.blamed = blamed
-          this.put(level, level.after, level.before)
+          this.addDecisionEdge(level, level.after, level.before)
           return true
         }
         for (const one of level.blamed) blamed.add(one)
@@ -198,22 +201,22 @@ export class BlockOrdering {
         if (before < this.blocks.keys || claimed.has(edge)) continue
         claimed.add(edge)
         const level = this.levelOf.get(edge)
-        if (level === undefined) steps.push(this.derive(before, after, edge))
+        if (level === undefined) steps.push(this.justifyEdge(before, after, edge))
         else used.add(level)
       }
     }
     return { used, steps }
   }
 
-  private derive(before: number, after: number, edge: number): Step {
+  private justifyEdge(before: number, after: number, edge: number): Step {
     const { order, blocks } = this
     const inside = (node: number): boolean => blocks.block[node] === after
-    const nodes = order.path(this.membersOf(before), inside, order.stamp[edge]!)
+    const nodes = order.path(this.listMembers(before), inside, order.stamp[edge]!)
     if (nodes === undefined) throw new Error('an order of blocks follows from nothing')
     return { claim: { before, after }, nodes }
   }
 
-  private membersOf(block: number): readonly number[] {
+  private listMembers(block: number): readonly number[] {
     this.members ??= bucketSort(this.blocks.block, this.blocks.size)
     const { offset, items } = this.members
     return [...items.subarray(offset[block]!, offset[block + 1]!)]

@@ -9,25 +9,25 @@ import { classifyOperations, type OperationClasses, readOperations } from '../..
 import { Effects } from '../linearizable/effects.ts'
 import { InternedModel } from '../linearizable/machine.ts'
 
-/** The operations that count, numbered in the order of their invocations. */
+/** The operations of a history that matter to the model, numbered in invocation order and grouped by process. */
 export interface Program<S, O> {
   readonly model: Model<S, O>
   readonly ops: readonly O[]
   readonly start: Int32Array
   /** Position of the completion; NEVER if the outcome is unknown. */
   readonly end: Int32Array
-  /** By operation: the number of its object. */
+  /** The number of the object that each operation accesses. */
   readonly object: Int32Array
-  /** By object. */
+  /** The key of each object. */
   readonly keys: readonly (Key | undefined)[]
   readonly classes: OperationClasses<O>
   readonly machines: readonly InternedModel<S, O>[]
-  /** By operation: the number of its process; `chains` lists the operations of each process. */
+  /** `chain` holds the process number of each operation, and `chains` lists the operations of each process. */
   readonly chain: Int32Array
   readonly chains: readonly (readonly number[])[]
 }
 
-/** @throws NotInModel */
+/** Parses a history with the model, and groups its operations by process. @throws NotInModel */
 export const createProgram = <S, O>(history: History, model: Model<S, O>): Program<S, O> => {
   const { whole, group, keys } = readOperations(history, model)
   const { ops, start, end } = whole
@@ -40,7 +40,7 @@ export const createProgram = <S, O>(history: History, model: Model<S, O>): Progr
     chains[number]!.push(op)
     return number
   })
-  // One machine serves all objects, unless their initial states differ.
+  // All objects share one interned model, unless their initial states differ.
   const shared = new InternedModel(model, classes.ops)
   const machines = keys.map((key) =>
     model.ofKey === undefined ? shared : new InternedModel(getObjectModel(model, key), classes.ops),
@@ -48,7 +48,7 @@ export const createProgram = <S, O>(history: History, model: Model<S, O>): Progr
   return { model, ops, start, end, object: group, keys, classes, machines, chain, chains }
 }
 
-/** Finds the operations that must be removed along with others for a legal order to stay legal. */
+/** Finds the operations that may depend on dropped operations, so that minimization can drop them too. */
 export class Dependents<S, O> {
   private readonly effects: Effects<S, O>
   private readonly byClass = new Map<number, number[]>()
@@ -61,8 +61,8 @@ export class Dependents<S, O> {
   }
 
   /**
-   * Removes `dropped` from `kept`, along with everything that the dropped operations may explain. An operation cannot
-   * explain an operation on another object, or an earlier operation of its own process.
+   * Removes `dropped` from `kept`, along with all operations that may depend on them. An operation cannot depend on an
+   * operation on another object, or on a later operation of its own process.
    */
   without(kept: readonly number[], dropped: readonly number[]): number[] {
     const { classes, object, chain } = this.program

@@ -35,7 +35,10 @@ describe('the verdict agrees with brute force or the general search', () => {
       }),
       model: casRegister,
     },
-    'registers in real time': { histories: randomHistories(casSubject, 7), model: casRegister },
+    'registers with overlapping operations': {
+      histories: randomHistories(casSubject, 7),
+      model: casRegister,
+    },
     'a key-value store': { histories: randomHistories(kvSubject, 7), model: kv },
   }
   for (const [name, { histories, model }] of Object.entries(generators))
@@ -49,29 +52,29 @@ describe('the verdict agrees with brute force or the general search', () => {
           const verdict = check(history, unlimited)
           expect(verdict.valid).toBe(consistent)
           if (verdict.valid !== false) return
-          for (const { ops } of verdict.anomalies) minimal(history, model, ops)
+          for (const { ops } of verdict.anomalies) expectMinimalProof(history, model, ops)
         }),
         { numRuns: runs, seed },
       )
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 20)
     })
 
-  /** Asserts that the proof is a violation, and stops being one without any operation that explains no other. */
-  const minimal = (history: History, model: Model, ops: readonly number[]): void => {
+  /** Asserts that the proof is a violation, and that dropping any operation that no other depends on makes it valid. */
+  const expectMinimalProof = (history: History, model: Model, ops: readonly number[]): void => {
     const proof = restrictToOperations(history, ops)
     expect(bruteForceSequential(proof, model)).toBe(false)
     const { ops: read, object: part, chain } = createProgram(proof, model)
-    for (const [gone, op] of read.entries()) {
+    for (const [dropped, op] of read.entries()) {
       const explains = read.some(
         (other, kept) =>
-          kept !== gone &&
-          part[kept] === part[gone] &&
-          !(chain[kept] === chain[gone] && kept < gone) &&
+          kept !== dropped &&
+          part[kept] === part[dropped] &&
+          !(chain[kept] === chain[dropped] && kept < dropped) &&
           !model.pure(op) &&
           (model.explains?.(op, other) ?? true),
       )
       if (explains) continue
-      const rest = ops.filter((_, at) => at !== gone)
+      const rest = ops.filter((_, at) => at !== dropped)
       expect(bruteForceSequential(restrictToOperations(history, rest), model)).toBe(true)
     }
   }

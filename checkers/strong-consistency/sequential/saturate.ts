@@ -19,20 +19,23 @@ import type { BlockGraph } from './block-graph.ts'
 import type { ProcessChains } from './blocks.ts'
 import { sortTopologically } from './topological-sort.ts'
 
-const WIDTH = 32
+const PROCESSES_PER_PASS = 32
 
 /** The minimum number of nodes that a pass visits, so that small histories are covered completely. */
-const LEAST_WINDOW = 8192
+const MIN_WINDOW = 8192
 
 export class Saturation {
   rounds = 0
   stamp = 1
   private readonly clock: Int32Array
-  /** By block: how many operations of each process are in it or in blocks known to precede it. */
+  /**
+   * A vector clock for each block. It counts each process's operations up to its last one in this block or in a preceding
+   * block.
+   */
   private readonly passed: Int32Array
   private readonly width: number
   private readonly rank: Int32Array
-  private readonly lookUps: LookUp[] = []
+  private readonly indexes: LastOperationIndex[] = []
 
   constructor(
     private readonly order: BlockGraph,
@@ -40,13 +43,13 @@ export class Saturation {
     private readonly limits: Limits,
   ) {
     const { blocks } = order
-    this.width = Math.max(1, Math.min(WIDTH, blocks.chains.size))
+    this.width = Math.max(1, Math.min(PROCESSES_PER_PASS, blocks.chains.size))
     this.clock = new Int32Array(order.nodes * this.width)
     this.passed = new Int32Array(blocks.size * this.width)
     this.rank = new Int32Array(order.nodes)
     const key = blocks.block.map((block) => (block === NONE ? NONE : blocks.key[block]!))
     for (let chain = 0; chain < blocks.chains.size; chain += this.width)
-      this.lookUps.push(new LookUp(blocks.chains, chain, this.width, key))
+      this.indexes.push(new LastOperationIndex(blocks.chains, chain, this.width, key))
   }
 
   get bytes(): number {
@@ -54,8 +57,8 @@ export class Saturation {
   }
 
   /**
-   * Adds the edges that need no inference, with stamp 0: a key's initial block comes first, and blocks of a key that one
-   * process accessed come in program order.
+   * Adds the edges that need no inference, with stamp 0. A key's initial block comes before its other blocks. Blocks of one
+   * key that the same process accessed come in program order.
    */
   begin(): void {
     const { order } = this
@@ -77,9 +80,9 @@ export class Saturation {
     }
   }
 
-  /** Visits all blocks once. @returns a cycle, or whether an edge was added */
+  /** Runs one round of inference over all blocks. Returns a cycle if the graph has one, otherwise whether an edge was added. */
   round(): readonly number[] | boolean {
-    // In an order close to real time, operations that influence each other are close together.
+    // Sorting close to real time keeps related operations near each other, so each pass can visit a short window.
     const sorted = sortTopologically(this.order, this.moments)
     if (!(sorted instanceof Int32Array)) return sorted
     this.rounds++
@@ -101,28 +104,28 @@ export class Saturation {
     const { order } = this
     const { blocks, offset, to, lastOut } = order
     const operations = blocks.block.length
-    const lookUp = this.lookUps[chain / this.width]!
+    const index = this.indexes[chain / this.width]!
     const [from, until] = this.window(chain)
     this.clock.fill(0)
     this.passed.fill(0)
     for (let rank = from; rank < until; rank++) {
       const node = sorted[rank]!
       const block = node - operations
-      if (block < 0) this.count(node, chain)
-      else this.conclude(block, lookUp)
-      for (let at = offset[node]!; at < offset[node + 1]!; at++) this.push(node, to[at]!)
+      if (block < 0) this.tickClock(node, chain)
+      else this.inferEdges(block, index)
+      for (let at = offset[node]!; at < offset[node + 1]!; at++) this.propagateClock(node, to[at]!)
       if (block < 0) continue
       for (let edge = lastOut[block]!; edge !== NONE; edge = order.previousOut[edge]!) {
         const after = order.after[edge]!
-        this.push(node, blocks.head[after]!)
+        this.propagateClock(node, blocks.head[after]!)
         this.join(after, block)
       }
     }
   }
 
   /**
-   * Returns the range of ranks to visit: the span of these processes' operations, then the same length again plus
-   * LEAST_WINDOW. Orderings missed beyond that range are left to the branching search.
+   * Returns the range of ranks that a pass visits. It covers the operations of these processes, and extends past them by the
+   * same length plus MIN_WINDOW. The branching search finds any orderings beyond that range.
    */
   private window(chain: number): readonly [number, number] {
     const { chains } = this.order.blocks
@@ -132,10 +135,10 @@ export class Saturation {
       from = Math.min(from, this.rank[chains.op[chains.offset[one]!]!]!)
       until = Math.max(until, this.rank[chains.op[chains.offset[one + 1]! - 1]!]!)
     }
-    return [from, Math.min(this.rank.length, until + (until - from) + LEAST_WINDOW)]
+    return [from, Math.min(this.rank.length, until + (until - from) + MIN_WINDOW)]
   }
 
-  private count(op: number, chain: number): void {
+  private tickClock(op: number, chain: number): void {
     const { clock, passed, width } = this
     const { chains, block } = this.order.blocks
     const column = chains.of[op]! - chain
@@ -146,8 +149,8 @@ export class Saturation {
     if (block[op] !== NONE && passed[own]! < count) passed[own] = count
   }
 
-  /** Everything that reaches `from` also reaches `to`. */
-  private push(from: number, to: number): void {
+  /** Merges the vector clock of node `from` into that of its successor `to`. */
+  private propagateClock(from: number, to: number): void {
     const { clock, width } = this
     const source = from * width
     const target = to * width
@@ -157,8 +160,11 @@ export class Saturation {
     }
   }
 
-  /** Adds an edge from each block of the same key that reaches `block`, unless other edges already imply it. */
-  private conclude(block: number, lookUp: LookUp): void {
+  /**
+   * Adds an edge to `block` from each block of the same key that has a path to it, unless other edges already imply that
+   * edge.
+   */
+  private inferEdges(block: number, index: LastOperationIndex): void {
     const { order, clock, passed, width, rank } = this
     const { blocks } = order
     const key = blocks.key[block]!
@@ -167,7 +173,7 @@ export class Saturation {
     for (let i = 0; i < width; i++) {
       const count = clock[at + i]!
       if (count === 0 || passed[block * width + i]! >= count) continue
-      const op = lookUp.last(i, key, count)
+      const op = index.last(i, key, count)
       if (op === NONE || passed[block * width + i]! > blocks.chains.place[op]!) continue
       const before = blocks.block[op]!
       if (before !== block && before >= blocks.keys) found.push(op)
@@ -193,8 +199,8 @@ export class Saturation {
   }
 }
 
-/** An index over a group of processes, for finding a process's last operation on a key before a given point. */
-class LookUp {
+/** An index for finding a process's last operation on a key before a given point. One index covers a group of processes. */
+class LastOperationIndex {
   /** Operations of a process on a key are in bucket `column * keys + key`. */
   private readonly offset: Int32Array
   private readonly ops: Int32Array
@@ -208,7 +214,7 @@ class LookUp {
   ) {
     const until = Math.min(chain + width, chains.size)
     const all = chains.op.subarray(chains.offset[chain]!, chains.offset[until]!)
-    this.keys = all.reduce((most, op) => Math.max(most, key[op]! + 1), 0)
+    this.keys = all.reduce((max, op) => Math.max(max, key[op]! + 1), 0)
     const bucketOf = all.map((op) =>
       key[op] === NONE ? NONE : (chains.of[op]! - chain) * this.keys + key[op]!,
     )

@@ -23,13 +23,13 @@ export class SequentialSearch<S, O> {
   deepest = 0
   /** The operations applied so far. This is a legal order if the outcome is `valid`. */
   readonly trail: number[] = []
-  /** By index in the trail: the operation's process, and the previous state of its object. */
+  /** For each operation in `trail`, its process and the previous state of its object. Backtracking restores them. */
   private readonly chainOf: number[] = []
   private readonly previousState: number[] = []
-  /** For each open choice: the length of the trail before it, and the rank of the operation tried last. */
-  private readonly marks: number[] = []
+  /** For each choice point, the length of `trail` before the choice, and the rank of the operation tried last. */
+  private readonly choicePoints: number[] = []
   private readonly tried: number[] = []
-  /** The progress of each process, then the state of each object. */
+  /** The current configuration: how many operations each process has applied, followed by the state of each object. */
   private readonly now: Int32Array
   private readonly stateAt: Int32Array
   private readonly chains: readonly (readonly number[])[]
@@ -38,7 +38,7 @@ export class SequentialSearch<S, O> {
   private remaining: number
   private indeterminate = 0
   private outcome: Outcome = 'undecided'
-  private begun = false
+  private hasStarted = false
 
   /**
    * @param wanted whether an operation takes part in the search
@@ -68,11 +68,11 @@ export class SequentialSearch<S, O> {
     return [...machines].reduce((sum, { bytes }) => sum + bytes, held)
   }
 
-  /** Continues for about this many configurations. */
+  /** Continues the search for about `budget` more configurations. */
   run(budget: number): Outcome {
     const until = this.configurations + budget
-    if (!this.begun) {
-      this.begun = true
+    if (!this.hasStarted) {
+      this.hasStarted = true
       this.enter()
     }
     while (this.outcome === 'undecided' && this.configurations < until) this.advance()
@@ -81,15 +81,15 @@ export class SequentialSearch<S, O> {
 
   /** Tries the next candidate at the latest choice point, or backtracks. */
   private advance(): void {
-    const at = this.marks.length - 1
+    const at = this.choicePoints.length - 1
     if (at < 0) {
       this.outcome = 'violation'
       return
     }
-    this.undo(this.marks[at]!)
+    this.undo(this.choicePoints[at]!)
     const chain = this.candidate(this.tried[at]!)
     if (chain < 0) {
-      this.marks.pop()
+      this.choicePoints.pop()
       this.tried.pop()
       return
     }
@@ -98,14 +98,14 @@ export class SequentialSearch<S, O> {
     this.enter()
   }
 
-  /** Enters the current configuration unless it was visited. */
+  /** Applies all possible reads, then makes the current configuration a choice point unless it was already visited. */
   private enter(): void {
     this.performPure()
     if (this.trail.length > this.deepest) this.deepest = this.trail.length
     if (this.remaining === 0) this.outcome = 'valid'
     else if (this.memo.add(this.now, 0)) {
       this.configurations++
-      this.marks.push(this.trail.length)
+      this.choicePoints.push(this.trail.length)
       this.tried.push(-1)
     }
   }
@@ -117,23 +117,23 @@ export class SequentialSearch<S, O> {
       for (let chain = 0; chain < this.chains.length; chain++)
         for (;;) {
           const op = this.next(chain)
-          if (op < 0 || classes.pure[classes.of[op]!] === 0 || !this.possible(op)) break
+          if (op < 0 || classes.pure[classes.of[op]!] === 0 || !this.isPossible(op)) break
           this.perform(chain)
           moved = true
         }
     }
   }
 
-  /** Among the processes whose next operation is possible, picks the lowest-ranked operation above `above`; -1 if there is none. */
+  /** Returns the process to try next, or -1. Its next operation is possible and has the lowest rank greater than `above`. */
   private candidate(above: number): number {
     let best = -1
-    // The ranks of operations of unknown outcome are the highest.
+    // Indeterminate operations have the highest ranks, so lowering this bound excludes them once their quota is used.
     let least = this.indeterminate < this.maxIndeterminate ? NEVER : NEVER - this.rank.length
     for (let chain = 0; chain < this.chains.length; chain++) {
       const op = this.next(chain)
       if (op < 0) continue
       const rank = this.rank[op]!
-      if (rank <= above || rank >= least || !this.possible(op)) continue
+      if (rank <= above || rank >= least || !this.isPossible(op)) continue
       best = chain
       least = rank
     }
@@ -144,7 +144,7 @@ export class SequentialSearch<S, O> {
     return this.chains[chain]![this.now[chain]!] ?? -1
   }
 
-  private possible(op: number): boolean {
+  private isPossible(op: number): boolean {
     const { machines, classes, object } = this.program
     const at = object[op]!
     return machines[at]!.step(this.stateAt[at]!, classes.of[op]!) !== IMPOSSIBLE

@@ -24,26 +24,35 @@ describe('sequential consistency forbids', () => {
     'MP, message passing': ['nonsequential', 4, 'wx=1 wy=1', 'ry=1 rx=nil'],
     'LB, load buffering': ['nonsequential', 4, 'rx=1 wy=1', 'ry=1 wx=1'],
     'IRIW, independent reads of independent writes': [
-      ...(['nonsequential', 6] as const),
-      ...['wx=1', 'wy=1', 'rx=1 ry=nil', 'ry=1 rx=nil'],
+      'nonsequential',
+      6,
+      'wx=1',
+      'wy=1',
+      'rx=1 ry=nil',
+      'ry=1 rx=nil',
     ],
-    'WRC, write-to-read causality': [
-      ...(['nonsequential', 5] as const),
-      ...['wx=1', 'rx=1 wy=1', 'ry=1 rx=nil'],
-    ],
+    'WRC, write-to-read causality': ['nonsequential', 5, 'wx=1', 'rx=1 wy=1', 'ry=1 rx=nil'],
     '2+2W, two writes each in opposite orders': [
-      ...(['nonsequential', 6] as const),
-      ...['wx=1 wy=2 ry=3', 'wy=3 wx=4 rx=1'],
+      'nonsequential',
+      6,
+      'wx=1 wy=2 ry=3',
+      'wy=3 wx=4 rx=1',
     ],
-    'CoRR, reads of one location that disagree': [
-      ...(['incoherent', 6] as const),
-      ...['wx=1', 'wx=2', 'rx=1 rx=2', 'rx=2 rx=1'],
+    'CoRR, two processes that read two writes in opposite orders': [
+      'incoherent',
+      6,
+      'wx=1',
+      'wx=2',
+      'rx=1 rx=2',
+      'rx=2 rx=1',
     ],
-    'CoWR, a read behind its own write': ['incoherent', 4, 'wx=1', 'rx=1 wx=2 rx=1'],
-    'the P4 of Berenson et al. (1995), lost update': [
-      ...(['lost-update', 3] as const),
-      ...['wx=1', 'cx=1>2', 'cx=1>3'],
+    'CoWR, a read of a value that its own process has overwritten': [
+      'incoherent',
+      4,
+      'wx=1',
+      'rx=1 wx=2 rx=1',
     ],
+    'a lost update (P4 in Berenson et al. 1995)': ['lost-update', 3, 'wx=1', 'cx=1>2', 'cx=1>3'],
     'a read out of thin air (Bouajjani et al., POPL 2017)': ['thin-air-read', 1, 'rx=7'],
   }
   for (const [name, [type, ops, ...texts]] of Object.entries(forbidden))
@@ -57,16 +66,23 @@ describe('sequential consistency forbids', () => {
 
 describe('sequential consistency allows', () => {
   const allowed: Record<string, readonly string[]> = {
-    'a read of the past by another process (Attiya and Welch, 1994)': ['wx=1', 'rx=nil'],
-    'a read of what is written later': ['rx=1', 'wx=1'],
-    'store buffering with one answer right': ['wx=1 ry=nil', 'wy=1 rx=1'],
-    'an indeterminate write that some see and some do not': [
+    'a stale read by another process (Attiya and Welch, 1994)': ['wx=1', 'rx=nil'],
+    'a read of a value that another process writes later in real time': ['rx=1', 'wx=1'],
+    'store buffering in which one process sees the write of the other': [
+      'wx=1 ry=nil',
+      'wy=1 rx=1',
+    ],
+    'an indeterminate write that one process sees and another does not': [
       'wx=1 wx=2?',
       'rx=1 rx=2',
       'rx=1 rx=1',
     ],
     'an indeterminate write that nobody sees': ['wx=1 wx=2?', 'rx=1 rx=1'],
-    'a compare-and-set chain read in its order': ['cx=nil>1 cx=2>3', 'cx=1>2', 'rx=1 rx=3'],
+    'reads that follow the order of a chain of compare-and-sets': [
+      'cx=nil>1 cx=2>3',
+      'cx=1>2',
+      'rx=1 rx=3',
+    ],
   }
   for (const [claim, texts] of Object.entries(allowed))
     test(claim, () => expect(check(programs(...texts), unlimited).valid).toBe(true))
@@ -132,7 +148,7 @@ describe('a proof', () => {
   })
 
   test('in a history of thousands of operations has at most eight operations', () => {
-    const history = replicated(5000, 7)
+    const history = simulateReplicas(5000, 7)
     expect(check(history, unlimited).valid).toBe(true)
     const events = [...history] as EventInput[]
     const at = events.findLastIndex(({ f, type }) => f === 'read' && type === 'ok')
@@ -146,24 +162,27 @@ describe('a proof', () => {
   })
 })
 
-/** Replicas apply one log of writes, each at its own pace; processes read their replica. */
-const replicated = (operations: number, seed: number): History => {
+/**
+ * Generates a sequentially consistent history. Replicas apply one log of writes at their own pace, and each process reads
+ * its own replica.
+ */
+const simulateReplicas = (operations: number, seed: number): History => {
   let random = seed
-  const below = (most: number): number => {
+  const randomBelow = (bound: number): number => {
     random = (Math.imul(random, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((random / 2 ** 32) * most)
+    return Math.floor((random / 2 ** 32) * bound)
   }
   const log: { key: number; value: number }[] = []
   const applied = [0, 0, 0, 0, 0, 0]
   return History.from(
     Array.from({ length: operations }, (_, at): EventInput[] => {
-      const process = below(6)
-      const key = below(5)
-      const write = below(2) === 0
+      const process = randomBelow(6)
+      const key = randomBelow(5)
+      const write = randomBelow(2) === 0
       if (write) log.push({ key, value: at })
       applied[process] = write
         ? log.length
-        : below(log.length - applied[process]! + 1) + applied[process]!
+        : randomBelow(log.length - applied[process]! + 1) + applied[process]!
       const seen = log.slice(0, applied[process]).findLast((entry) => entry.key === key)
       const shared = { process, f: write ? 'write' : 'read', key }
       return [

@@ -15,9 +15,9 @@ export interface ThinAirReads {
   readonly cores: readonly (readonly number[])[]
 }
 
-const SHOWN = 10
+const MAX_KEYS_SHOWN = 10
 
-/** O(n). */
+/** Finds the reads of values that no write can have produced. O(n). */
 export const findThinAirReads = (registers: Registers): ThinAirReads => {
   const { size, observed, end, key } = registers
   const possible = findPossibleVersions(registers)
@@ -28,13 +28,13 @@ export const findThinAirReads = (registers: Registers): ThinAirReads => {
     reads++
     if (!first.has(key[op]!)) first.set(key[op]!, op)
   }
-  const shown = [...first.values()].slice(0, SHOWN)
+  const shown = [...first.values()].slice(0, MAX_KEYS_SHOWN)
   return { reads, cores: shown.map((op) => findCore(registers, op)) }
 }
 
 const findPossibleVersions = ({ size, observed, installed, versions }: Registers): Uint8Array => {
   const possible = new Uint8Array(versions.size).fill(1, 0, versions.keys)
-  /** By version: the versions that compare-and-sets replaced it with. */
+  /** Maps each version to the versions that compare-and-sets replaced it with. */
   const successors = new Map<number, number[]>()
   for (let op = 0; op < size; op++)
     if (installed[op] !== NONE)
@@ -51,7 +51,7 @@ const findPossibleVersions = ({ size, observed, installed, versions }: Registers
   return possible
 }
 
-/** Returns the operation and, transitively, the compare-and-sets that installed what it saw. None of them can have happened. */
+/** Returns the proof of a thin-air read: the read and, transitively, the compare-and-sets that installed what it saw. */
 const findCore = ({ size, observed, installed, start }: Registers, op: number): number[] => {
   const ops = new Set([op])
   const wanted = new Set([observed[op]!])

@@ -5,22 +5,23 @@ import type { BlockGraph } from './block-graph.ts'
 /**
  * Returns a topological order of all nodes, or a short cycle that repeats its first node at the end. O(n log n).
  *
- * @param rank by block: when several heads are ready, the lowest rank goes first. Without it the sort takes O(n).
+ * @param rank a priority per block: of several ready writes, the lowest goes first. Without it the sort takes O(n).
  */
 export const sortTopologically = (
   order: BlockGraph,
   rank?: Float64Array,
 ): Int32Array | readonly number[] => {
-  const sorting = new Sorting(order, rank)
-  sorting.goOn()
+  const sorting = new TopologicalSorter(order, rank)
+  sorting.sortReadyNodes()
   return sorting.size === order.nodes ? sorting.sorted : sorting.cycle()
 }
 
-/** How many cycles to break before giving up on a guess. */
-const CYCLES = 64
+/** How many cycles to break before giving up on a guessed block order. */
+const MAX_BROKEN_CYCLES = 64
 
 /**
- * Returns a topological order or, if there are cycles, the guessed edges removed to break them: the cheapest of each cycle.
+ * Sorts a graph that contains guessed edges. Returns a topological order if there is one. Otherwise it breaks each cycle by
+ * ignoring its cheapest guessed edge, and returns those edges.
  *
  * @param guessed number of the first guessed edge
  */
@@ -29,10 +30,10 @@ export const sortWithGuesses = (
   guessed: number,
   cost: (edge: number) => number,
 ): Int32Array | readonly number[] => {
-  const sorting = new Sorting(order, undefined)
+  const sorting = new TopologicalSorter(order, undefined)
   const broken: number[] = []
   for (;;) {
-    sorting.goOn()
+    sorting.sortReadyNodes()
     if (sorting.size === order.nodes) return broken.length === 0 ? sorting.sorted : broken
     let cheapest: number | undefined
     for (const edge of order.along(sorting.cycle()))
@@ -40,19 +41,19 @@ export const sortWithGuesses = (
         cheapest = edge
     if (cheapest === undefined) return broken
     broken.push(cheapest)
-    if (broken.length === CYCLES) return broken
+    if (broken.length === MAX_BROKEN_CYCLES) return broken
     order.leaveOut(cheapest)
     sorting.release(order.blocks.head[order.after[cheapest]!]!)
   }
 }
 
 /** Kahn's algorithm, which can continue after an edge was removed. */
-class Sorting {
+class TopologicalSorter {
   readonly sorted: Int32Array
   size = 0
-  /** By node: the number of predecessors that are not sorted yet. */
+  /** For each node, the number of its predecessors that are not sorted yet. */
   private readonly waits: Int32Array
-  /** All nodes with a lower number have no unsorted predecessors. */
+  /** The cycle search starts at this node. All nodes with a lower number have no unsorted predecessors. */
   private firstWaiting = 0
   private readonly ready: number[] = []
   private readonly heads: Heap | undefined
@@ -68,10 +69,10 @@ class Sorting {
       this.waits[to]!++
     }
     for (let node = 0; node < order.nodes; node++) order.each(node, count)
-    for (let node = 0; node < order.nodes; node++) if (this.waits[node] === 0) this.open(node)
+    for (let node = 0; node < order.nodes; node++) if (this.waits[node] === 0) this.markReady(node)
   }
 
-  goOn(): void {
+  sortReadyNodes(): void {
     const { order } = this
     const after = (to: number): void => this.release(to)
     for (;;) {
@@ -83,7 +84,7 @@ class Sorting {
   }
 
   release(node: number): void {
-    if (--this.waits[node]! === 0) this.open(node)
+    if (--this.waits[node]! === 0) this.markReady(node)
   }
 
   /**
@@ -93,10 +94,10 @@ class Sorting {
   cycle(): readonly number[] {
     const { order, waits } = this
     while (waits[this.firstWaiting]! <= 0) this.firstWaiting++
-    const met = new Set<number>()
+    const visited = new Set<number>()
     let node = this.firstWaiting
-    while (!met.has(node)) {
-      met.add(node)
+    while (!visited.has(node)) {
+      visited.add(node)
       order.eachBefore(node, (from) => {
         if (waits[from]! > 0) node = from
       })
@@ -117,7 +118,7 @@ class Sorting {
     return cycle
   }
 
-  private open(node: number): void {
+  private markReady(node: number): void {
     const { block, head } = this.order.blocks
     const own = block[node] ?? NONE
     if (this.heads !== undefined && own !== NONE && head[own] === node) this.heads.push(own)

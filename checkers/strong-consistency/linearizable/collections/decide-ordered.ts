@@ -27,23 +27,26 @@ export type Poll = (bytes: number) => void
 
 export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>
 
-interface Order {
+interface CollectionAlgorithm {
   /** Undefined if the history is linearizable. */
   readonly decide: (all: Lifetimes, poll: Poll) => Suspects | undefined
-  /** Returns the latest time by which each element must have been removed. */
+  /** Finds a set of elements that violates the model. Returns undefined if the history is linearizable. */
   readonly deadlines: (all: Lifetimes) => Int32Array
 }
 
-const orders: Readonly<Record<CollectionKind, Order>> = {
+const algorithms: Readonly<Record<CollectionKind, CollectionAlgorithm>> = {
   queue: { decide: decideQueue, deadlines: findQueueDeadlines },
   stack: { decide: decideStack, deadlines: findStackDeadlines },
   'priority-queue': { decide: decidePriorityQueue, deadlines: findPriorityQueueDeadlines },
 }
 
-/** The operations of a violation. Each unit holds the operations on one element, or one removal that found nothing. */
+/**
+ * The operations of a violation. Each entry of `units` holds the operations on one element, or one removal that found
+ * nothing.
+ */
 export interface OrderedViolation {
   readonly units: readonly (readonly number[])[]
-  /** Whether removals of unknown outcome matter, because an element was never returned. */
+  /** Whether the proof must include the removals of unknown outcome, because one of its elements was never returned. */
   readonly takes: boolean
 }
 
@@ -54,31 +57,35 @@ export const decideOrdered = (
   kind: CollectionKind,
   poll: Poll,
 ): Decision => {
-  const order = orders[kind]
+  const algorithm = algorithms[kind]
   poll(part.ops.length * 80)
   const all = computeLifetimes(part)
   if (all === undefined) return 'undecided'
   if ('impossible' in all) return { units: [all.impossible], takes: false }
-  const strict = order.decide(all, poll)
+  const strict = algorithm.decide(all, poll)
   if (strict === undefined) return 'linearizable'
-  const left = indicesWhere(all.size, (i) => all.remove[i] === NO_OPERATION)
-  if (all.takes.length === 0 || left.length === 0) return toViolation(all, strict)
-  const generous = withRemovals(all, left, () => all.takes[0]!)
-  const suspects = order.decide(generous, poll)
+  const unreturned = indicesWhere(all.size, (i) => all.remove[i] === NO_OPERATION)
+  if (all.takes.length === 0 || unreturned.length === 0) return toViolation(all, strict)
+  const relaxed = withRemovals(all, unreturned, () => all.takes[0]!)
+  const suspects = algorithm.decide(relaxed, poll)
   if (suspects !== undefined) return toViolation(all, suspects)
-  const assigned = assignRemovals(all, left, order)
-  return order.decide(assigned, poll) === undefined ? 'linearizable' : 'undecided'
+  const assigned = assignRemovals(all, unreturned, algorithm)
+  return algorithm.decide(assigned, poll) === undefined ? 'linearizable' : 'undecided'
 }
 
 /** Assigns the elements with the earliest deadlines to the earliest removals of unknown outcome. */
-const assignRemovals = (all: Lifetimes, left: readonly number[], order: Order): Lifetimes => {
-  const deadlines = order.deadlines(all)
+const assignRemovals = (
+  all: Lifetimes,
+  unreturned: readonly number[],
+  algorithm: CollectionAlgorithm,
+): Lifetimes => {
+  const deadlines = algorithm.deadlines(all)
   const empties = new SuffixMinTree(all.span + 1, NEVER)
   all.emptyFrom.forEach((from, d) => {
     empties.put(from, all.emptyTo[d]!)
   })
-  for (const i of left) deadlines[i] = Math.min(deadlines[i]!, empties.from(all.insertTo[i]!))
-  const urgent = left
+  for (const i of unreturned) deadlines[i] = Math.min(deadlines[i]!, empties.from(all.insertTo[i]!))
+  const urgent = unreturned
     .filter((i) => deadlines[i] !== NEVER)
     .sort((a, b) => deadlines[a]! - deadlines[b]!)
   return withRemovals(all, urgent.slice(0, all.takes.length), (place) => all.takes[place]!)

@@ -1,4 +1,4 @@
-/** The fast algorithms agree with the general search, and leave few histories undecided. */
+/** Tests that the fast algorithms agree with the general search and leave few histories undecided. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
@@ -15,7 +15,7 @@ import { decidePart } from './decide-part.ts'
 const seed = 20261121
 const numRuns = propertyRuns(1200)
 
-const searched = (history: History, model: Model): boolean =>
+const isLinearizableBySearch = (history: History, model: Model): boolean =>
   splitIntoParts(history, model).every(
     (part) => createSearch(createProblem(part, model)).run(1e9) === 'linearizable',
   )
@@ -35,16 +35,19 @@ for (const kind of collectionKinds)
         const seen = { right: 0, wrong: 0, undecided: 0 }
         fc.assert(
           fc.property(uniqueHistories(kind, 12, faults), (history) => {
-            const expected = searched(history, model)
+            const expected = isLinearizableBySearch(history, model)
             for (const part of splitIntoParts(history, model)) {
-              const settled = decidePart(history, part, model, unlimited)
-              if ('prove' in settled) {
+              const decision = decidePart(history, part, model, unlimited)
+              if ('prove' in decision) {
                 seen.wrong++
                 expect(expected).toBe(false)
-                expect(searched(restrictToOperations(history, settled.prove().ops), model)).toBe(
-                  false,
-                )
-              } else if (settled.left.length === 0) {
+                expect(
+                  isLinearizableBySearch(
+                    restrictToOperations(history, decision.prove().ops),
+                    model,
+                  ),
+                ).toBe(false)
+              } else if (decision.left.length === 0) {
                 seen.right++
                 expect(expected).toBe(true)
               } else seen.undecided++
@@ -64,22 +67,22 @@ for (const kind of collectionKinds)
           fc.property(uniqueHistories(kind, 8, faults), (history) => {
             const [part] = splitIntoParts(history, model)
             if (part === undefined) return
-            const settled = decidePart(history, part, model, unlimited)
-            if (!('prove' in settled)) return
+            const decision = decidePart(history, part, model, unlimited)
+            if (!('prove' in decision)) return
             proofs++
-            const { ops } = settled.prove()
+            const { ops } = decision.prove()
             const [proof] = splitIntoParts(restrictToOperations(history, ops), model)
             expect(bruteForce(restrictToOperations(history, ops), model)).toBe(false)
-            for (const [gone, op] of proof!.ops.entries()) {
+            for (const [dropped, op] of proof!.ops.entries()) {
               const explains = proof!.ops.some(
                 (other, kept) =>
-                  kept !== gone &&
+                  kept !== dropped &&
                   !model.pure(op) &&
-                  proof!.end[kept]! > proof!.start[gone]! &&
+                  proof!.end[kept]! > proof!.start[dropped]! &&
                   model.explains!(op, other),
               )
               if (explains) continue
-              const rest = ops.filter((_, number) => number !== gone)
+              const rest = ops.filter((_, number) => number !== dropped)
               expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
             }
           }),

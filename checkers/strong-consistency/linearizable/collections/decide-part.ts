@@ -22,7 +22,10 @@ import { decideElements, type SetDecision } from './set-elements.ts'
 import { decideGrowOnlySet } from './set-reads.ts'
 import { splitByObject } from './split-by-object.ts'
 
-/** Either a violation, proved on demand, or the parts left for the search (none if the part is linearizable). */
+/**
+ * Either a function that proves a violation, or the parts that still need the search. No parts are left if the input is
+ * linearizable.
+ */
 export type PartDecision<O> =
   | { readonly prove: () => Anomaly }
   | { readonly left: readonly Part<O>[] }
@@ -30,17 +33,17 @@ export type PartDecision<O> =
 export const decidePart = <S, O>(
   history: History,
   part: Part<O>,
-  every: Model<S, O>,
+  baseModel: Model<S, O>,
   limits: Limits,
 ): PartDecision<O> => {
-  const model = getObjectModel(every, part.key)
+  const model = getObjectModel(baseModel, part.key)
   const { collection } = model
   const undecided = (parts: readonly Part<O>[]): PartDecision<O> => ({
     left: parts.flatMap((one) => searchReduced(history, one, model, limits)),
   })
   if (collection === undefined) return undecided(splitByObject(part, model))
   // `Model.collection` guarantees the operation type, so these casts are safe.
-  const settled =
+  const decision =
     collection === 'set'
       ? decideSetPart(history, part as Part<never>, model as Model, limits)
       : decideOrderedPart(
@@ -50,13 +53,13 @@ export const decidePart = <S, O>(
           collection,
           limits,
         )
-  return 'left' in settled ? undecided((settled as { left: readonly Part<O>[] }).left) : settled
+  return 'left' in decision ? undecided((decision as { left: readonly Part<O>[] }).left) : decision
 }
 
 /**
- * Runs a short search on an inexact reduction of the part (`Model.reduced`), and returns the parts that still need the full
- * search: none if it finds a linearization, only `reduced.certain` if those operations already violate the model, and
- * otherwise the whole part.
+ * Runs a short search on an incomplete reduction of the problem (`Model.reduced`), and returns what still needs the full
+ * search. That is nothing if a linearization is found, the operations `reduced.certain` if they alone violate the model, and
+ * otherwise all operations.
  */
 const searchReduced = <S, O>(
   { columns: { index } }: History,
@@ -66,14 +69,14 @@ const searchReduced = <S, O>(
 ): readonly Part<O>[] => {
   const reduced = model.reduced?.(part)
   if (reduced?.certain === undefined) return [part]
-  const most = PATIENCE + part.ops.length * 8
+  const maxConfigurations = SHORT_SEARCH_CONFIGURATIONS + part.ops.length * 8
   const search = createSearch(createProblem(reduced.part, reduced.model))
-  if (runSearch(search, limits, most) === 'linearizable') {
+  if (runSearch(search, limits, maxConfigurations) === 'linearizable') {
     const order = reduced.legalOrder(search.order()).map((op) => index[part.start[op]!]!)
     if (findPartOrderError(part, model, order, index) === undefined) return []
   }
   const certain = restrictPart(part, reduced.certain)
-  const outcome = runSearch(createSearch(createProblem(certain, model)), limits, most)
+  const outcome = runSearch(createSearch(createProblem(certain, model)), limits, maxConfigurations)
   return [outcome === 'violation' ? certain : part]
 }
 
@@ -99,8 +102,8 @@ const decideOrderedPart = (
     const answer = decideOrdered(some, kind, poll)
     if (answer !== 'undecided') return answer !== 'linearizable'
     return (
-      some.ops.length <= FEW &&
-      createSearch(createProblem(some, model)).run(PATIENCE) === 'violation'
+      some.ops.length <= SHORT_SEARCH_OPERATIONS &&
+      createSearch(createProblem(some, model)).run(SHORT_SEARCH_CONFIGURATIONS) === 'violation'
     )
   }
   const prove = (): Anomaly => {
@@ -122,8 +125,8 @@ const decideOrderedPart = (
 }
 
 /**
- * Runs the two short searches of peeks.ts. Returns a small part that violates the model, no parts if a linearization is
- * found, or otherwise the whole part.
+ * Runs the two short searches of peeks.ts, and returns what still needs the full search. That is a few operations if they
+ * violate the model, nothing if a linearization is found, and otherwise all operations.
  */
 const searchWithPeeks = (
   part: Part<CollectionOp>,
@@ -133,18 +136,18 @@ const searchWithPeeks = (
 ): readonly Part<CollectionOp>[] => {
   const peeks = new Peeks(part, kind)
   if (!peeks.isUnique) return [part]
-  const most = PATIENCE + part.ops.length * 64
+  const maxConfigurations = SHORT_SEARCH_CONFIGURATIONS + part.ops.length * 64
   const search = <S>(some: Part<CollectionOp>, by: Model<S, CollectionOp>) =>
-    runSearch(createSearch(createProblem(some, by)), limits, most)
+    runSearch(createSearch(createProblem(some, by)), limits, maxConfigurations)
   const suspects = peeks.findSuspects()
-  const few = suspects && restrictPart(part, suspects)
-  if (few !== undefined && search(few, model) === 'violation') return [few]
+  const suspectPart = suspects && restrictPart(part, suspects)
+  if (suspectPart !== undefined && search(suspectPart, model) === 'violation') return [suspectPart]
   return search(part, peeks.guide(model)) === 'linearizable' ? [] : [part]
 }
 
-/** Limits for short searches: FEW counts operations, PATIENCE counts configurations. */
-const FEW = 64
-const PATIENCE = 100_000
+/** Short searches are limited to this many operations and configurations. */
+const SHORT_SEARCH_OPERATIONS = 64
+const SHORT_SEARCH_CONFIGURATIONS = 100_000
 
 const decideSetPart = (
   history: History,
@@ -152,11 +155,13 @@ const decideSetPart = (
   model: Model,
   limits: Limits,
 ): PartDecision<SetOp> => {
-  const whole = part.ops.some(({ f }) => f === 'read')
-  const remainder: SetDecision<SetOp> = whole ? decideGrowOnlySet(part) : decideElements(part)
-  if ('undecided' in remainder) return { left: remainder.undecided }
+  const hasFullReads = part.ops.some(({ f }) => f === 'read')
+  const setDecision: SetDecision<SetOp> = hasFullReads
+    ? decideGrowOnlySet(part)
+    : decideElements(part)
+  if ('undecided' in setDecision) return { left: setDecision.undecided }
   const prove = (): Anomaly => {
-    const proof = minimizeBySearch(restrictPart(part, remainder.impossible), model, limits)
+    const proof = minimizeBySearch(restrictPart(part, setDecision.impossible), model, limits)
     return createAnomaly(history, proof, explainViolation(history, proof, model))
   }
   return { prove }
@@ -164,10 +169,10 @@ const decideSetPart = (
 
 /** Minimizes a violation. Returns the part unchanged if a short search cannot confirm the violation. */
 const minimizeBySearch = <S, O>(part: Part<O>, model: Model<S, O>, limits: Limits): Part<O> => {
-  const asked = createProblem(part, model)
-  const search = createSearch(asked)
-  return search.run(PATIENCE) === 'violation'
-    ? restrictPart(part, minimizeViolation(asked, search, limits))
+  const problem = createProblem(part, model)
+  const search = createSearch(problem)
+  return search.run(SHORT_SEARCH_CONFIGURATIONS) === 'violation'
+    ? restrictPart(part, minimizeViolation(problem, search, limits))
     : part
 }
 

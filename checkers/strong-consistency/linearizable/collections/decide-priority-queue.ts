@@ -24,29 +24,38 @@ export const decidePriorityQueue = (
   const { span, insertTo, removeTo, empties, emptyFrom, emptyTo } = all
   const free = new NextFree(span + 1)
   const coverer = new Int32Array(span + 1).fill(-1)
-  const outs = new Int32Array(all.size)
+  const extractionGaps = new Int32Array(all.size)
   const ascending = sortElements(all)
   for (let n = 0; n < ascending.length; n++) {
     if (n % 16_384 === 0) poll(span * 12)
     const i = ascending[n]!
-    const out = free.from(earliest(all, i))
-    outs[i] = Math.min(out, span)
-    if (out >= removeTo[i]!) {
-      outs[i] = removeTo[i]!
+    const extractionGap = free.from(earliestExtraction(all, i))
+    extractionGaps[i] = Math.min(extractionGap, span)
+    if (extractionGap >= removeTo[i]!) {
+      extractionGaps[i] = removeTo[i]!
       return {
-        elements: [i, ...findCoverers(all, coverer, outs, earliest(all, i), outs[i]!)],
+        elements: [
+          i,
+          ...findCoverers(
+            all,
+            coverer,
+            extractionGaps,
+            earliestExtraction(all, i),
+            extractionGaps[i]!,
+          ),
+        ],
         empties: [],
       }
     }
-    if (insertTo[i]! >= out) continue
-    for (let gap = free.from(insertTo[i]!); gap < out; gap = free.from(gap)) {
+    if (insertTo[i]! >= extractionGap) continue
+    for (let gap = free.from(insertTo[i]!); gap < extractionGap; gap = free.from(gap)) {
       free.take(gap)
       coverer[gap] = i
     }
   }
   for (let d = 0; d < empties.length; d++) {
     if (free.from(emptyFrom[d]!) < emptyTo[d]!) continue
-    const elements = findCoverers(all, coverer, outs, emptyFrom[d]!, emptyTo[d]!)
+    const elements = findCoverers(all, coverer, extractionGaps, emptyFrom[d]!, emptyTo[d]!)
     return { elements, empties: [d] }
   }
   return undefined
@@ -57,27 +66,30 @@ const sortElements = ({ size, element }: Lifetimes): Int32Array => {
   return Int32Array.from({ length: size }, (_, i) => i).sort((a, b) => keys[a]! - keys[b]!)
 }
 
-const earliest = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
+const earliestExtraction = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)
 
-/** Returns the numbers that cover gaps from … to-1 and, transitively, the smaller numbers that delayed their extraction. */
+/**
+ * Returns the numbers that occupy the queue during gaps from … to-1. Also adds, transitively, the smaller numbers that
+ * delayed their extraction.
+ */
 const findCoverers = (
   all: Lifetimes,
   coverer: Int32Array,
-  outs: Int32Array,
+  extractionGaps: Int32Array,
   from: number,
   to: number,
 ): number[] => {
   const found = new Set<number>()
   const unseen = new NextFree(all.span + 1)
-  const look = (first: number, end: number): void => {
+  const collect = (first: number, end: number): void => {
     for (let gap = unseen.from(first); gap < end; gap = unseen.from(gap)) {
       unseen.take(gap)
       if (coverer[gap]! >= 0) found.add(coverer[gap]!)
     }
   }
-  look(from, to)
-  for (const i of found) look(earliest(all, i), outs[i]!)
+  collect(from, to)
+  for (const i of found) collect(earliestExtraction(all, i), extractionGaps[i]!)
   return [...found]
 }
 

@@ -20,13 +20,13 @@ export const decideQueue = (all: Lifetimes): Suspects | undefined =>
 
 const findOvertaken = (all: Lifetimes): Suspects | undefined => {
   const { size, span, insertFrom, removeTo } = all
-  const goneIn = new Int32Array(span).fill(-1)
-  for (let i = 0; i < size; i++) goneIn[certainFrom(all, i)] = i
+  const insertedAt = new Int32Array(span).fill(-1)
+  for (let i = 0; i < size; i++) insertedAt[certainFrom(all, i)] = i
   // Among the elements certainly inserted before b, `last` is the element whose removal begins last.
   let last = -1
   for (let b = 0, rank = 0; b < size; b++) {
     for (; rank < insertFrom[b]!; rank++) {
-      const a = goneIn[rank]!
+      const a = insertedAt[rank]!
       if (a >= 0 && (last < 0 || certainTo(all, a) > certainTo(all, last))) last = a
     }
     if (last >= 0 && removeTo[b]! < certainTo(all, last))

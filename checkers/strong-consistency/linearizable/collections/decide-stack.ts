@@ -18,19 +18,19 @@ import { findFalseEmpty } from './false-empty.ts'
 import type { Lifetimes, Suspects } from './lifetimes.ts'
 import { RangeMinTree, SuffixMinTree } from './trees.ts'
 
-const NOTHING = 2 ** 30
+const ABSENT = 2 ** 30
 
 export const decideStack = (all: Lifetimes, poll: (bytes: number) => void): Suspects | undefined =>
   findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
 
 class StackDecision {
-  /** By the rank at which a push completes: its element, or -1 if the element's core is empty. */
-  private readonly at: Int32Array
-  /** By the same rank: when the push began; NOTHING elsewhere and for removed elements. */
-  private readonly begun: RangeMinTree
-  /** By gap: how many cores cover it. */
+  /** Maps the rank at which a push completes to its element. It is -1 if the element is never certainly on the stack. */
+  private readonly elementAt: Int32Array
+  /** Maps the rank at which a push completes to the rank at which it began. ABSENT for other ranks and for removed elements. */
+  private readonly pushStart: RangeMinTree
+  /** For each gap between events, the number of elements that are certainly on the stack. */
   private readonly cover: RangeMinTree
-  /** Runs of covered gaps that are still to be decided, as pairs from, to. */
+  /** The undecided intervals during which the stack is never empty, as flat pairs of from and to. */
   private readonly runs: number[] = []
 
   constructor(
@@ -38,39 +38,39 @@ class StackDecision {
     private readonly poll: (bytes: number) => void,
   ) {
     const { size, span, insertFrom, insertTo, removeFrom } = all
-    this.at = new Int32Array(span).fill(-1)
-    const begun = new Int32Array(span).fill(NOTHING)
+    this.elementAt = new Int32Array(span).fill(-1)
+    const pushStart = new Int32Array(span).fill(ABSENT)
     const cover = new Int32Array(span + 1)
     for (let i = 0; i < size; i++) {
       if (insertTo[i]! >= removeFrom[i]!) continue
-      this.at[insertTo[i]!] = i
-      begun[insertTo[i]!] = insertFrom[i]!
+      this.elementAt[insertTo[i]!] = i
+      pushStart[insertTo[i]!] = insertFrom[i]!
       cover[insertTo[i]!]!++
       cover[removeFrom[i]!]!--
     }
     for (let gap = 1; gap <= span; gap++) cover[gap]! += cover[gap - 1]!
-    this.begun = new RangeMinTree(begun)
+    this.pushStart = new RangeMinTree(pushStart)
     this.cover = new RangeMinTree(cover)
-    this.split(0, span)
+    this.queueRuns(0, span)
   }
 
   decide(): Suspects | undefined {
-    const bytes = this.begun.bytes * 2 + this.at.byteLength
+    const bytes = this.pushStart.bytes * 2 + this.elementAt.byteLength
     for (let steps = 0; this.runs.length > 0; steps++) {
       if (steps % 1024 === 0) this.poll(bytes)
       const to = this.runs.pop()!
       const from = this.runs.pop()!
-      const outermost = this.outermost(from, to)
-      if (outermost === undefined) return { elements: this.within(from, to), empties: [] }
-      const end = this.all.insertTo[outermost]!
-      this.begun.add(end, end + 1, NOTHING)
-      this.cover.add(end, this.all.removeFrom[outermost]!, -1)
-      this.split(from, to)
+      const bottom = this.findBottom(from, to)
+      if (bottom === undefined) return { elements: this.listElementsWithin(from, to), empties: [] }
+      const end = this.all.insertTo[bottom]!
+      this.pushStart.add(end, end + 1, ABSENT)
+      this.cover.add(end, this.all.removeFrom[bottom]!, -1)
+      this.queueRuns(from, to)
     }
     return undefined
   }
 
-  private split(from: number, to: number): void {
+  private queueRuns(from: number, to: number): void {
     for (let start = from; start < to; ) {
       const free = this.cover.firstBelow(start, to, 1)
       const end = free < 0 ? to : free
@@ -79,21 +79,21 @@ class StackDecision {
     }
   }
 
-  /** Finds an element that can be at the bottom of the stack for the whole run. */
-  private outermost(from: number, to: number): number | undefined {
-    let rank = this.begun.firstBelow(from, to, from)
-    for (; rank >= 0; rank = this.begun.firstBelow(rank + 1, to, from)) {
-      const element = this.at[rank]!
+  /** Finds an element that can be at the bottom of the stack throughout the interval. */
+  private findBottom(from: number, to: number): number | undefined {
+    let rank = this.pushStart.firstBelow(from, to, from)
+    for (; rank >= 0; rank = this.pushStart.firstBelow(rank + 1, to, from)) {
+      const element = this.elementAt[rank]!
       if (this.all.removeTo[element]! > to) return element
     }
     return undefined
   }
 
-  private within(from: number, to: number): number[] {
+  private listElementsWithin(from: number, to: number): number[] {
     const elements: number[] = []
-    let rank = this.begun.firstBelow(from, to, NOTHING)
-    for (; rank >= 0; rank = this.begun.firstBelow(rank + 1, to, NOTHING))
-      elements.push(this.at[rank]!)
+    let rank = this.pushStart.firstBelow(from, to, ABSENT)
+    for (; rank >= 0; rank = this.pushStart.firstBelow(rank + 1, to, ABSENT))
+      elements.push(this.elementAt[rank]!)
     return elements
   }
 }

@@ -8,9 +8,9 @@ import { type Model, type Part, show } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { OperationFormatter } from '../operation-formatter.ts'
 
-const MOST_SHOWN = 4
+const MAX_INSERTS_SHOWN = 4
 
-/** Undefined if the violation involves removals of unknown outcome. */
+/** Returns the anomaly type and summary of a minimized violation. Undefined if it involves removals of unknown outcome. */
 export const describeCollectionViolation = (
   history: History,
   proof: Part<CollectionOp>,
@@ -27,14 +27,14 @@ class CollectionFormatter extends OperationFormatter<unknown, CollectionOp> {
       this.proof.ops.flatMap((op, number) => (op.f === f ? [number] : []))
     const [removes, inserts, empties] = [numbers('remove'), numbers('insert'), numbers('empty')]
     const removed = new Set(removes.map((one) => this.value(one)))
-    if (empties.length === 1) return ['not-empty', this.notEmpty(empties[0]!, inserts)]
+    if (empties.length === 1) return ['not-empty', this.describeNotEmpty(empties[0]!, inserts)]
     if (removes.length === 2 && removed.size === 1)
-      return ['duplicated', this.duplicated(removes, inserts)]
+      return ['duplicated', this.describeDuplicated(removes, inserts)]
     if (removes.length === 1 && inserts.every((one) => removed.has(this.value(one))))
-      return ['unexpected', this.unexpected(removes[0]!, inserts)]
+      return ['unexpected', this.describeUnexpected(removes[0]!, inserts)]
     return [
       'out-of-order',
-      inserts.length === 2 ? this.overtaken(inserts, removes) : this.describeAll(),
+      inserts.length === 2 ? this.describeOvertaken(inserts, removes) : this.describeAll(),
     ]
   }
 
@@ -43,46 +43,46 @@ class CollectionFormatter extends OperationFormatter<unknown, CollectionOp> {
     return 'value' in op ? show(op.value) : ''
   }
 
-  private unexpected(remove: number, inserts: readonly number[]): string {
-    const later = inserts.map((insert) => `: ${this.doesDuring(insert)}`).join()
+  private describeUnexpected(remove: number, inserts: readonly number[]): string {
+    const later = inserts.map((insert) => `: ${this.describeWithTimes(insert)}`).join()
     const value = this.value(remove)
     const failed = this.describeFailedAttempt(
       remove,
       (op) => op.f === 'insert' && show(op.value) === value,
     )
-    return `${this.doesDuring(remove)}, although ${value} had not been put in by then${later}${failed}`
+    return `${this.describeWithTimes(remove)}, although ${value} had not been put in by then${later}${failed}`
   }
 
-  private duplicated(removes: readonly number[], inserts: readonly number[]): string {
+  private describeDuplicated(removes: readonly number[], inserts: readonly number[]): string {
     const [first, second] = removes as [number, number]
-    const origin = inserts.map((insert) => this.doesDuring(insert)).join()
+    const origin = inserts.map((insert) => this.describeWithTimes(insert)).join()
     const once = origin === '' ? '' : `, although it went in only once: ${origin}`
-    return `${this.doesDuring(second)}, and ${this.does(first)} as well, ${this.during(first)}${once}`
+    return `${this.describeWithTimes(second)}, and ${this.describeAction(first)} as well, ${this.describeInterval(first)}${once}`
   }
 
-  private notEmpty(empty: number, inserts: readonly number[]): string {
-    const shown = inserts.slice(0, MOST_SHOWN).map((insert) => {
-      const remove = this.removeOf(insert)
+  private describeNotEmpty(empty: number, inserts: readonly number[]): string {
+    const shown = inserts.slice(0, MAX_INSERTS_SHOWN).map((insert) => {
+      const remove = this.findRemoval(insert)
       const until =
         remove === undefined
           ? 'and had not come out by then'
-          : `and came out ${this.during(remove)} at the earliest`
+          : `and came out ${this.describeInterval(remove)} at the earliest`
       return `${this.value(insert)} had gone in by ${this.moment(this.proof.end[insert]!)} ${until}`
     })
     const more = inserts.length > shown.length ? `; and ${inserts.length - shown.length} more` : ''
-    return `${this.doesDuring(empty)}, although ${shown.join('; ')}${more}`
+    return `${this.describeWithTimes(empty)}, although ${shown.join('; ')}${more}`
   }
 
-  private overtaken(inserts: readonly number[], removes: readonly number[]): string {
-    const told = removes.map((remove) => this.doesDuring(remove))
-    const still = inserts
-      .filter((insert) => this.removeOf(insert) === undefined)
+  private describeOvertaken(inserts: readonly number[], removes: readonly number[]): string {
+    const removals = removes.map((remove) => this.describeWithTimes(remove))
+    const stillPresent = inserts
+      .filter((insert) => this.findRemoval(insert) === undefined)
       .map((insert) => `${this.value(insert)} had not come out by then`)
-    const went = inserts.map((insert) => this.doesDuring(insert)).join(' and ')
-    return `${[...told, ...still].join('; ')}; although ${went}`
+    const insertions = inserts.map((insert) => this.describeWithTimes(insert)).join(' and ')
+    return `${[...removals, ...stillPresent].join('; ')}; although ${insertions}`
   }
 
-  private removeOf(insert: number): number | undefined {
+  private findRemoval(insert: number): number | undefined {
     const value = this.value(insert)
     const at = this.proof.ops.findIndex(
       (op, number) => op.f === 'remove' && this.value(number) === value,

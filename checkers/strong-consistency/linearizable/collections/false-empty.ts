@@ -6,14 +6,14 @@
  */
 import { certainFrom, certainTo, type Lifetimes, type Suspects } from './lifetimes.ts'
 
-/** Returns the first such removal and the elements that cover its interval. O(n). */
+/** Finds the first removal that wrongly reported an empty collection, and the elements that were present while it ran. O(n). */
 export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
   if (all.empties.length === 0) return undefined
-  const { longest, held } = findCoverage(all)
+  const { longest, nextEmpty } = findCoverage(all)
   for (let d = 0; d < all.empties.length; d++) {
     const from = all.emptyFrom[d]!
     const to = all.emptyTo[d]!
-    if (held[from]! < to) continue
+    if (nextEmpty[from]! < to) continue
     const elements: number[] = []
     for (let gap = from; gap < to; gap = certainTo(all, longest[gap]!)) elements.push(longest[gap]!)
     return { elements, empties: [d] }
@@ -22,10 +22,10 @@ export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
 }
 
 /**
- * For each gap, `longest` is the certainly present element that stays longest (or -1), and `held` is the first gap from
- * there on in which no element is certainly present.
+ * Computes two arrays over the gaps between events. `longest` is the certainly present element that stays longest, or -1.
+ * `nextEmpty` is the first gap from here on in which the collection may be empty.
  */
-const findCoverage = (all: Lifetimes): { longest: Int32Array; held: Int32Array } => {
+const findCoverage = (all: Lifetimes): { longest: Int32Array; nextEmpty: Int32Array } => {
   const { size, span } = all
   const longest = new Int32Array(span + 1).fill(-1)
   for (let i = 0; i < size; i++) {
@@ -38,8 +38,9 @@ const findCoverage = (all: Lifetimes): { longest: Int32Array; held: Int32Array }
     if (begun >= 0 && (best < 0 || certainTo(all, begun) > certainTo(all, best))) best = begun
     longest[gap] = best >= 0 && certainTo(all, best) > gap ? best : -1
   }
-  const held = new Int32Array(span + 1)
-  held[span] = span
-  for (let gap = span - 1; gap >= 0; gap--) held[gap] = longest[gap]! < 0 ? gap : held[gap + 1]!
-  return { longest, held }
+  const nextEmpty = new Int32Array(span + 1)
+  nextEmpty[span] = span
+  for (let gap = span - 1; gap >= 0; gap--)
+    nextEmpty[gap] = longest[gap]! < 0 ? gap : nextEmpty[gap + 1]!
+  return { longest, nextEmpty }
 }

@@ -11,22 +11,23 @@ import type { Part, Primitive } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { NEVER } from '../../../shared/part.ts'
 
-/** In `remove`: no operation returned the element. */
+/** Marks an element that no operation removed, in `Lifetimes.remove`. */
 export const NO_OPERATION = -1
 
+/** When each element of a collection was inserted and removed. Times are ranks: events numbered in order. */
 export interface Lifetimes {
   /** Number of elements. Elements are numbered in the order in which their insertions were invoked. */
   readonly size: number
-  /** Number of events, and of gaps. */
+  /** The number of events, which is also the number of gaps after events. */
   readonly span: number
   readonly element: readonly Primitive[]
-  /** Numbers of the operations in the part. */
+  /** The operation numbers of each element's insertion and removal. */
   readonly insert: Int32Array
   readonly remove: Int32Array
   /** Ranks of the invocation and completion of the insertion; the latter is NEVER for an unknown outcome. */
   readonly insertFrom: Int32Array
   readonly insertTo: Int32Array
-  /** The same for the removal; `span` and NEVER if there is none. */
+  /** Ranks of the invocation and completion of the removal. They are `span` and NEVER if the element was not removed. */
   readonly removeFrom: Int32Array
   readonly removeTo: Int32Array
   /** The removals that found nothing, and the ranks of their events. */
@@ -37,7 +38,7 @@ export interface Lifetimes {
   readonly takes: Int32Array
 }
 
-/** A set of elements and empty removals that is not linearizable. */
+/** A set of elements and empty removals that together violate the model. */
 export interface Suspects {
   /** Element numbers in `Lifetimes`. */
   readonly elements: readonly number[]
@@ -45,12 +46,12 @@ export interface Suspects {
   readonly empties: readonly number[]
 }
 
-/** Operations that fail in any kind of collection: an element was removed twice, or before it was inserted. */
+/** Operations that are a violation in any kind of collection: an element was removed twice, or before it was inserted. */
 export interface Impossible {
   readonly impossible: readonly number[]
 }
 
-/** Undefined if an element was inserted twice. O(n). */
+/** Pairs each element's insertion with its removal. Returns undefined if an element was inserted twice. O(n). */
 export const computeLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible | undefined => {
   const pairs = pairOperations(part)
   if (pairs === undefined) return undefined
@@ -69,8 +70,8 @@ export const computeLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossib
 interface Pairs {
   readonly insertOf: readonly number[]
   readonly removeOf: readonly number[]
-  /** By operation: its element, or NO_OPERATION. */
-  readonly nameOf: Int32Array
+  /** The element number of each operation, or NO_OPERATION if it has no element. */
+  readonly elementOf: Int32Array
   /** Set if an element was removed twice: both removals and the element's insertion. */
   readonly twice: readonly number[] | undefined
 }
@@ -79,9 +80,9 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
   const names = new Map<Primitive, number>()
   const insertOf: number[] = []
   const removeOf: number[] = []
-  const nameOf = new Int32Array(part.ops.length).fill(NO_OPERATION)
+  const elementOf = new Int32Array(part.ops.length).fill(NO_OPERATION)
   let second = NO_OPERATION
-  for (let number = 0; number < nameOf.length; number++) {
+  for (let number = 0; number < elementOf.length; number++) {
     const op = part.ops[number]!
     if (!('value' in op)) continue
     const name = numberFor(names, op.value)
@@ -89,20 +90,20 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
       insertOf.push(NO_OPERATION)
       removeOf.push(NO_OPERATION)
     }
-    nameOf[number] = name
+    elementOf[number] = name
     if (op.f === 'insert') {
       if (insertOf[name] !== NO_OPERATION) return undefined
       insertOf[name] = number
     } else if (removeOf[name] === NO_OPERATION) removeOf[name] = number
     else if (second === NO_OPERATION) second = number
   }
-  const name = second === NO_OPERATION ? NO_OPERATION : nameOf[second]!
+  const name = second === NO_OPERATION ? NO_OPERATION : elementOf[second]!
   const all = [insertOf[name], removeOf[name], second].filter((op) => op !== undefined && op >= 0)
   const twice = name === NO_OPERATION ? undefined : (all as number[]).sort((a, b) => a - b)
-  return { insertOf, removeOf, nameOf, twice }
+  return { insertOf, removeOf, elementOf, twice }
 }
 
-const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lifetimes => {
+const fillColumns = (part: Part<CollectionOp>, { removeOf, elementOf }: Pairs): Lifetimes => {
   const { from, to, span } = rankEvents(part)
   const element: Primitive[] = []
   const empties: number[] = []
@@ -116,12 +117,12 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
     removeFrom: column(),
     removeTo: column(),
   }
-  for (let number = 0; number < nameOf.length; number++) {
+  for (let number = 0; number < elementOf.length; number++) {
     const op = part.ops[number]!
     if (op.f === 'empty') empties.push(number)
     if (op.f === 'take') takes.push(from[number]!)
     if (op.f !== 'insert') continue
-    const remove = removeOf[nameOf[number]!]!
+    const remove = removeOf[elementOf[number]!]!
     if (to[number] === NEVER && remove === NO_OPERATION) continue
     const i = element.length
     element.push(op.value)
@@ -160,11 +161,11 @@ export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
 }
 
 /**
- * An element is certainly present in gaps `certainFrom` … `certainTo`-1, which may be an empty range. It is present once its
- * insertion or its removal has completed, and stays until both have been invoked.
+ * Returns the rank from which element `i` is certainly in the collection: the first completion of its insertion or removal.
  */
 export const certainFrom = ({ insertTo, removeTo }: Lifetimes, i: number): number =>
   Math.min(insertTo[i]!, removeTo[i]!)
 
+/** Returns the rank until which element `i` is certainly in the collection: the last invocation of its insertion or removal. */
 export const certainTo = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)

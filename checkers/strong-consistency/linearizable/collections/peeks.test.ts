@@ -10,22 +10,25 @@ import { linearizable } from '../index.ts'
 
 const seed = 20261226
 
-/** Four clients use a correct collection that grows to hundreds of elements. One peek may return an element from the middle. */
+/**
+ * Builds a history of four clients on a correct collection that grows to hundreds of elements. With `hasWrongPeek`, one peek
+ * returns an element from the middle.
+ */
 const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boolean): History => {
   const events: EventInput[] = []
   const items: number[] = []
   const open = new Map<number, EventInput>()
   let wrong: number | undefined
-  const draws = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed })
-  draws.forEach((drawn, turn) => {
-    const process = drawn % 4
+  const randomNumbers = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed })
+  randomNumbers.forEach((random, turn) => {
+    const process = random % 4
     const completion = open.get(process)
     if (completion !== undefined) {
       events.push(completion)
       open.delete(process)
       return
     }
-    const f = drawn < (turn < 3000 ? 220 : 100) ? insert : drawn < 320 ? remove : 'peek'
+    const f = random < (turn < 3000 ? 220 : 100) ? insert : random < 320 ? remove : 'peek'
     const value = f === insert ? (turn * 7919) % 10007 : null
     let result = value ?? items[next(items)] ?? null
     if (f === insert) items.push(value!)
@@ -40,7 +43,7 @@ const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boo
   return History.from([...events, ...open.values()])
 }
 
-/** Ends a search that grows exponentially. */
+/** A memory limit that stops the search if it grows exponentially. */
 const limits: Limits = { exceeded: (bytes) => (bytes > 50e6 ? 'memory' : undefined) }
 
 describe.each(collectionKinds)('a $model.name with peeks', (kind) => {

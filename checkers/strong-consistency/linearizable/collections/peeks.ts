@@ -11,17 +11,18 @@ import type { CollectionKind } from './decide-ordered.ts'
 import { rankEvents } from './lifetimes.ts'
 import { SuffixMinTree } from './trees.ts'
 
-/** Operations are referred to by number; times are event ranks. */
+/** An element and the numbers of the operations on it. Times are event ranks. */
 interface Element {
   readonly value: Primitive
   readonly insert: number
   /** The peeks and the removal that returned this element. */
-  readonly sights: number[]
+  readonly observations: number[]
   remove: number | undefined
-  /** If the element was inserted, it stayed at least until this rank. */
+  /** The element is certainly still in the collection at this rank, if it was inserted at all. */
   until: number
 }
 
+/** Heuristics that speed up the search for a queue, stack or priority queue with peeks. */
 export class Peeks {
   private readonly from: Int32Array
   private readonly to: Int32Array
@@ -47,7 +48,7 @@ export class Peeks {
         this.elements.set(op.value, {
           value: op.value,
           insert,
-          sights: [],
+          observations: [],
           remove: undefined,
           until,
         })
@@ -56,12 +57,12 @@ export class Peeks {
     ops.forEach((op, number) => {
       const element = op.f === 'peek' || op.f === 'remove' ? this.elements.get(op.value) : undefined
       if (element === undefined) return
-      element.sights.push(number)
+      element.observations.push(number)
       if (op.f === 'remove') element.remove = number
       element.until = op.f === 'remove' ? from[number]! : element.until
     })
     for (const element of this.elements.values())
-      element.until = Math.max(element.until, from[element.sights.at(-1) ?? -1] ?? 0)
+      element.until = Math.max(element.until, from[element.observations.at(-1) ?? -1] ?? 0)
   }
 
   /**
@@ -70,37 +71,42 @@ export class Peeks {
    */
   findSuspects(): readonly number[] | undefined {
     const { from, to, span } = this
-    const ranked = [...this.elements.values()].sort((a, b) => this.rankOf(a) - this.rankOf(b))
+    const ranked = [...this.elements.values()].sort(
+      (a, b) => this.removalPriority(a) - this.removalPriority(b),
+    )
     const arrivals = [...ranked.keys()].sort(
-      (a, b) => this.since(ranked[a]!) - this.since(ranked[b]!),
+      (a, b) => this.insertedBy(ranked[a]!) - this.insertedBy(ranked[b]!),
     )
     const present = new SuffixMinTree(span + 1, NEVER)
     let arrived = 0
-    for (const [sight, op] of this.part.ops.entries()) {
+    for (const [observation, op] of this.part.ops.entries()) {
       if (op.f === 'insert' || op.f === 'take') continue
       for (; arrived < arrivals.length; arrived++) {
         const rank = arrivals[arrived]!
-        if (this.since(ranked[rank]!) > from[sight]!) break
+        if (this.insertedBy(ranked[rank]!) > from[observation]!) break
         present.put(ranked[rank]!.until, rank)
       }
-      const next = ranked[present.from(to[sight]!)]
+      const next = ranked[present.from(to[observation]!)]
       if (op.f === 'empty') {
-        if (next !== undefined) return this.withOperationsOf(sight, [next])
+        if (next !== undefined) return this.withOperationsOf(observation, [next])
         continue
       }
       const own = this.elements.get(op.value)
-      if (own === undefined) return [sight]
+      if (own === undefined) return [observation]
       const isAbsent =
-        to[sight]! < from[own.insert]! || (to[own.remove ?? -1] ?? NEVER) < from[sight]!
-      if (isAbsent) return this.withOperationsOf(sight, [own])
-      if (next !== undefined && this.hides(next, own))
-        return this.withOperationsOf(sight, [own, next])
+        to[observation]! < from[own.insert]! || (to[own.remove ?? -1] ?? NEVER) < from[observation]!
+      if (isAbsent) return this.withOperationsOf(observation, [own])
+      if (next !== undefined && this.isAheadOf(next, own))
+        return this.withOperationsOf(observation, [own, next])
     }
     return undefined
   }
 
-  /** Wraps the model so that it rejects an insertion if a later peek or removal rules out its order after a recent insertion. */
-  guide<S>(model: Model<S, CollectionOp>): Model<Guided<S>, CollectionOp> {
+  /**
+   * Wraps the model to prune the search. The wrapper rejects an insertion if a later peek or removal shows that it cannot
+   * follow one of the recent insertions.
+   */
+  guide<S>(model: Model<S, CollectionOp>): Model<GuidedState<S>, CollectionOp> {
     const { name, summary, operation, pure, opKey, explains, describe } = model
     return {
       name,
@@ -119,53 +125,56 @@ export class Peeks {
         const newer = this.elements.get(op.value)!
         const { recent } = before
         if (recent.some((older) => this.cannotFollow(older, newer))) return undefined
-        return { state, recent: [...recent.slice(-RECENT), newer] }
+        return { state, recent: [...recent.slice(-RECENT_INSERTIONS), newer] }
       },
     }
   }
 
   /** Returns a rank by which the element was certainly inserted. */
-  private since({ insert, sights }: Element): number {
-    return Math.min(this.to[insert]!, this.to[sights[0] ?? -1] ?? NEVER)
+  private insertedBy({ insert, observations }: Element): number {
+    return Math.min(this.to[insert]!, this.to[observations[0] ?? -1] ?? NEVER)
   }
 
-  /** Sort key: the lower the key, the more other elements this element is certain to come out before. */
-  private rankOf(element: Element): number {
+  /** Returns a sort key that approximates removal order: an element with a lower key comes out before more other elements. */
+  private removalPriority(element: Element): number {
     if (this.kind === 'priority-queue') return element.value as number
-    return this.kind === 'queue' ? this.since(element) : -this.from[element.insert]!
+    return this.kind === 'queue' ? this.insertedBy(element) : -this.from[element.insert]!
   }
 
-  /** Whether one element certainly comes out before the other, if both are there. */
-  private hides(one: Element, other: Element): boolean {
-    if (this.kind === 'priority-queue') return this.rankOf(one) < this.rankOf(other)
+  /** Whether `one` must be removed before `other` when both are in the collection. */
+  private isAheadOf(one: Element, other: Element): boolean {
+    if (this.kind === 'priority-queue')
+      return this.removalPriority(one) < this.removalPriority(other)
     const [older, newer] = this.kind === 'queue' ? [one, other] : [other, one]
-    return this.since(older) < this.from[newer.insert]!
+    return this.insertedBy(older) < this.from[newer.insert]!
   }
 
-  /** Whether inserting `older` before `newer` would make a peek or removal return one while the other is ahead of it. */
+  /** Whether `newer` cannot have been inserted after `older`, because a peek or removal would then return the wrong element. */
   private cannotFollow(older: Element, newer: Element): boolean {
     const { from, to, kind } = this
-    if (kind === 'queue') return newer.sights.some((sight) => to[sight]! < older.until)
-    const since = this.since(newer)
-    const isHidden = (sight: number): boolean => from[sight]! > since && to[sight]! < newer.until
-    return kind === 'stack' && older.sights.some(isHidden)
+    if (kind === 'queue')
+      return newer.observations.some((observation) => to[observation]! < older.until)
+    const since = this.insertedBy(newer)
+    const isHidden = (observation: number): boolean =>
+      from[observation]! > since && to[observation]! < newer.until
+    return kind === 'stack' && older.observations.some(isHidden)
   }
 
-  private withOperationsOf(sight: number, elements: readonly Element[]): readonly number[] {
-    const own = elements.flatMap(({ insert, remove, sights }) => [
+  private withOperationsOf(observation: number, elements: readonly Element[]): readonly number[] {
+    const own = elements.flatMap(({ insert, remove, observations }) => [
       insert,
       remove ?? insert,
-      sights[0] ?? insert,
-      sights.at(-1) ?? insert,
+      observations[0] ?? insert,
+      observations.at(-1) ?? insert,
     ])
-    return [...new Set([sight, ...own, ...this.takes])].sort((a, b) => a - b)
+    return [...new Set([observation, ...own, ...this.takes])].sort((a, b) => a - b)
   }
 }
 
 /** How many earlier insertions the search compares a new one with. */
-const RECENT = 24
+const RECENT_INSERTIONS = 24
 
-interface Guided<S> {
+interface GuidedState<S> {
   readonly state: S
   /** The most recent insertions, which the search may have ordered wrongly against overlapping insertions. */
   readonly recent: readonly Element[]

@@ -16,13 +16,13 @@ import type { Part, Primitive } from '../../../core/model.ts'
 import type { SetOp } from '../../../models/set.ts'
 import { NEVER, splitByGroup } from '../../../shared/part.ts'
 
-/** Either operations that no order can explain, or the parts that are still undecided. */
+/** Either the operations of a violation, or the groups of operations that still need the search. */
 export type SetDecision<O> =
   | { readonly impossible: readonly number[] }
   | { readonly undecided: readonly Part<O>[] }
 
-const NOBODY = -1
-/** In `add`: the element is left to the search. */
+const NO_OPERATION = -1
+/** Marks an element in the `add` column as left to the general search. */
 const UNDECIDED = -2
 
 export const decideElements = (part: Part<SetOp>): SetDecision<SetOp> => {
@@ -34,13 +34,13 @@ export const decideElements = (part: Part<SetOp>): SetDecision<SetOp> => {
     group[number] = element
   })
   const all = new SetElements(part, group, numbers.size)
-  const impossible = all.seenTooEarlyOrLate() ?? all.missed()
+  const impossible = all.findSeenTooEarlyOrLate() ?? all.findMissed()
   return impossible === undefined
     ? { undecided: all.undecided() }
     : { impossible: [...new Set(impossible)].sort((a, b) => a - b) }
 }
 
-/** Operation numbers, in columns indexed by element. */
+/** The add, the remove and the observations of each set element, as operation numbers. */
 class SetElements {
   private readonly add: Int32Array
   private readonly remove: Int32Array
@@ -53,78 +53,78 @@ class SetElements {
     private readonly group: Int32Array,
     private readonly size: number,
   ) {
-    const column = (): Int32Array => new Int32Array(size).fill(NOBODY)
+    const column = (): Int32Array => new Int32Array(size).fill(NO_OPERATION)
     this.add = column()
     this.remove = column()
     this.first = column()
     this.last = column()
     part.ops.forEach((op, number) => {
-      this.note(op, number, group[number]!)
+      this.recordOperation(op, number, group[number]!)
     })
-    for (let x = 0; x < size; x++) this.settleRemoval(x)
+    for (let member = 0; member < size; member++) this.settleRemoval(member)
   }
 
-  private note(op: SetOp, number: number, x: number): void {
+  private recordOperation(op: SetOp, number: number, member: number): void {
     const { end } = this.part
-    if (op.f === 'add') this.add[x] = this.add[x] === NOBODY ? number : UNDECIDED
+    if (op.f === 'add') this.add[member] = this.add[member] === NO_OPERATION ? number : UNDECIDED
     const removes = op.f === 'remove'
-    if (removes && this.remove[x] !== NOBODY) this.add[x] = UNDECIDED
-    if (removes) this.remove[x] = number
+    if (removes && this.remove[member] !== NO_OPERATION) this.add[member] = UNDECIDED
+    if (removes) this.remove[member] = number
     if (!(op.f === 'contains' && op.answer) && !(removes && op.present)) return
-    const first = this.first[x]!
-    if (first === NOBODY || end[number]! < end[first]!) this.first[x] = number
+    const first = this.first[member]!
+    if (first === NO_OPERATION || end[number]! < end[first]!) this.first[member] = number
     // Operations are numbered in the order of their invocations.
-    if (!removes) this.last[x] = number
+    if (!removes) this.last[member] = number
   }
 
-  private settleRemoval(x: number): void {
+  private settleRemoval(member: number): void {
     const { ops, start, end } = this.part
-    const add = this.add[x]!
-    const remove = this.remove[x]!
-    if (add === UNDECIDED || remove === NOBODY) return
+    const add = this.add[member]!
+    const remove = this.remove[member]!
+    if (add === UNDECIDED || remove === NO_OPERATION) return
     const op = ops[remove] as Extract<SetOp, { f: 'remove' }>
     if (op.present || end[remove] === NEVER) return
-    if (add === NOBODY || end[remove]! < start[add]!) this.remove[x] = NOBODY
-    else if (start[remove]! < end[add]!) this.add[x] = UNDECIDED
+    if (add === NO_OPERATION || end[remove]! < start[add]!) this.remove[member] = NO_OPERATION
+    else if (start[remove]! < end[add]!) this.add[member] = UNDECIDED
   }
 
   /** Finds an element that was seen before its add began, or after its removal completed. */
-  seenTooEarlyOrLate(): readonly number[] | undefined {
+  findSeenTooEarlyOrLate(): readonly number[] | undefined {
     const { start, end } = this.part
-    for (let x = 0; x < this.size; x++) {
+    for (let member = 0; member < this.size; member++) {
       const [add, remove, first, last] = [
-        this.add[x]!,
-        this.remove[x]!,
-        this.first[x]!,
-        this.last[x]!,
+        this.add[member]!,
+        this.remove[member]!,
+        this.first[member]!,
+        this.last[member]!,
       ]
-      if (add === UNDECIDED || first === NOBODY) continue
-      if (add === NOBODY) return [first]
+      if (add === UNDECIDED || first === NO_OPERATION) continue
+      if (add === NO_OPERATION) return [first]
       if (end[first]! < start[add]!) return [add, first]
-      if (remove !== NOBODY && last !== NOBODY && end[remove]! < start[last]!)
+      if (remove !== NO_OPERATION && last !== NO_OPERATION && end[remove]! < start[last]!)
         return [add, remove, last]
     }
     return undefined
   }
 
   /** Finds an operation that missed an element that was present throughout the operation. */
-  missed(): readonly number[] | undefined {
+  findMissed(): readonly number[] | undefined {
     const { ops, start, end } = this.part
     for (let number = 0; number < ops.length; number++) {
       const op = ops[number]!
-      const x = this.group[number]!
-      const add = this.add[x]!
+      const member = this.group[number]!
+      const add = this.add[member]!
       if (op.f !== 'contains' || op.answer || add < 0) continue
-      const [remove, first, last] = [this.remove[x]!, this.first[x]!, this.last[x]!]
-      // The add may not have happened.
-      if (end[add] === NEVER && first === NOBODY) continue
-      const seen = first !== NOBODY && end[first]! < end[add]! ? first : add
+      const [remove, first, last] = [this.remove[member]!, this.first[member]!, this.last[member]!]
+      // An indeterminate add that nobody observed may never have taken effect.
+      if (end[add] === NEVER && first === NO_OPERATION) continue
+      const seen = first !== NO_OPERATION && end[first]! < end[add]! ? first : add
       if (start[number]! < end[seen]!) continue
-      if (remove === NOBODY) return [add, seen, number]
-      const still = [remove, last, add].reduce((latest, one) =>
-        one !== NOBODY && start[one]! > start[latest]! ? one : latest,
+      if (remove === NO_OPERATION) return [add, seen, number]
+      const lastPresent = [remove, last, add].reduce((latest, one) =>
+        one !== NO_OPERATION && start[one]! > start[latest]! ? one : latest,
       )
-      if (end[number]! < start[still]!) return [add, seen, number, remove, still]
+      if (end[number]! < start[lastPresent]!) return [add, seen, number, remove, lastPresent]
     }
     return undefined
   }
@@ -132,7 +132,7 @@ class SetElements {
   undecided(): readonly Part<SetOp>[] {
     const { part, group, add } = this
     if (!add.includes(UNDECIDED)) return []
-    const left = group.map((x) => (add[x] === UNDECIDED ? x : NOBODY))
-    return splitByGroup(part, left, NOBODY)
+    const left = group.map((member) => (add[member] === UNDECIDED ? member : NO_OPERATION))
+    return splitByGroup(part, left, NO_OPERATION)
   }
 }

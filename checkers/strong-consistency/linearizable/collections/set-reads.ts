@@ -28,7 +28,7 @@ export const decideGrowOnlySet = (part: Part<SetOp>): SetDecision<SetOp> => {
     else return { undecided: [part] }
   }
   const layers = new ReadLayers(part, adds, reads)
-  const impossible = layers.build() ?? layers.contradiction()
+  const impossible = layers.build() ?? layers.findRealTimeViolation()
   if (impossible === undefined) return { undecided: [] }
   return { impossible: layers.withAdds(impossible) }
 }
@@ -44,11 +44,11 @@ class ReadLayers {
     private readonly reads: readonly number[],
   ) {}
 
-  /** Returns reads that contradict each other, if there are any. */
+  /** Sorts the operations into layers by the size of the reads. Returns reads that contradict each other, if there are any. */
   build(): readonly number[] | undefined {
     const bySize = this.reads.toSorted((a, b) => this.seen(a).size - this.seen(b).size)
     for (const read of bySize) {
-      const wrong = this.put(read)
+      const wrong = this.addRead(read)
       if (wrong !== undefined) return wrong
     }
     const unread = [...this.adds]
@@ -58,7 +58,7 @@ class ReadLayers {
     return undefined
   }
 
-  private put(read: number): readonly number[] | undefined {
+  private addRead(read: number): readonly number[] | undefined {
     const seen = this.seen(read)
     const before = this.readOf.at(-1)
     const size = before === undefined ? -1 : this.seen(before).size
@@ -81,7 +81,7 @@ class ReadLayers {
   }
 
   /** Finds an operation that completed before an operation of an earlier layer was invoked. */
-  contradiction(): readonly number[] | undefined {
+  findRealTimeViolation(): readonly number[] | undefined {
     const { start, end, ops } = this.part
     let latest = -1
     for (const [at, layer] of this.layers.entries()) {

@@ -1,4 +1,4 @@
-/** The fast algorithms for sets, and the split into independent objects, agree with brute force. */
+/** Tests that the fast algorithms for sets, and the split into independent objects, agree with brute force. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
@@ -22,7 +22,7 @@ const seed = 20261121
 const numRuns = propertyRuns(1500)
 
 /** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
-const settled = (
+const decideAndSearch = (
   history: History,
   model: Model,
 ): { valid: boolean; left: number; ops: number[] } => {
@@ -43,7 +43,7 @@ const settled = (
   return { valid, left, ops }
 }
 
-/** Elements are rarely added twice, so most are decided without a search. */
+/** A set workload that rarely adds an element twice, so that most elements are decided without a search. */
 const elementwise: Subject<readonly number[]> = {
   ...(collectionSubjects.find(({ model }) => model.name === 'set') as Subject<readonly number[]>),
   call: fc.record({
@@ -67,7 +67,7 @@ const growing: Subject<readonly number[]> = {
 }
 
 /** Leaves out an element of some reads, so that they disagree about which element came first. */
-const forgetful = (history: History, picks: readonly number[]): History =>
+const omitFromReads = (history: History, picks: readonly number[]): History =>
   History.from(
     [...history].map((event, at): EventInput => {
       const pick = picks[at % picks.length]!
@@ -76,28 +76,31 @@ const forgetful = (history: History, picks: readonly number[]): History =>
     }),
   )
 
-const cases: Record<string, { histories: fc.Arbitrary<History>; most: number }> = {
-  'a set of which elements are asked': { histories: randomHistories(elementwise, 8), most: 0.9 },
-  'a set of which wholes are read': {
+const cases: Record<string, { histories: fc.Arbitrary<History>; maxUndecided: number }> = {
+  'sets with add, remove and contains': {
+    histories: randomHistories(elementwise, 8),
+    maxUndecided: 0.9,
+  },
+  'grow-only sets with reads of the whole set': {
     histories: fc
       .tuple(randomHistories(growing, 8), fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }))
-      .map(([history, picks]) => forgetful(history, picks)),
-    most: 0.4,
+      .map(([history, picks]) => omitFromReads(history, picks)),
+    maxUndecided: 0.4,
   },
-  'a set of which both is asked': {
+  'sets with both contains and reads of the whole set': {
     histories: randomHistories(collectionSubjects.find(({ model }) => model.name === 'set')!, 7),
-    most: 1.5,
+    maxUndecided: 1.5,
   },
 }
 
 describe('decidePart agrees with brute force on', () => {
-  for (const [name, { histories, most }] of Object.entries(cases))
+  for (const [name, { histories, maxUndecided }] of Object.entries(cases))
     test(name, () => {
       const seen = { true: 0, false: 0, left: 0, atOnce: 0 }
       fc.assert(
         fc.property(histories, (history) => {
           const linear = bruteForce(history, set)
-          const { valid, left, ops } = settled(history, set)
+          const { valid, left, ops } = decideAndSearch(history, set)
           seen[`${linear}`]++
           seen.left += left
           expect(valid).toBe(linear)
@@ -109,20 +112,20 @@ describe('decidePart agrees with brute force on', () => {
       )
       if (process.env.SCHISM_RUNS) console.log(name, seen)
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
-      expect(seen.left / numRuns).toBeLessThan(most)
+      expect(seen.left / numRuns).toBeLessThan(maxUndecided)
     })
 
   test('multi-register histories, which it splits into independent registers', () => {
     const subject = collectionSubjects.find(({ model }) => model.name === 'multi-register')!
-    let parted = 0
+    let splitCount = 0
     fc.assert(
       fc.property(randomHistories(subject, 6), (history) => {
-        const { valid, left } = settled(history, multiRegister)
-        if (left > splitIntoParts(history, multiRegister).length) parted++
+        const { valid, left } = decideAndSearch(history, multiRegister)
+        if (left > splitIntoParts(history, multiRegister).length) splitCount++
         expect(valid).toBe(bruteForce(history, multiRegister))
       }),
       { numRuns, seed },
     )
-    expect(parted).toBeGreaterThan(numRuns / 20)
+    expect(splitCount).toBeGreaterThan(numRuns / 20)
   })
 })

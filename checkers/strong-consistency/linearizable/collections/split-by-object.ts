@@ -7,29 +7,29 @@ import { findRoot, numberFor } from '../../../core/maps.ts'
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import { splitByGroup } from '../../../shared/part.ts'
 
-/** Returns the independent parts, ordered by their first operation. O(n α(n)). */
+/** Splits the operations into groups that access disjoint objects, ordered by their first operation. O(n α(n)). */
 export const splitByObject = <S, O>(part: Part<O>, model: Model<S, O>): readonly Part<O>[] => {
   if (model.touches === undefined) return [part]
-  const ties = new TiedObjects()
+  const objects = new ObjectUnionFind()
   const object = new Int32Array(part.ops.length)
   for (let number = 0; number < object.length; number++) {
     const touched = model.touches(part.ops[number]!)
     if (touched === undefined) return [part]
-    object[number] = ties.tie(touched)
+    object[number] = objects.union(touched)
   }
   return splitByGroup(
     part,
-    object.map((one) => ties.root(one)),
+    object.map((one) => objects.root(one)),
   )
 }
 
 /** Union-find over objects: two objects are merged when one operation accesses both. */
-class TiedObjects {
+class ObjectUnionFind {
   private readonly numbers = new Map<Primitive | symbol, number>()
   private readonly parent: number[] = []
 
   /** Merges the objects and returns one of them. An operation that accesses no object gets a new object of its own. */
-  tie(names: readonly Primitive[]): number {
+  union(names: readonly Primitive[]): number {
     let first: number | undefined
     for (const name of names) {
       const object = this.number(name)
