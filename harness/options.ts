@@ -1,9 +1,9 @@
 /** Parses option strings into the values that plug-ins receive, and validates the option declarations of plug-ins. */
 import {
   type DeclaredValues,
-  describeExpected,
+  describeValidValues,
   formatOption,
-  isAllowed,
+  isValidOptionValue,
   type OptionDeclaration,
   type OptionDeclarations,
   parseOption,
@@ -115,8 +115,8 @@ const findWrongField = (fields: Readonly<Record<string, unknown>>): WrongField |
 const findWrongValue = (declaration: OptionDeclaration): WrongField | undefined => {
   const expected = describeValues(declaration)
   const { drawn } = declaration
-  if (!isAllowed(declaration, declaration.default)) return ['default', expected]
-  if (drawn === undefined || isListOf(drawn, (value) => isAllowed(declaration, value)))
+  if (!isValidOptionValue(declaration, declaration.default)) return ['default', expected]
+  if (drawn === undefined || isListOf(drawn, (value) => isValidOptionValue(declaration, value)))
     return undefined
   return ['drawn', `a list in which each value is ${expected}`]
 }
@@ -124,9 +124,10 @@ const findWrongValue = (declaration: OptionDeclaration): WrongField | undefined 
 /** Describes the allowed values. Declarations hold parsed values, which for some types differ from what a user types. */
 const describeValues = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'flag') return 'true or false'
-  if (declaration.type === 'duration') return describeExpected({ ...declaration, type: 'number' })
-  if (declaration.type !== 'size') return describeExpected(declaration)
-  return describeExpected({ ...declaration, type: 'integer', unit: 'bytes' })
+  if (declaration.type === 'duration')
+    return describeValidValues({ ...declaration, type: 'number' })
+  if (declaration.type !== 'size') return describeValidValues(declaration)
+  return describeValidValues({ ...declaration, type: 'integer', unit: 'bytes' })
 }
 
 const isListOf = (list: unknown, isItem: (item: unknown) => boolean): boolean =>

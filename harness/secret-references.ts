@@ -2,7 +2,7 @@
  * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat commands
  * store only the name, and the process that executes the run reads the value from its own environment.
  */
-import { ownValue } from '../checkers/core/maps.ts'
+import { getOwnValue } from '../checkers/core/maps.ts'
 import { UsageError } from './errors.ts'
 import {
   addPasswordsIn,
@@ -75,7 +75,7 @@ export const explainVariable = (name: string): string =>
 
 /** The value of a variable that a run needs. @throws UsageError if it is not set */
 export const requireVariable = (name: string): string => {
-  const value = ownValue(process.env, name)
+  const value = getOwnValue(process.env, name)
   if (value !== undefined) return value
   throw new UsageError(
     `${explainVariable(name)} is not set: the run needs it, and schism does not store values that may be secret`,

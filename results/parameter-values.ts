@@ -1,7 +1,7 @@
 /** The schema of a run's parameters in files. Separate from the parameter table, so that the CLI starts without loading zod. */
 import { z } from 'zod'
 import {
-  describeExpected,
+  describeValidValues,
   type OptionDeclaration,
   type OptionValue,
 } from '../checkers/core/options.ts'
@@ -19,7 +19,7 @@ type Stored<D extends OptionDeclaration> = D extends { readonly default: unknown
   : z.ZodExactOptional<z.ZodType<OptionValue<D>, OptionValue<D>>>
 
 const makeSchema = (declaration: OptionDeclaration): z.ZodType => {
-  const error = `expected ${describeExpected(declaration)}`
+  const error = `expected ${describeValidValues(declaration)}`
   if (declaration.type === 'choice') return z.enum(declaration.choices, { error })
   if (declaration.type === 'text') return z.string({ error }).min(1, { error })
   if (declaration.type === 'flag') return z.boolean()

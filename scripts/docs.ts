@@ -8,7 +8,7 @@ import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import {
   describeDefault,
-  describeExpected,
+  describeValidValues,
   type OptionDeclaration,
   type OptionDeclarations,
 } from '../checkers/core/options.ts'
@@ -75,7 +75,7 @@ const describePlugIns = (catalog: Catalog): string => {
 const describeOption = (name: string, option: OptionDeclaration): readonly string[] => [
   `\`${name}\``,
   option.summary,
-  describeExpected(option),
+  describeValidValues(option),
   describeDefault(option) ?? '',
 ]
 

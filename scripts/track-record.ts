@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { describeDefault, describeExpected } from '../checkers/core/options.ts'
+import { describeDefault, describeValidValues } from '../checkers/core/options.ts'
 import type { Catalog } from '../harness/catalog.ts'
 import { defaultsOf } from '../harness/define.ts'
 import type { Claim, System } from '../harness/plugin/system.ts'
@@ -128,7 +128,7 @@ const describeReference = (
     .filter(([option]) => option !== 'bug')
     .map(
       ([option, declared]) =>
-        `- \`--option ${option}=\`: ${declared.summary}. Values: ${describeExpected(declared)}. ` +
+        `- \`--option ${option}=\`: ${declared.summary}. Values: ${describeValidValues(declared)}. ` +
         `Default: \`${describeDefault(declared)}\`.`,
     )
   return [

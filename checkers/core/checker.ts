@@ -134,7 +134,7 @@ export interface InitialValues {
 }
 
 /** The options of a transaction checker, other than the isolation level. */
-export interface IsolationChoice extends InitialValues {
+export interface IsolationOptions extends InitialValues {
   /** Anomaly types that do not count as violations. */
   readonly tolerate?: readonly string[]
 }
@@ -142,8 +142,8 @@ export interface IsolationChoice extends InitialValues {
 /** Declares a checker's options and builds the checker from their values. */
 export interface Configurable {
   readonly options: OptionDeclarations
-  /** Whether `configure` accepts initial values. */
-  readonly begins: boolean
+  /** Whether `configure` uses its `initial` argument. If not, the command line rejects initial values. */
+  readonly acceptsInitialValues: boolean
   /**
    * Builds the checker with these option values.
    * @throws NotInModel if an initial value is invalid for the data type
@@ -182,11 +182,11 @@ export interface CheckerPlugin {
     at(
       level: string,
       sources: readonly string[],
-      choice?: IsolationChoice,
+      choice?: IsolationOptions,
     ): Checker<Call> | undefined
   }
 }
 
 /** Combines verdicts: false if any is false, otherwise unknown if any is unknown, otherwise true. */
-export const worst = (verdicts: readonly Verdict['valid'][]): Verdict['valid'] =>
+export const combineValidity = (verdicts: readonly Verdict['valid'][]): Verdict['valid'] =>
   verdicts.includes(false) ? false : verdicts.includes('unknown') ? 'unknown' : true

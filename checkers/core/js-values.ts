@@ -37,8 +37,8 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
         ([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`,
       )
   const formatObject = (object: object): string => {
-    const kind = kindOf(object)
-    if (isPlain(object)) return isJsValue(object) ? object.$js : braces(fields(object))
+    const kind = getTypeTag(object)
+    if (isPlainObject(object)) return isJsValue(object) ? object.$js : braces(fields(object))
     if (isBinary(object)) return `${kind} [${elementsOf(object).join(', ')}]`
     const content =
       kind !== 'DOMException' && hasPrivateFields(object.constructor)
@@ -108,7 +108,7 @@ const formatPrimitive = (value: unknown): string => {
 export const copyValue = <T>(value: T, copies = new Map<object, unknown>()): T => {
   if (typeof value !== 'object' || value === null) return value
   if (copies.has(value)) return copies.get(value) as T
-  const kind = kindOf(value)
+  const kind = getTypeTag(value)
   if (isBinary(value)) return copyBinary(value) as T
   if (kind === 'URL') return new URL(String(value)) as T
   const copy = makeEmpty(kind, value)
@@ -132,7 +132,7 @@ const makeEmpty = (kind: string, value: object): object | undefined => {
   if (kind === 'Date') return new Date((value as Date).getTime())
   if (kind === 'Map') return new Map()
   if (kind === 'Set') return new Set()
-  return isPlain(value) || isTransparent(value) ? {} : undefined
+  return isPlainObject(value) || isTransparent(value) ? {} : undefined
 }
 
 /** Maps each `JsValue` placeholder to a copy of the original value, so that `fromRecordable` can restore it. */
@@ -169,7 +169,7 @@ export const fromRecordable = (value: unknown): unknown =>
 const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unknown => {
   if (Array.isArray(value) && Object.keys(value).length <= value.length)
     return Array.from(value, (inner) => mapPlainData(inner, change))
-  if (typeof value !== 'object' || value === null || !isPlain(value) || isJsValue(value))
+  if (typeof value !== 'object' || value === null || !isPlainObject(value) || isJsValue(value))
     return change(value)
   const entries = Object.entries(value)
   return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]))
@@ -179,9 +179,10 @@ const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unkno
  * Returns an object's built-in type tag, such as `Array`, `Map` or `Uint8Array`. Plain objects and most classes give
  * `Object`.
  */
-export const kindOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
+export const getTypeTag = (value: object): string =>
+  Object.prototype.toString.call(value).slice(8, -1)
 
-const classOf = (value: object): string => value.constructor?.name || kindOf(value)
+const classOf = (value: object): string => value.constructor?.name || getTypeTag(value)
 
 /** Returns the error's class name, followed by its `name` if that says more. Many subclasses of `Error` do not set `name`. */
 const errorName = (error: Error): string =>
@@ -189,10 +190,10 @@ const errorName = (error: Error): string =>
     ? classOf(error)
     : `${classOf(error)} ${error.name}`
 
-export const isPlain = (value: object): boolean => {
+export const isPlainObject = (value: object): boolean => {
   const prototype = Object.getPrototypeOf(value)
   const isDirect = prototype === null || Object.getPrototypeOf(prototype) === null
-  return isDirect && kindOf(value) === 'Object' && !hasSymbolKeys(value)
+  return isDirect && getTypeTag(value) === 'Object' && !hasSymbolKeys(value)
 }
 
 const hasSymbolKeys = (value: object): boolean =>
@@ -207,7 +208,7 @@ const hasJson = (value: object): value is { toJSON(): unknown } =>
 const isTransparent = (value: object): boolean => {
   const { length } = Object.keys(value)
   const areAllVisible = length > 0 && length === Reflect.ownKeys(value).length
-  return kindOf(value) === 'Object' && areAllVisible && !hasPrivateFields(value.constructor)
+  return getTypeTag(value) === 'Object' && areAllVisible && !hasPrivateFields(value.constructor)
 }
 
 const privateClasses = new WeakMap<object, boolean>()
@@ -227,11 +228,11 @@ const hasPrivateFields = (type: unknown): boolean => {
 type Binary = ArrayBuffer | ArrayBufferView
 
 const isBinary = (value: object): value is Binary =>
-  ArrayBuffer.isView(value) || kindOf(value) === 'ArrayBuffer'
+  ArrayBuffer.isView(value) || getTypeTag(value) === 'ArrayBuffer'
 
 const elementsOf = (binary: Binary): Uint8Array => {
   if (!ArrayBuffer.isView(binary)) return new Uint8Array(binary)
-  if (kindOf(binary) !== 'DataView') return binary as Uint8Array
+  if (getTypeTag(binary) !== 'DataView') return binary as Uint8Array
   return new Uint8Array(binary.buffer, binary.byteOffset, binary.byteLength)
 }
 
@@ -239,5 +240,5 @@ const copyBinary = (binary: Binary): Binary => {
   // Uses the `slice` of `Uint8Array`, because the `slice` of a `Buffer` shares memory instead of copying.
   const elements = Uint8Array.prototype.slice.call(elementsOf(binary))
   if (!ArrayBuffer.isView(binary)) return elements.buffer
-  return kindOf(binary) === 'DataView' ? new DataView(elements.buffer) : elements
+  return getTypeTag(binary) === 'DataView' ? new DataView(elements.buffer) : elements
 }

@@ -1,7 +1,7 @@
 /** Helpers for maps, and union-find. */
 
 /** Returns `table[name]`, ignoring inherited properties such as `constructor`. Use it for names that come from user input. */
-export const ownValue = <V>(table: Readonly<Record<string, V>>, name: string): V | undefined =>
+export const getOwnValue = <V>(table: Readonly<Record<string, V>>, name: string): V | undefined =>
   Object.hasOwn(table, name) ? table[name] : undefined
 
 /** Appends a value to the list of a key. */
@@ -12,7 +12,7 @@ export const appendTo = <K, V>(lists: Map<K, V[]>, key: K, value: V): void => {
 }
 
 /** Interns a key: returns its number, and numbers new keys consecutively from 0. */
-export const numberFor = <K>(numbers: Map<K, number>, key: K): number => {
+export const internKey = <K>(numbers: Map<K, number>, key: K): number => {
   const known = numbers.get(key)
   if (known !== undefined) return known
   numbers.set(key, numbers.size)

@@ -8,7 +8,7 @@ import type { Primitive } from './primitive.ts'
 export { canonical, isComposite, type Primitive, primitive, show, tag } from './primitive.ts'
 
 /** One operation as the history recorded it. `Model.operation` parses it into the model's own operation type. */
-export interface Recorded {
+export interface RecordedOperation {
   /** The process that invoked the operation. Lock models use it as the owner. */
   readonly process: number
   readonly f: string
@@ -26,7 +26,7 @@ export interface Recorded {
 }
 
 /** The options of a model. */
-export interface Settings {
+export interface ModelSettings {
   /**
    * The initial state of every key, in the form that operations use: a register's value, a collection's elements, a
    * counter's number. By default, an object is unwritten or empty.
@@ -59,7 +59,7 @@ export interface Model<S = unknown, O = unknown> {
   readonly summary: string
   readonly init: S
   /** Returns the model with other settings. @throws NotInModel for an invalid initial state */
-  configure?(settings: Settings): Model<S, O>
+  configure?(settings: ModelSettings): Model<S, O>
   /** The model for one key, if keys have different initial states. Set by `configureModel`. */
   ofKey?(key: Key | undefined): Model<S, O>
   /**
@@ -68,7 +68,7 @@ export interface Model<S = unknown, O = unknown> {
    * effect once, between its invocation and its completion.
    * @throws NotInModel
    */
-  operation(recorded: Recorded): O | undefined
+  operation(recorded: RecordedOperation): O | undefined
   /** The state after the operation, or undefined when the operation is not possible in this state. */
   step(state: S, op: O): S | undefined
   /**
@@ -109,12 +109,12 @@ export interface Model<S = unknown, O = unknown> {
    */
   readonly growing?: {
     /** Whether the operation overwrites the state, so that the new state does not depend on the old one. */
-    forgets(op: O): boolean
+    overwrites(op: O): boolean
     /** Whether appends alone can turn `state` into the value that `read` returned. */
     leadsTo(state: S, read: O): boolean
   }
   /** Returns an equivalent problem with a smaller search space, if there is one. */
-  reduced?(part: Part<O>): Reduced | undefined
+  reduced?(part: Part<O>): ReducedProblem | undefined
   /**
    * Present if and only if every part is a register with read, write and compare-and-set. The history can then be read in
    * columns (`shared/registers/registers.ts`) instead of operation by operation.
@@ -148,7 +148,7 @@ export interface Part<O> {
 }
 
 /** One object's operations, translated for a model with a smaller search space. The operations keep their numbers. */
-export interface Reduced<S = unknown, R = unknown> {
+export interface ReducedProblem<S = unknown, R = unknown> {
   readonly part: Part<R>
   readonly model: Model<S, R>
   /**
@@ -168,7 +168,10 @@ export interface Reduced<S = unknown, R = unknown> {
  */
 export const configureModel = <S, O>(
   model: Model<S, O>,
-  { initials, ...settings }: Settings & { readonly initials?: Readonly<Record<string, unknown>> },
+  {
+    initials,
+    ...settings
+  }: ModelSettings & { readonly initials?: Readonly<Record<string, unknown>> },
 ): Model<S, O> => {
   if (model.configure === undefined)
     throw new NotInModel(`the model ${model.name} has nothing to choose`)

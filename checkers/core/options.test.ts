@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { formatOption, isAllowed, type OptionDeclaration, parseOption } from './options.ts'
+import { formatOption, isValidOptionValue, type OptionDeclaration, parseOption } from './options.ts'
 
 const summary = 'for tests'
 const kinds = {
@@ -70,7 +70,7 @@ describe('parseOption', () => {
       fc.property(texts, (text) => {
         const parsed = parseOption(kind, text)
         if ('problem' in parsed) return
-        expect(isAllowed(kind, parsed.value)).toBe(true)
+        expect(isValidOptionValue(kind, parsed.value)).toBe(true)
         expect(parseOption(kind, formatOption(kind, parsed.value))).toEqual(parsed)
       }),
       { numRuns: 1000 },

@@ -89,13 +89,13 @@ export const parseOption = <D extends OptionDeclaration>(
   text: string,
 ): { readonly value: OptionValue<D> } | { readonly problem: string } => {
   const value = parseText(declaration, text)
-  return isAllowed(declaration, value)
+  return isValidOptionValue(declaration, value)
     ? { value }
-    : { problem: `expected ${describeExpected(declaration)}` }
+    : { problem: `expected ${describeValidValues(declaration)}` }
 }
 
 /** Whether a value has the declared type and lies within the declared range or choices. */
-export const isAllowed = <D extends OptionDeclaration>(
+export const isValidOptionValue = <D extends OptionDeclaration>(
   declaration: D,
   value: unknown,
 ): value is OptionValue<D> => {
@@ -115,7 +115,7 @@ export const isAllowed = <D extends OptionDeclaration>(
 }
 
 /** Describes the valid values of an option, such as `an integer from 0 to 60000 (ms)` or `leader or any`. */
-export const describeExpected = (declaration: OptionDeclaration): string => {
+export const describeValidValues = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'choice') return declaration.choices.join(' or ')
   if (declaration.type === 'text') return 'a text that is not empty'
   if (declaration.type === 'flag') return 'yes or no'

@@ -1,6 +1,6 @@
 /** Converts the values of operations to primitives, which checkers compare and print. */
 
-import { formatValue, isJsValue, kindOf } from './js-values.ts'
+import { formatValue, getTypeTag, isJsValue } from './js-values.ts'
 
 export type Primitive = string | number | boolean | null
 
@@ -32,7 +32,7 @@ export const canonical = (value: unknown): string => {
     .filter(([, inner]) => inner !== undefined)
     .sort(([a], [b]) => (a < b ? -1 : 1))
   // A `Date` or a `Map` has no entries, and would equal every other one.
-  if (entries.length === 0 && kindOf(value) !== 'Object') return formatValue(value)
+  if (entries.length === 0 && getTypeTag(value) !== 'Object') return formatValue(value)
   return `{${entries.map(([key, inner]) => `${JSON.stringify(key)}:${canonical(inner)}`).join()}}`
 }
 

@@ -4,7 +4,7 @@
  * plain acknowledgement is rejected.
  */
 import { type History, NEMESIS, OK } from './history/history.ts'
-import { NotInModel, primitive, type Recorded, show } from './model.ts'
+import { NotInModel, primitive, type RecordedOperation, show } from './model.ts'
 
 /** Whether the result of an update is a plain acknowledgement: absent, the argument, true or "ok". */
 export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
@@ -22,7 +22,7 @@ export const describeOtherResult = (f: string, value: unknown, result: unknown):
   `${f} of ${show(primitive(value))} completed with ${show(primitive(result))}: expected the value of the invocation, or none`
 
 /** @throws NotInModel if an update succeeded with a result that the model would ignore */
-export const requireAcknowledgement = ({ f, outcome, value, result }: Recorded): void => {
+export const requireAcknowledgement = ({ f, outcome, value, result }: RecordedOperation): void => {
   if (outcome === 'ok' && !isAcknowledgement(value, result))
     throw new NotInModel(describeOtherResult(f, value, result))
 }

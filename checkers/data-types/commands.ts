@@ -6,7 +6,7 @@
 
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import type { HistoryEvent } from '../core/history/history.ts'
-import { ownValue } from '../core/maps.ts'
+import { getOwnValue } from '../core/maps.ts'
 import { NotInModel } from '../core/model.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 
@@ -70,7 +70,7 @@ export const findDifference = (
   if (!isObject || !hasKind || !isWhole)
     return !isObject && found === expected ? undefined : { place, found, expected }
   for (const [name, one] of Object.entries(expected)) {
-    const part = ownValue(found as Readonly<Record<string, unknown>>, name)
+    const part = getOwnValue(found as Readonly<Record<string, unknown>>, name)
     const at = Array.isArray(expected) ? `[${name}]` : `.${name}`
     const difference = findDifference(part, one, place + at)
     if (difference !== undefined) return difference

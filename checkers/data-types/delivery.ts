@@ -15,7 +15,12 @@ import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { graceOption } from '../shared/lifetime.ts'
-import { defineRules, GRACE_MS, type KeyHistory, type Step } from '../shared/rules.ts'
+import {
+  defineRuleChecker,
+  GRACE_MS,
+  type KeyOperation,
+  type RuleContext,
+} from '../shared/rules.ts'
 
 /** The ids of changes, in order. */
 export interface Deliveries {
@@ -38,7 +43,7 @@ export interface DeliveryOptions {
 }
 
 export const deliveryWith = (options: DeliveryOptions): Checker =>
-  defineRules<DeliveryCall>(
+  defineRuleChecker<DeliveryCall>(
     'delivery',
     {
       commit: ['{id}', ({ id }) => id !== undefined],
@@ -89,14 +94,14 @@ export const deliveryWith = (options: DeliveryOptions): Checker =>
     },
   )
 
-type Aggregate = KeyHistory<DeliveryCall>
+type Aggregate = RuleContext<DeliveryCall>
 
 /** Each committed change, with the operation that first showed it. */
 const findFirstSightings = ({
   reads,
   updates,
-}: Aggregate): readonly (readonly [number, Step])[] => {
-  const first = new Map<number, Step>(
+}: Aggregate): readonly (readonly [number, KeyOperation])[] => {
+  const first = new Map<number, KeyOperation>(
     updates.flatMap((one) => (one.outcome === 'ok' ? [[one.value.id, one]] : [])),
   )
   for (const read of reads)
@@ -107,7 +112,7 @@ const findFirstSightings = ({
 
 const checkRead = (
   { report, name, meter, precedes }: Aggregate,
-  read: Step<Deliveries>,
+  read: KeyOperation<Deliveries>,
   commits: ReadonlyMap<number, Aggregate['updates'][number]>,
   { delivery }: DeliveryOptions,
 ): void => {

@@ -16,7 +16,7 @@ import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
 import { defineOptions } from '../shared/checker-options.ts'
-import { defineRules, type KeyHistory, type Step } from '../shared/rules.ts'
+import { defineRuleChecker, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
 export interface Mutation {
   /** Unique in its file. */
@@ -42,7 +42,7 @@ const isMutation = ({ record, size, offset = 0 }: Mutation): boolean =>
   [record, size, offset].every(Number.isSafeInteger)
 
 export const fileContentsWith = (options: FileOptions): Checker =>
-  defineRules<FileCall>(
+  defineRuleChecker<FileCall>(
     'file-contents',
     {
       append: ['{record, size}', isMutation],
@@ -67,12 +67,12 @@ export const fileContentsWith = (options: FileOptions): Checker =>
     },
   )
 
-type File = KeyHistory<FileCall>
+type File = RuleContext<FileCall>
 
 const checkOrigins = (
   { report, name, meter }: File,
-  read: Step<Cells>,
-  byRecord: ReadonlyMap<number, Step<Mutation>>,
+  read: KeyOperation<Cells>,
+  byRecord: ReadonlyMap<number, KeyOperation<Mutation>>,
   { appends }: FileOptions,
 ): void => {
   const first = new Map<number, number>()
@@ -98,7 +98,7 @@ const checkOrigins = (
 
 const listMutationsByCell = ({ reads, updates, meter }: File) => {
   const length = reads.reduce((max, { value }) => Math.max(max, value.length), 0)
-  const byCell = new Map<number, Step<Mutation>[]>()
+  const byCell = new Map<number, KeyOperation<Mutation>[]>()
   for (const one of updates) {
     const { offset, size } = one.value
     if (offset === undefined || one.outcome === 'fail') continue
@@ -116,12 +116,13 @@ const listMutationsByCell = ({ reads, updates, meter }: File) => {
 const checkCell = (
   { reads, precedes, report, name, meter }: File,
   cell: number,
-  mutations: readonly Step<Mutation>[],
+  mutations: readonly KeyOperation<Mutation>[],
   { staleMs }: FileOptions,
 ): void => {
   /** Maps a number of completed mutations to the first read that followed them while no mutation was in progress. */
-  const settled = new Map<number, Step<Cells>>()
-  const show = (read: Step<Cells>): string => `${name(read)} has ${read.value[cell] ?? 'nothing'}`
+  const settled = new Map<number, KeyOperation<Cells>>()
+  const show = (read: KeyOperation<Cells>): string =>
+    `${name(read)} has ${read.value[cell] ?? 'nothing'}`
   for (const read of reads) {
     meter.step()
     const source = mutations.find(({ value }) => value.record === read.value[cell])

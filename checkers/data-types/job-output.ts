@@ -12,8 +12,8 @@
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
 import { defineOptions } from '../shared/checker-options.ts'
-import { checkLifetime, graceOption } from '../shared/lifetime.ts'
-import { defineRules, GRACE_MS } from '../shared/rules.ts'
+import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
+import { defineRuleChecker, GRACE_MS } from '../shared/rules.ts'
 
 export interface JobStatus {
   readonly state: 'unknown' | 'running' | 'done'
@@ -45,7 +45,7 @@ const countWords = (splits: readonly string[]): string => {
 }
 
 export const jobOutputWith = (graceMs: number): Checker =>
-  defineRules<JobCall>(
+  defineRuleChecker<JobCall>(
     'job-output',
     { submit: ['a list of texts', Array.isArray], read: ['{state, output}', isStatus] },
     (job) => {
@@ -63,7 +63,7 @@ export const jobOutputWith = (graceMs: number): Checker =>
             read,
           )
       }
-      return checkLifetime(job, 'job', graceMs)
+      return checkWorkLifecycle(job, 'job', graceMs)
     },
   )
 

@@ -14,8 +14,13 @@
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
 import { defineOptions } from '../shared/checker-options.ts'
-import { checkLifetime, graceOption } from '../shared/lifetime.ts'
-import { defineRules, GRACE_MS, type KeyHistory, type Step } from '../shared/rules.ts'
+import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
+import {
+  defineRuleChecker,
+  GRACE_MS,
+  type KeyOperation,
+  type RuleContext,
+} from '../shared/rules.ts'
 
 const states = ['unknown', 'running', 'completed', 'compensated'] as const
 
@@ -58,7 +63,7 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
 
 /** @param ended counters that the check updates for each saga */
 const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
-  defineRules<SagaCall>(
+  defineRuleChecker<SagaCall>(
     'saga-outcome',
     { start: ['any value', () => true], read: ['{state, steps: [[done, undone], …]}', isStatus] },
     (saga) => {
@@ -87,15 +92,15 @@ const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number
           last,
         )
       return (
-        checkLifetime(saga, 'saga', graceMs) ??
+        checkWorkLifecycle(saga, 'saga', graceMs) ??
         (isOrphan ? 'no read shows how the saga ended' : undefined)
       )
     },
   )
 
 const checkSteps = (
-  { updates, report, name, meter }: KeyHistory<SagaCall>,
-  read: Step<SagaStatus>,
+  { updates, report, name, meter }: RuleContext<SagaCall>,
+  read: KeyOperation<SagaStatus>,
 ): void => {
   const { state, steps } = read.value
   for (const [nth, [done, undone]] of steps.entries()) {

@@ -5,7 +5,11 @@
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
 import { NotInModel, type Primitive, primitive, show } from '../core/model.ts'
-import { definePerKeyChecker, makeVerdict, unexpectedOperation } from '../shared/define-checker.ts'
+import {
+  definePerKeyChecker,
+  makeVerdict,
+  unexpectedOperationError,
+} from '../shared/define-checker.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
 export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, meter) => {
@@ -18,7 +22,7 @@ export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, me
     meter.step()
     if (process[position] === NEMESIS) continue
     if (history.fs[f[position]!] !== 'generate')
-      throw unexpectedOperation(history, position, 'generate')
+      throw unexpectedOperationError(history, position, 'generate')
     if (type[position] === INVOKE) attempted++
     if (type[position] !== OK) continue
     acknowledged++

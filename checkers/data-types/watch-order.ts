@@ -8,7 +8,7 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
-import { defineRules, type Step } from '../shared/rules.ts'
+import { defineRuleChecker, type KeyOperation } from '../shared/rules.ts'
 
 export interface WatchedRead {
   readonly value: number | null
@@ -22,7 +22,7 @@ export type WatchedRegisterCall =
   /** Invoked with null. Reads the register, and sets a one-time watch on it. */
   | { readonly f: 'read'; readonly key?: Key; readonly value: WatchedRead | null }
 
-export const watchOrder = defineRules<WatchedRegisterCall>(
+export const watchOrder = defineRuleChecker<WatchedRegisterCall>(
   'watch-order',
   {
     write: ['any value', () => true],
@@ -32,7 +32,7 @@ export const watchOrder = defineRules<WatchedRegisterCall>(
     ],
   },
   ({ reads, report, name }) => {
-    const last = new Map<number, Step<WatchedRead>>()
+    const last = new Map<number, KeyOperation<WatchedRead>>()
     for (const read of reads) {
       const before = last.get(read.process)
       last.set(read.process, read)

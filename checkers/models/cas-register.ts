@@ -5,11 +5,11 @@
  */
 import {
   type Model,
+  type ModelSettings,
   NotInModel,
   type Primitive,
   primitive,
-  type Recorded,
-  type Settings,
+  type RecordedOperation,
   show,
   tag,
 } from '../core/model.ts'
@@ -29,7 +29,7 @@ export type RegisterOp =
 
 type Pair = readonly [from: Primitive, to: Primitive]
 
-export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp> => ({
+export const configure = (settings: ModelSettings = {}): Model<Primitive, RegisterOp> => ({
   name: 'cas-register',
   summary:
     'a register with read, write, compare-and-set and delete; each key is checked separately',
@@ -53,7 +53,7 @@ export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp>
 })
 
 const readOperation = (
-  recorded: Recorded,
+  recorded: RecordedOperation,
   failedCas: 'observe' | 'drop',
 ): RegisterOp | undefined => {
   const { f, value, outcome, result } = recorded

@@ -2,7 +2,12 @@
  * A counter with `add` (an integer), `increment` and `decrement` (by their value, default 1), `read`, and `add-and-get`,
  * which returns the new sum. The other updates may echo their amount, but must not return another value.
  */
-import { type Model, NotInModel, type Recorded, type Settings } from '../core/model.ts'
+import {
+  type Model,
+  type ModelSettings,
+  NotInModel,
+  type RecordedOperation,
+} from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
 export type CounterOp =
@@ -10,7 +15,7 @@ export type CounterOp =
   | { readonly f: 'add-and-get'; readonly by: number; readonly sum: number }
   | { readonly f: 'read'; readonly sum: number }
 
-export const configure = (settings: Settings = {}): Model<number, CounterOp> => ({
+export const configure = (settings: ModelSettings = {}): Model<number, CounterOp> => ({
   name: 'counter',
   summary:
     'a counter with add, increment, decrement, add-and-get and read; each key is checked separately',
@@ -36,7 +41,7 @@ export const configure = (settings: Settings = {}): Model<number, CounterOp> => 
   },
 })
 
-const readOperation = (recorded: Recorded): CounterOp | undefined => {
+const readOperation = (recorded: RecordedOperation): CounterOp | undefined => {
   const { f, outcome, value, result } = recorded
   if (f === 'read') return outcome === 'ok' ? { f, sum: parseInteger(result) } : undefined
   const sign = f === 'decrement' ? -1 : 1

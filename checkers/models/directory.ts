@@ -3,7 +3,7 @@
  * even if the file does not exist.
  */
 import type { Key } from '../core/history/history.ts'
-import { type Model, NotInModel, type Recorded } from '../core/model.ts'
+import { type Model, NotInModel, type RecordedOperation } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
 /** Maps each path to its file number. */
@@ -33,7 +33,7 @@ type DirectoryOp =
 
 const formatNames = (names: Names): string => JSON.stringify(names, Object.keys(names).sort())
 
-const readOperation = (recorded: Recorded): DirectoryOp | undefined => {
+const readOperation = (recorded: RecordedOperation): DirectoryOp | undefined => {
   const { f, outcome, value, result, error } = recorded
   if (f === 'list')
     return outcome === 'ok' ? { f, names: formatNames((result ?? {}) as Names) } : undefined

@@ -1,5 +1,11 @@
 /** A key-value store of strings with get, put, append and delete. A missing key reads as the empty string or null. */
-import { type Model, NotInModel, type Recorded, type Settings, show } from '../core/model.ts'
+import {
+  type Model,
+  type ModelSettings,
+  NotInModel,
+  type RecordedOperation,
+  show,
+} from '../core/model.ts'
 import { describeDeleteArgument, requireAcknowledgement } from '../core/results.ts'
 
 export interface KvOp {
@@ -7,7 +13,7 @@ export interface KvOp {
   readonly text: string
 }
 
-export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
+export const configure = (settings: ModelSettings = {}): Model<string, KvOp> => ({
   name: 'kv',
   summary: 'strings by key with get, put, append and delete; each key is checked separately',
   init: readText(settings.initial),
@@ -28,7 +34,7 @@ export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
     return cause.f === 'put' ? effect.text.startsWith(cause.text) : effect.text.includes(cause.text)
   },
   growing: {
-    forgets: (op) => op.f === 'put',
+    overwrites: (op) => op.f === 'put',
     leadsTo: (state, read) => read.f !== 'get' || read.text.startsWith(state),
   },
   describe: (op) => {
@@ -39,7 +45,7 @@ export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
   },
 })
 
-const readOperation = (recorded: Recorded): KvOp | undefined => {
+const readOperation = (recorded: RecordedOperation): KvOp | undefined => {
   const { f, outcome } = recorded
   if (f === 'get') return outcome === 'ok' ? { f, text: readText(recorded.result) } : undefined
   if (f !== 'put' && f !== 'append' && f !== 'delete')

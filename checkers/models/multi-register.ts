@@ -5,14 +5,14 @@
  * `["delete", "x"]` writes null.
  */
 
-import { ownValue } from '../core/maps.ts'
+import { getOwnValue } from '../core/maps.ts'
 import {
   type Model,
+  type ModelSettings,
   NotInModel,
   type Primitive,
   primitive,
-  type Recorded,
-  type Settings,
+  type RecordedOperation,
   show,
   tag,
 } from '../core/model.ts'
@@ -40,7 +40,9 @@ export interface MultiRegisterState {
 }
 
 /** `initial` is either one value for all registers, or an object that maps register names to values. */
-export const configure = (settings: Settings = {}): Model<MultiRegisterState, MultiRegisterOp> => {
+export const configure = (
+  settings: ModelSettings = {},
+): Model<MultiRegisterState, MultiRegisterOp> => {
   const initial = readInitialValues(settings.initial)
   return {
     name: 'multi-register',
@@ -82,7 +84,12 @@ const readInitialValues = (initial: unknown): InitialValue => {
   return (register) => byRegister.get(String(register)) ?? null
 }
 
-const readOperation = ({ f, outcome, value, result }: Recorded): MultiRegisterOp | undefined => {
+const readOperation = ({
+  f,
+  outcome,
+  value,
+  result,
+}: RecordedOperation): MultiRegisterOp | undefined => {
   if (f !== 'txn') throw new NotInModel(`f ${JSON.stringify(f)}: expected txn`)
   if (outcome === 'fail') return undefined
   const invoked = readAccesses(value)
@@ -114,7 +121,7 @@ const readAccesses = (value: unknown): Access[] => {
   if (!Array.isArray(value))
     throw new NotInModel(`txn of ${JSON.stringify(value)}: expected a list of reads and writes`)
   return value.map((access: unknown) => {
-    const kind = Array.isArray(access) ? ownValue(kinds, String(access[0])) : undefined
+    const kind = Array.isArray(access) ? getOwnValue(kinds, String(access[0])) : undefined
     if (kind === undefined)
       throw new NotInModel(`${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`)
     const [name, register, written] = access as readonly unknown[]

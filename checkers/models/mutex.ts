@@ -2,11 +2,11 @@
  * A mutex as in Knossos: `acquire` succeeds when it is free, and any process may `release` it when it is held. Use the
  * `lock` model to track the holder.
  */
-import { type Model, NotInModel, type Settings } from '../core/model.ts'
+import { type Model, type ModelSettings, NotInModel } from '../core/model.ts'
 
 export type MutexOp = 'acquire' | 'release'
 
-export const configure = (settings: Settings = {}): Model<boolean, MutexOp> => ({
+export const configure = (settings: ModelSettings = {}): Model<boolean, MutexOp> => ({
   name: 'mutex',
   summary:
     'a mutex: acquire when free, release when held, by any client; each key is checked separately',

@@ -2,9 +2,9 @@
  * A lock that its holder may acquire again, keeping the same fencing token if there is one. It is free after one release per
  * acquire (Hazelcast's reentrant locks, as Jepsen tests them).
  */
-import { lockModel } from './locks/model.ts'
+import { createLockModel } from './locks/model.ts'
 
-export const configure = lockModel({
+export const configure = createLockModel({
   name: 'reentrant-lock',
   summary: 'a lock that its holder may acquire again; each key is checked separately',
   reentrant: true,

@@ -1,8 +1,8 @@
 /** A read/write register: `cas-register` without the compare-and-set operation. */
-import { type Model, NotInModel, type Primitive, type Settings } from '../core/model.ts'
+import { type Model, type ModelSettings, NotInModel, type Primitive } from '../core/model.ts'
 import { configure as casRegister, type RegisterOp } from './cas-register.ts'
 
-export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp> => {
+export const configure = (settings: ModelSettings = {}): Model<Primitive, RegisterOp> => {
   const model = casRegister(settings)
   return {
     ...model,

@@ -4,11 +4,11 @@
  */
 import {
   type Model,
+  type ModelSettings,
   NotInModel,
   type Primitive,
   primitive,
-  type Recorded,
-  type Settings,
+  type RecordedOperation,
   show,
   tag,
 } from '../core/model.ts'
@@ -37,7 +37,7 @@ export interface SetState {
   readonly expected: Map<SetOp, CanonicalMap>
 }
 
-const readOperation = (recorded: Recorded): SetOp | undefined => {
+const readOperation = (recorded: RecordedOperation): SetOp | undefined => {
   const { outcome, value, result } = recorded
   const f = recorded.f === 'delete' ? 'remove' : recorded.f
   switch (f) {
@@ -127,7 +127,7 @@ const describeOperation = (op: SetOp): string => {
 
 const attempts = { contains: '', add: ' when adding it', remove: ' when removing it' }
 
-export const configure = (settings: Settings = {}): Model<SetState, SetOp> => {
+export const configure = (settings: ModelSettings = {}): Model<SetState, SetOp> => {
   const initial = readInitialElements(settings.initial).map(primitive)
   return {
     name: 'set',

@@ -20,11 +20,11 @@ import {
 } from '../core/history/history.ts'
 import { defineChecker } from '../shared/define-checker.ts'
 import {
+  type FaultPhase,
   type FaultWindow,
+  faultPhases,
   findFaultWindows,
   findWindowAt,
-  type Phase,
-  phases,
 } from '../shared/fault-windows.ts'
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
@@ -34,7 +34,7 @@ export const availability: Checker = defineChecker('availability', (history, met
   const tallies = countAnswered(history, windows, meter)
   const gapsMs = history.timed ? findLongestGaps(history, windows, meter) : {}
   const stats: Record<string, number | string> = {}
-  for (const phase of phases) {
+  for (const phase of faultPhases) {
     Object.assign(stats, makeStats(history, tallies, phase))
     const gapMs = gapsMs[phase]
     if (gapMs !== undefined) stats[`gapMs.${phase}`] = roundToThousandths(gapMs)
@@ -61,7 +61,7 @@ const countAnswered = (
   history: History,
   windows: readonly FaultWindow[],
   meter: Meter,
-): readonly Readonly<Record<Phase, Tally>>[] => {
+): readonly Readonly<Record<FaultPhase, Tally>>[] => {
   const { type, process, f, time } = history.columns
   const none = (): Tally => ({ all: 0, answered: 0 })
   const tallies = history.fs.map(() => ({ before: none(), during: none(), after: none() }))
@@ -80,8 +80,8 @@ const countAnswered = (
 /** `answered.PHASE`, and by kind of operation `answered.PHASE.F`; empty if none was invoked. */
 const makeStats = (
   { fs }: History,
-  tallies: readonly Readonly<Record<Phase, Tally>>[],
-  phase: Phase,
+  tallies: readonly Readonly<Record<FaultPhase, Tally>>[],
+  phase: FaultPhase,
 ): Stats => {
   const invoked = fs.map((f, at) => ({ f, ...tallies[at]![phase] })).filter(({ all }) => all > 0)
   if (invoked.length === 0) return {}
@@ -103,9 +103,9 @@ const findLongestGaps = (
   history: History,
   windows: readonly FaultWindow[],
   meter: Meter,
-): Readonly<Partial<Record<Phase, number>>> => {
+): Readonly<Partial<Record<FaultPhase, number>>> => {
   const { type, process, partner, time } = history.columns
-  const longestMs: Partial<Record<Phase, number>> = {}
+  const longestMs: Partial<Record<FaultPhase, number>> = {}
   let window = 0
   /** Records a gap. Must be called in time order. */
   const note = (from: number, to: number): void => {

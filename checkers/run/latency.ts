@@ -8,7 +8,7 @@
 import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { defineChecker } from '../shared/define-checker.ts'
-import { findFaultWindows, findWindowAt, phases } from '../shared/fault-windows.ts'
+import { faultPhases, findFaultWindows, findWindowAt } from '../shared/fault-windows.ts'
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 
@@ -17,12 +17,12 @@ export const latency: Checker = defineChecker('latency', (history, meter) => {
     return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
   const samples = collectLatencies(history, meter)
   const stats: Record<string, number | string> = { ...measureRates(history) }
-  const width = phases.length * outcomes.length
+  const width = faultPhases.length * outcomes.length
   history.fs.forEach((f, at) => {
     for (let slot = 0; slot < width; slot++) {
       const values = samples[at * width + slot]!
-      const phase = phases[slot % phases.length]!
-      const outcome = outcomes[Math.floor(slot / phases.length)]!
+      const phase = faultPhases[slot % faultPhases.length]!
+      const outcome = outcomes[Math.floor(slot / faultPhases.length)]!
       if (values.length > 0) stats[`count.${f}.${outcome}.${phase}`] = values.length
       Object.assign(stats, summarizeQuantiles(`latencyMs.${f}.${outcome}.${phase}`, values))
       meter.poll()
@@ -37,7 +37,7 @@ const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
 const collectLatencies = (history: History, meter: Meter): readonly (readonly number[])[] => {
   const { type, process, f, partner, time } = history.columns
   const windows = findFaultWindows(history)
-  const width = phases.length * outcomes.length
+  const width = faultPhases.length * outcomes.length
   const samples = Array.from({ length: history.fs.length * width }, (): number[] => [])
   let window = 0
   for (let position = 0; position < history.length; position++) {
@@ -45,8 +45,8 @@ const collectLatencies = (history: History, meter: Meter): readonly (readonly nu
     const completion = partner[position]!
     if (type[position] !== INVOKE || process[position] === NEMESIS || completion === NONE) continue
     window = findWindowAt(windows, time[position]!, window)
-    const phase = phases.indexOf(windows[window]!.phase)
-    const slot = f[position]! * width + type[completion]! * phases.length + phase
+    const phase = faultPhases.indexOf(windows[window]!.phase)
+    const slot = f[position]! * width + type[completion]! * faultPhases.length + phase
     samples[slot]!.push((time[completion]! - time[position]!) / 1e6)
     meter.bytes += 8
   }

@@ -4,12 +4,12 @@
  */
 import type { Anomaly, Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
+import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
 import { formatTime } from '../shared/format.ts'
 import { findPhase } from './phases.ts'
 import { completedBefore } from './tolerance.ts'
 
-type Outage = ObservationOf<'outage'>
+type Outage = TimedObservation<'outage'>
 
 /** Whether an outage may have caused an anomaly. */
 type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean

@@ -1,9 +1,9 @@
 /** The phases of a run, as its history records them. */
 import type { History } from '../core/history/history.ts'
-import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
+import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
 
 /** When a phase began, ns; undefined if the run did not reach it. */
 export const findPhase = (
   history: History,
-  phase: ObservationOf<'phase'>['phase'],
+  phase: TimedObservation<'phase'>['phase'],
 ): number | undefined => findObservations(history, 'phase').find((one) => one.phase === phase)?.time

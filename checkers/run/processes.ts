@@ -2,7 +2,7 @@
  * `crash`: the process of a node ended by itself, and no fault explains that.
  *
  * A correct server may stop on purpose. The following exits are reported as notes, not as crashes:
- * - The process hit a fault after which servers stop by design, such as a disk error (`Harm`).
+ * - The process hit a fault after which servers stop by design, such as a disk error (`FaultHarm`).
  * - The process started during a fault and gave up before it served, for example because it reached no peer.
  * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn.
  * - The node expects a supervisor to restart it, and it stopped in an orderly way.
@@ -16,14 +16,14 @@ import {
   type Episode,
   findObservations,
   nameEpisode,
-  type ObservationOf,
   readEpisodes,
+  type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 import { isAnswer } from './availability.ts'
 import { findTearing, harmsData } from './tolerance.ts'
 
-type Exit = ObservationOf<'exit'>
+type Exit = TimedObservation<'exit'>
 
 /** How long after a heal an exit may still be attributed to the fault, in ns. */
 const AFTERMATH_NS = 30e9

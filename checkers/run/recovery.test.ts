@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
-import type { Probe } from '../shared/fault-events.ts'
+import type { LivenessProbe } from '../shared/fault-events.ts'
 import { type Events, episode, historyOf, observed, phase, read } from '../testing/run-histories.ts'
 import { recovery } from './recovery.ts'
 
@@ -11,7 +11,7 @@ const [silent, serving] = [
   { attempts: 9, answers: 0 },
   { attempts: 9, answers: 1 },
 ]
-const probe = (fields: Partial<Probe> = {}) =>
+const probe = (fields: Partial<LivenessProbe> = {}) =>
   observed(70, {
     kind: 'probe',
     nodes: { n1: silent },

@@ -13,8 +13,8 @@ import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import {
   findObservations,
   nameEpisode,
-  type ObservationOf,
   readEpisodes,
+  type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 import { isAnswer } from './availability.ts'
@@ -22,7 +22,7 @@ import { findPhase } from './phases.ts'
 import { ATTEMPTS } from './progress.ts'
 import { beyondTolerance, findTearing, harmsData, isForced } from './tolerance.ts'
 
-type Probe = ObservationOf<'probe'>
+type Probe = TimedObservation<'probe'>
 
 /** The host was starved if schism's own timers were late for this share of the time, or at this load. */
 const STARVED = { lateShare: 0.25, loadPerCore: 16 }
@@ -83,7 +83,7 @@ const describeGap = ({ lacksWrite, silentNodes, failedKinds }: Probe): string | 
 
 const judgeUnready = (
   history: History,
-  { afterMs, reason }: ObservationOf<'unrecovered'>,
+  { afterMs, reason }: TimedObservation<'unrecovered'>,
   probe: Probe | undefined,
 ): Verdict => {
   const unready = `the system was not ready after ${formatTime(afterMs * 1e6)} (${reason})`

@@ -4,7 +4,7 @@
  */
 import type { Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { findObservations, type Lateness } from '../shared/fault-events.ts'
+import { type DeliveryDelay, findObservations } from '../shared/fault-events.ts'
 
 /** The load and timing that the user requested. */
 export interface Requested {
@@ -17,7 +17,7 @@ export interface Requested {
 }
 
 /** Timers are never exact. Below these figures, the host counts as punctual. */
-const PUNCTUAL: Lateness = { meanMs: 2, maxMs: 50 }
+const PUNCTUAL: DeliveryDelay = { meanMs: 2, maxMs: 50 }
 
 /** A mean lateness above both of these makes programs retry messages that are not lost. */
 const RETRIES = { ms: 25, shareOfLatency: 0.25 }
@@ -26,20 +26,20 @@ const RETRIES = { ms: 25, shareOfLatency: 0.25 }
 const USUAL_HOPS = 4
 
 /** With messages this late while the nodes settle, they may not have had the time to converge. */
-const UNSETTLED: Lateness = { meanMs: 250, maxMs: 3000 }
+const UNSETTLED: DeliveryDelay = { meanMs: 250, maxMs: 3000 }
 
 /** At or above this load per core, processes have to wait for a CPU. */
 const BUSY_LOAD = 1.5
 
-const exceeds = (late: Lateness | undefined, limit: Lateness): boolean =>
+const exceeds = (late: DeliveryDelay | undefined, limit: DeliveryDelay): boolean =>
   late !== undefined && (late.meanMs >= limit.meanMs || late.maxMs >= limit.maxMs)
 
-const describeLateness = ({ meanMs, maxMs }: Lateness): string =>
+const describeLateness = ({ meanMs, maxMs }: DeliveryDelay): string =>
   `messages were ${meanMs} ms late on average, and up to ${maxMs} ms`
 
 /** The host's performance during the main phase of a run. */
 export class HostSpeed {
-  private readonly late: Lateness
+  private readonly late: DeliveryDelay
   private readonly loadPerCore: number
   /** The share of the requested operations that clients made; 1 if chance explains the difference. */
   private readonly rateShare: number

@@ -4,8 +4,8 @@ import type { History } from '../core/history/history.ts'
 import {
   type Episode,
   nameEpisode,
-  type ObservationOf,
   readEpisodes,
+  type TimedObservation,
 } from '../shared/fault-events.ts'
 
 export const harmsData = ({ harm }: Episode): boolean =>
@@ -14,7 +14,7 @@ export const harmsData = ({ harm }: Episode): boolean =>
 /** The last fault that may have torn the files of a node before its process ended. */
 export const findTearing = (
   episodes: readonly Episode[],
-  { node, time }: ObservationOf<'exit'>,
+  { node, time }: TimedObservation<'exit'>,
 ): Episode | undefined =>
   episodes.findLast(
     ({ harm, targets, requestedAt }) =>

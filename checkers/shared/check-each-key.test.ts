@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, type Checker, unlimited, type Verdict, worst } from '../core/checker.ts'
+import {
+  type Anomaly,
+  type Checker,
+  combineValidity,
+  unlimited,
+  type Verdict,
+} from '../core/checker.ts'
 import { type EventInput, History, type Key } from '../core/history/history.ts'
 import { counter } from '../data-types/counter/index.ts'
 import { set, setWith } from '../data-types/set/index.ts'
@@ -101,7 +107,7 @@ describe.each(Object.entries(subjects))(
             ([, one]) => one.valid !== 'unknown' || !(one.code === 'vacuous'),
           )
           expect(verdict.valid).toBe(
-            judged.length === 0 ? 'unknown' : worst(judged.map(([, { valid }]) => valid)),
+            judged.length === 0 ? 'unknown' : combineValidity(judged.map(([, { valid }]) => valid)),
           )
           const expected = each.flatMap(([key, one]) =>
             anomaliesOf(one).map(({ summary, ...rest }) => ({

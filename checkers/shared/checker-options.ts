@@ -20,9 +20,9 @@ export type PartialOptions<O extends OptionDeclarations> = Partial<DeclaredValue
 export const defineOptions = <const O extends OptionDeclarations>(
   options: O,
   make: (values: DeclaredValues<O>, initial: InitialValues) => Checker,
-  begins = false,
+  acceptsInitialValues = false,
 ): Configurable => ({
   options,
-  begins,
+  acceptsInitialValues,
   configure: (values, initial = {}) => make(values as DeclaredValues<O>, initial),
 })

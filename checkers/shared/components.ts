@@ -8,7 +8,7 @@
  *
  * O(nodes + edges).
  */
-import { type Digraph, digraph, Edges, isAcyclic } from './graph.ts'
+import { buildDigraph, type Digraph, EdgeList, isAcyclic } from './graph.ts'
 
 export interface Components {
   /** The component of each node. Edges between components lead from larger numbers to smaller ones. */
@@ -21,7 +21,7 @@ export interface Components {
 }
 
 /** Finds the components, following only edges whose relation is in the bit mask `relations`. O(nodes + edges) */
-export const components = (graph: Digraph, relations: number): Components => {
+export const findComponents = (graph: Digraph, relations: number): Components => {
   const search = new TarjanSearch(graph, relations)
   for (let node = 0; node < graph.size; node++) search.from(node)
   return search.result()
@@ -38,9 +38,9 @@ export interface CyclicComponent {
 }
 
 /** Returns the strongly connected components that contain a cycle. O(nodes + edges). */
-export const cyclicComponents = (graph: Digraph): readonly CyclicComponent[] => {
+export const findCyclicComponents = (graph: Digraph): readonly CyclicComponent[] => {
   if (isAcyclic(graph)) return []
-  const { of, count, nodes, start } = components(graph, ~0)
+  const { of, count, nodes, start } = findComponents(graph, ~0)
   const found: CyclicComponent[] = []
   const place = new Int32Array(graph.size)
   for (let at = 0; at < nodes.length; at++) place[nodes[at]!] = at
@@ -49,14 +49,14 @@ export const cyclicComponents = (graph: Digraph): readonly CyclicComponent[] => 
     const members = nodes.subarray(begin, start[component + 1]!)
     if (members.length === 1) continue
     const buildSubgraph = (): Digraph => {
-      const edges = new Edges(members.length)
+      const edges = new EdgeList(members.length)
       members.forEach((node, from) => {
         for (let edge = graph.offset[node]!; edge < graph.offset[node + 1]!; edge++) {
           const to = graph.to[edge]!
           if (of[to] === component) edges.add(from, place[to]! - begin, graph.relation[edge]!)
         }
       })
-      return digraph(edges)
+      return buildDigraph(edges)
     }
     found.push({ nodes: members, graph: buildSubgraph })
   }

@@ -5,7 +5,7 @@
  * evenly spaced nodes, and each one stops at the length of the best cycle so far. For example, the component with the edges
  * a → b → c → a and c → b yields the cycle b, c. O(STARTS · (nodes + edges)).
  */
-import { cyclicComponents } from './components.ts'
+import { findCyclicComponents } from './components.ts'
 import type { Digraph } from './graph.ts'
 
 /** The maximum number of start nodes per component. In a larger component, the cycle found may not be the shortest. */
@@ -19,7 +19,7 @@ export const findShortCycles = (
   graph: Digraph,
   maxCycles: number,
 ): { readonly cycles: readonly Cycle[]; readonly total: number } => {
-  const all = cyclicComponents(graph)
+  const all = findCyclicComponents(graph)
   const cycles = all
     .slice(0, maxCycles)
     .map((component) => findShortestCycle(component.graph()).map((at) => component.nodes[at]!))

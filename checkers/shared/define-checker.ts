@@ -35,7 +35,7 @@ type Check = (history: History, meter: Meter) => Verdict
 export type UnknownReason = string | { readonly code: UnknownCode; readonly reason: string }
 
 /** The reason for an unknown verdict if the named nodes or keys have no final read. */
-export const missingFinalReads = (names: readonly string[]): UnknownReason | undefined =>
+export const explainMissingFinalReads = (names: readonly string[]): UnknownReason | undefined =>
   names.length === 0
     ? undefined
     : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
@@ -71,7 +71,7 @@ export const readList = ({ columns, fs }: History, completion: number): readonly
 }
 
 /** The error for an operation whose `f` the checker does not know. */
-export const unexpectedOperation = (
+export const unexpectedOperationError = (
   history: History,
   position: number,
   expected: string,

@@ -4,10 +4,10 @@
  */
 
 /** Only integers outside the safe range are bigints, so equal numbers always compare equal with `===`. */
-export type Exact = number | bigint
+export type ExactNumber = number | bigint
 
 /** Parses a number or an integer string without losing precision; undefined for anything else. */
-export const parseExactNumber = (value: unknown): Exact | undefined => {
+export const parseExactNumber = (value: unknown): ExactNumber | undefined => {
   const isInteger = typeof value === 'string' ? /^-?\d+$/.test(value) : Number.isInteger(value)
   if (!isInteger) return typeof value === 'number' ? value : undefined
   return Number.isSafeInteger(Number(value)) ? Number(value) : BigInt(value as string | number)

@@ -31,7 +31,7 @@ export interface Evidence {
  * - `tears-data`: like `may-end-targets`, and a server may later refuse to start on a torn file, as Redis does.
  * - `damages-data`, `deletes-data`: the target nodes may stay down for the rest of the run.
  */
-export type Harm =
+export type FaultHarm =
   | 'may-end-targets'
   | 'may-end-any-node'
   | 'tears-data'
@@ -62,7 +62,7 @@ export interface Exit {
  * The result of the liveness probe. After the final reads, clients resume the workload to test whether the system serves
  * requests.
  */
-export interface Probe {
+export interface LivenessProbe {
   readonly kind: 'probe'
   /** The number of attempted and of answered operations at each node. */
   readonly nodes: Readonly<Record<string, { readonly attempts: number; readonly answers: number }>>
@@ -81,7 +81,7 @@ export interface Probe {
 }
 
 /** How much later than scheduled the host delivered messages. */
-export interface Lateness {
+export interface DeliveryDelay {
   readonly meanMs: number
   readonly maxMs: number
 }
@@ -96,7 +96,7 @@ export type FaultRecord =
       readonly phase: 'inject'
       readonly episode: number
       readonly planned: Json
-      readonly harm?: Harm
+      readonly harm?: FaultHarm
     }
   /**
    * An `ok` event if the fault took effect, otherwise `fail`. `done` holds the actual parameters, with roles resolved to
@@ -157,13 +157,13 @@ export type Observation =
       readonly all: number
       readonly betweenServers: number
       /** The delivery delay since the previous `messages` observation, or since the start of the run. */
-      readonly late?: Lateness
+      readonly late?: DeliveryDelay
       readonly loadPerCore?: number
       /** The last read that a service answered with a stale value. */
       readonly staleRead?: string
     }
   | Exit
-  | Probe
+  | LivenessProbe
   /** The operation with this `index` got an answer that is malformed or contains a value that no client wrote. */
   | {
       readonly kind: 'malformed-answer'
@@ -191,7 +191,7 @@ export type Observation =
     }
 
 /** An observation of the given kind, with its time in ns. */
-export type ObservationOf<Kind extends Observation['kind']> = Extract<
+export type TimedObservation<Kind extends Observation['kind']> = Extract<
   Observation,
   { readonly kind: Kind }
 > & { readonly time: number }
@@ -206,7 +206,7 @@ export interface Episode {
   readonly healedAt: number | undefined
   /** When the attempt to heal the fault ended, whether or not it succeeded. */
   readonly endedAt: number | undefined
-  readonly harm: Harm | undefined
+  readonly harm: FaultHarm | undefined
   readonly targets: readonly string[]
   readonly done: Json
   readonly installMs: number | undefined
@@ -288,8 +288,8 @@ export const readObservations = (
 export const findObservations = <Kind extends Observation['kind']>(
   history: History,
   kind: Kind,
-): readonly ObservationOf<Kind>[] =>
-  readObservations(history).filter((one): one is ObservationOf<Kind> => one.kind === kind)
+): readonly TimedObservation<Kind>[] =>
+  readObservations(history).filter((one): one is TimedObservation<Kind> => one.kind === kind)
 
 /** Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events). */
 export const readUnnoticedEpisodes = (history: History): ReadonlyMap<number, string> =>

@@ -6,12 +6,12 @@
 import type { History } from '../core/history/history.ts'
 import { readEpisodes } from './fault-events.ts'
 
-export type Phase = 'before' | 'during' | 'after'
-export const phases: readonly Phase[] = ['before', 'during', 'after']
+export type FaultPhase = 'before' | 'during' | 'after'
+export const faultPhases: readonly FaultPhase[] = ['before', 'during', 'after']
 
 /** A time interval within one phase, in ns. The last window is open-ended. */
 export interface FaultWindow {
-  readonly phase: Phase
+  readonly phase: FaultPhase
   readonly from: number
   readonly to: number
 }

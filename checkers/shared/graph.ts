@@ -1,8 +1,8 @@
-/** Directed graphs in typed arrays. `Edges` collects an edge list, and `digraph` converts it to compressed sparse rows. */
+/** Directed graphs in typed arrays. `EdgeList` collects an edge list, and `buildDigraph` converts it to compressed sparse rows. */
 import { growArray } from '../core/history/typed-arrays.ts'
 
 /** An unordered edge list. Each relation is one bit, so a set of relations is a bit mask. */
-export class Edges {
+export class EdgeList {
   length = 0
   from = new Int32Array(1024)
   to = new Int32Array(1024)
@@ -45,7 +45,7 @@ export interface Digraph {
 }
 
 /** Converts an edge list to adjacency arrays (compressed sparse rows). O(nodes + edges). */
-export const digraph = (edges: Edges): Digraph => {
+export const buildDigraph = (edges: EdgeList): Digraph => {
   const { nodes, length, from } = edges
   const offset = new Int32Array(nodes + 1)
   for (let edge = 0; edge < length; edge++) offset[from[edge]! + 1]!++
@@ -79,4 +79,5 @@ export const isAcyclic = ({ size, offset, to }: Digraph): boolean => {
   return found === size
 }
 
-export const bytesOfDigraph = ({ offset, to }: Digraph): number => offset.byteLength + to.length * 5
+export const countDigraphBytes = ({ offset, to }: Digraph): number =>
+  offset.byteLength + to.length * 5

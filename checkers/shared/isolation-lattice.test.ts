@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   classifyLevels,
+  findViolatedLevels,
   isolationLevels,
-  levelNamed,
-  violatedLevels,
-  weakerThan,
+  listImpliedLevels,
+  resolveIsolationLevel,
 } from './isolation-lattice.ts'
 
 /** For anomalies that Elle also has, the expected levels follow Elle's tests. */
@@ -57,24 +57,25 @@ test('every level is satisfied or violated, and violating a level violates all s
   fc.assert(
     fc.property(fc.subarray(types), (some) => {
       const { not, alsoNot, strongest } = classifyLevels(some, () => true)
-      const broken = violatedLevels(some)
+      const broken = findViolatedLevels(some)
       expect(new Set([...not, ...alsoNot])).toEqual(new Set(broken))
       for (const level of isolationLevels) {
-        const weaker = [...weakerThan(level)]
+        const weaker = [...listImpliedLevels(level)]
         if (weaker.some((one) => broken.has(one))) expect(broken.has(level)).toBe(true)
-        else expect(strongest.some((one) => weakerThan(one).has(level))).toBe(true)
+        else expect(strongest.some((one) => listImpliedLevels(one).has(level))).toBe(true)
       }
     }),
   )
 })
 
 test('the strongest level implies all others, and all imply the weakest', () => {
-  expect(weakerThan('strict-serializable')).toEqual(new Set(isolationLevels))
-  for (const level of isolationLevels) expect(weakerThan(level)).toContain('read-uncommitted')
+  expect(listImpliedLevels('strict-serializable')).toEqual(new Set(isolationLevels))
+  for (const level of isolationLevels)
+    expect(listImpliedLevels(level)).toContain('read-uncommitted')
 })
 
 test('a level that is neither proven nor violated is undecided', () => {
-  const isProven = (level: string): boolean => weakerThan('causal').has(level)
+  const isProven = (level: string): boolean => listImpliedLevels('causal').has(level)
   expect(classifyLevels(['G2-item', 'G-single-item-realtime'], isProven)).toMatchObject({
     strongest: ['causal'],
     undecided: ['strong-session-snapshot-isolation', 'strong-read-committed'],
@@ -82,7 +83,7 @@ test('a level that is neither proven nor violated is undecided', () => {
 })
 
 test('a level can be looked up by its own name or its Adya name', () => {
-  expect(levelNamed('PL-2.99')).toBe('repeatable-read')
-  expect(levelNamed('serializable')).toBe('serializable')
-  expect(levelNamed('constructor')).toBeUndefined()
+  expect(resolveIsolationLevel('PL-2.99')).toBe('repeatable-read')
+  expect(resolveIsolationLevel('serializable')).toBe('serializable')
+  expect(resolveIsolationLevel('constructor')).toBeUndefined()
 })

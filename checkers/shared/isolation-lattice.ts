@@ -167,7 +167,7 @@ const generalizations: Readonly<Record<string, readonly string[]>> = (() => {
 export const isolationLevels: readonly string[] = Object.keys(implied)
 
 /** Resolves a level's name or synonym; undefined if it is unknown. */
-export const levelNamed = (name: string): string | undefined => {
+export const resolveIsolationLevel = (name: string): string | undefined => {
   const level = Object.hasOwn(synonyms, name) ? synonyms[name]! : name
   return Object.hasOwn(implied, level) ? level : undefined
 }
@@ -182,24 +182,25 @@ const transitiveClosure = (
 }
 
 /** Returns the level together with all weaker levels that it implies. */
-export const weakerThan = (level: string): ReadonlySet<string> => weakerLevels.get(level)!
+export const listImpliedLevels = (level: string): ReadonlySet<string> => weakerLevels.get(level)!
 
 const weakerLevels = new Map(
   isolationLevels.map((level) => [level, transitiveClosure([level], (one) => implied[one]!)]),
 )
 
 /** Whether an anomaly of this type violates the level. */
-export const forbids = (level: string, type: string): boolean => violatedLevels([type]).has(level)
+export const isForbiddenAtLevel = (level: string, type: string): boolean =>
+  findViolatedLevels([type]).has(level)
 
 /** The levels that anomalies of these types rule out. */
-export const violatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
+export const findViolatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
   const all = transitiveClosure([...types], (one) =>
     Object.hasOwn(generalizations, one) ? generalizations[one]! : [],
   )
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
   const broken = isolationLevels.filter(breaks)
   return new Set(
-    isolationLevels.filter((level) => broken.some((one) => weakerThan(level).has(one))),
+    isolationLevels.filter((level) => broken.some((one) => listImpliedLevels(level).has(one))),
   )
 }
 
@@ -207,7 +208,7 @@ export const violatedLevels = (types: Iterable<string>): ReadonlySet<string> => 
  * Maps levels to their defining phenomenon (Adya 1999) if no checker searches for it. Such a level counts as satisfied only
  * if a stronger level is.
  */
-export const unsearched: ReadonlyMap<string, string> = new Map([
+export const unsearchedLevels: ReadonlyMap<string, string> = new Map([
   ['monotonic-view', 'G-monotonic'],
   ['monotonic-snapshot-read', 'G-MSR'],
   ['forward-consistent-view', 'G-SIb'],
@@ -215,7 +216,7 @@ export const unsearched: ReadonlyMap<string, string> = new Map([
 ])
 
 /** The levels that a history satisfies and violates. */
-export interface Standing {
+export interface LevelClassification {
   /** The weakest levels that do not hold. */
   readonly not: readonly string[]
   /** The other levels that do not hold, all stronger. */
@@ -234,10 +235,10 @@ export interface Standing {
 export const classifyLevels = (
   types: Iterable<string>,
   isProven: (level: string) => boolean,
-): Standing => {
-  const broken = violatedLevels(types)
+): LevelClassification => {
+  const broken = findViolatedLevels(types)
   const others = (level: string): string[] =>
-    [...weakerThan(level)].filter((weaker) => weaker !== level)
+    [...listImpliedLevels(level)].filter((weaker) => weaker !== level)
   const isWeakest = (level: string): boolean => !others(level).some((one) => broken.has(one))
   const strongestOf = (levels: readonly string[]): readonly string[] =>
     levels.filter((level) => !levels.some((one) => others(one).includes(level)))
@@ -246,6 +247,8 @@ export const classifyLevels = (
     not: isolationLevels.filter((level) => broken.has(level) && isWeakest(level)),
     alsoNot: isolationLevels.filter((level) => broken.has(level) && !isWeakest(level)),
     strongest: strongestOf(possible.filter(isProven)),
-    undecided: strongestOf(possible.filter((level) => !isProven(level) && !unsearched.has(level))),
+    undecided: strongestOf(
+      possible.filter((level) => !isProven(level) && !unsearchedLevels.has(level)),
+    ),
   }
 }

@@ -1,6 +1,6 @@
 /** The rules shared by jobs and sagas: work exists only if a client started it, is never lost, and eventually finishes. */
 import type { Call } from '../core/history/history.ts'
-import { GRACE_MS, type KeyHistory, type Step } from './rules.ts'
+import { GRACE_MS, type KeyOperation, type RuleContext } from './rules.ts'
 
 export const graceOption = {
   'grace-ms': {
@@ -13,16 +13,20 @@ export const graceOption = {
   },
 } as const
 
-type Work = Omit<KeyHistory<Call>, 'reads' | 'updates'> & {
-  readonly reads: readonly Step<{ readonly state: string }>[]
-  readonly updates: readonly Step[]
+type Work = Omit<RuleContext<Call>, 'reads' | 'updates'> & {
+  readonly reads: readonly KeyOperation<{ readonly state: string }>[]
+  readonly updates: readonly KeyOperation[]
 }
 
 /**
  * Reports work that nobody started (`phantom`), that disappeared (`lost`) or that never ended (`unfinished`).
  * @returns the reason for an unknown verdict, if no read shows how the work ended
  */
-export const checkLifetime = (work: Work, noun: string, graceMs: number): string | undefined => {
+export const checkWorkLifecycle = (
+  work: Work,
+  noun: string,
+  graceMs: number,
+): string | undefined => {
   const { reads, updates, precedes, isOverdue, report, name } = work
   const seen = reads.filter(({ value }) => value.state !== 'unknown')
   for (const read of seen)

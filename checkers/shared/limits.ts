@@ -28,7 +28,7 @@ export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
  * still reported.
  * @throws OutOfLimits
  */
-export const keepingViolations = (search: () => void, isViolated: () => boolean): void => {
+export const searchKeepingViolations = (search: () => void, isViolated: () => boolean): void => {
   try {
     search()
   } catch (error) {

@@ -4,8 +4,14 @@
  * indeterminate operations that change no state, are left out.
  */
 import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
-import { numberFor } from '../core/maps.ts'
-import { type Model, NotInModel, type Part, type Primitive, type Recorded } from '../core/model.ts'
+import { internKey } from '../core/maps.ts'
+import {
+  type Model,
+  NotInModel,
+  type Part,
+  type Primitive,
+  type RecordedOperation,
+} from '../core/model.ts'
 import { sortedIndices } from './sorting.ts'
 
 /** The completion position of an indeterminate operation, which may take effect at any time after its invocation, or never. */
@@ -39,7 +45,7 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
     const known = hasKnownOutcome(history, position)
     start[number] = position
     end[number] = known ? partner[position]! : NEVER
-    group[number] = numberFor(numbers, model.partition?.(op, history.keys[key[position]!]))
+    group[number] = internKey(numbers, model.partition?.(op, history.keys[key[position]!]))
     if (known) completed[partner[position]!] = number + 1
   }
   const { length } = ops
@@ -80,7 +86,7 @@ export const readOperation = <S, O>(
 ): O | undefined => {
   const { columns } = history
   if (columns.process[position] === NEMESIS) return undefined
-  const recorded = getRecorded(history, position)
+  const recorded = getRecordedOperation(history, position)
   try {
     const op = model.operation(recorded)
     return op !== undefined && recorded.outcome === 'info' && model.pure(op) ? undefined : op
@@ -90,7 +96,7 @@ export const readOperation = <S, O>(
   }
 }
 
-export const getRecorded = (history: History, position: number): Recorded => {
+export const getRecordedOperation = (history: History, position: number): RecordedOperation => {
   const { columns } = history
   const completion = columns.partner[position]!
   const type = completion === NONE ? NONE : columns.type[completion]!
@@ -173,7 +179,7 @@ export interface OperationClasses<O> {
   readonly ops: readonly O[]
   readonly pure: Uint8Array
   /** For each class, 1 if its operation overwrites the state instead of appending to it. Undefined without `Model.growing`. */
-  readonly forgetful: Uint8Array | undefined
+  readonly overwriting: Uint8Array | undefined
 }
 
 export const classifyOperations = <S, O>(
@@ -184,7 +190,7 @@ export const classifyOperations = <S, O>(
   const ops: O[] = []
   const byKey = new Map<Primitive, number>()
   part.ops.forEach((op, number) => {
-    const cls = numberFor(byKey, model.opKey(op))
+    const cls = internKey(byKey, model.opKey(op))
     if (cls === ops.length) ops.push(op)
     of[number] = cls
   })
@@ -193,6 +199,6 @@ export const classifyOperations = <S, O>(
     of,
     ops,
     pure: Uint8Array.from(ops, (op) => (model.pure(op) ? 1 : 0)),
-    forgetful: growing && Uint8Array.from(ops, (op) => (growing.forgets(op) ? 1 : 0)),
+    overwriting: growing && Uint8Array.from(ops, (op) => (growing.overwrites(op) ? 1 : 0)),
   }
 }

@@ -2,7 +2,7 @@
  * The partial order of all guarantees that a system can promise: consistency models of single objects, isolation levels of
  * transactions (`isolation-lattice.ts`), and message delivery guarantees.
  */
-import { violatedLevels, weakerThan } from './isolation-lattice.ts'
+import { findViolatedLevels, listImpliedLevels } from './isolation-lattice.ts'
 
 /** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` accepts additional levels. */
 const isolationLevels = [
@@ -62,7 +62,9 @@ const weaker: { readonly [Model in ConsistencyModel]?: readonly ConsistencyModel
 const listImplied = (promise: ConsistencyModel): ReadonlySet<ConsistencyModel> => {
   const found = new Set([promise])
   for (const one of found) {
-    const inLattice = isolationLevels.some((level) => level === one) ? weakerThan(one) : undefined
+    const inLattice = isolationLevels.some((level) => level === one)
+      ? listImpliedLevels(one)
+      : undefined
     for (const level of isolationLevels) if (inLattice?.has(level)) found.add(level)
     for (const next of weaker[one] ?? []) found.add(next)
   }
@@ -106,8 +108,8 @@ export const findIsolationLevel = (promise: string): IsolationLevel | undefined 
   isolationLevels.find((level) => implies(promise, level))
 
 /** Returns the consistency models that forbid a transactional anomaly, such as `G2-item`. */
-export const forbidding = (anomaly: string): readonly ConsistencyModel[] => {
-  const broken = violatedLevels([anomaly])
+export const listModelsForbidding = (anomaly: string): readonly ConsistencyModel[] => {
+  const broken = findViolatedLevels([anomaly])
   const levels = isolationLevels.filter((level) => broken.has(level))
   return consistencyModels.filter((promise) => levels.some((level) => implies(promise, level)))
 }

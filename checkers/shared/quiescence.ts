@@ -8,7 +8,7 @@ import { appendTo } from '../core/maps.ts'
 import { findObservations, nameEpisode, readEpisodes } from './fault-events.ts'
 
 /** A read that completed with `ok`. */
-export interface Read {
+export interface CompletedRead {
   /** Position of its invocation and of its completion. */
   readonly start: number
   readonly end: number
@@ -65,7 +65,7 @@ export const isCutOff = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
 
 /** An event to append to a history that is still being written, so that checkers treat it as cut off. */
-export const GROWING = {
+export const RUN_IN_PROGRESS_EVENT = {
   type: 'info',
   process: 'nemesis',
   f: 'observe',
@@ -73,7 +73,7 @@ export const GROWING = {
 } as const
 
 /** Returns the reason why the last reads may not show the final state: a fault was not healed, or the run was cut off. */
-export const explainUnsettled = (history: History): string | undefined =>
+export const explainMissingQuiescence = (history: History): string | undefined =>
   explainUnhealedFault(history) ??
   (isCutOff(history) ? 'the run ended before replicas had time to converge' : undefined)
 
@@ -92,8 +92,8 @@ export const findNodeName = (history: History, start: number): string | undefine
  */
 export const findFinalReads = (
   history: History,
-  reads: readonly Read[],
-  isFinal: (read: Read) => boolean,
+  reads: readonly CompletedRead[],
+  isFinal: (read: CompletedRead) => boolean,
 ): ReadonlyMap<number, readonly ReplicaReads[]> => {
   const byKey = new Map<number, Map<string, number[]>>()
   reads.forEach((read, at) => {
@@ -114,7 +114,10 @@ export const findFinalReads = (
   return result
 }
 
-const findLastReads = (reads: readonly Read[], some: readonly number[]): readonly number[] => {
+const findLastReads = (
+  reads: readonly CompletedRead[],
+  some: readonly number[],
+): readonly number[] => {
   const latest = some.reduce((max, at) => Math.max(max, reads[at]!.start), NONE)
   return some
     .filter((at) => reads[at]!.end > latest)

@@ -10,13 +10,13 @@ import {
 } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
 import { NotInModel } from '../core/model.ts'
-import { defineChecker, makeVerdict, unexpectedOperation } from './define-checker.ts'
+import { defineChecker, makeVerdict, unexpectedOperationError } from './define-checker.ts'
 import { makeAnomaly } from './format.ts'
 import type { Meter } from './limits.ts'
 import { explainUnhealedFault, findLastFault } from './quiescence.ts'
 
-/** One operation on a key, as the rules of `defineRules` see it. */
-export interface Step<Value = unknown> {
+/** One operation on a key, as the rules of `defineRuleChecker` see it. */
+export interface KeyOperation<Value = unknown> {
   readonly f: string
   readonly process: number
   /** The completion's value if the operation is ok, otherwise the invocation's. */
@@ -28,21 +28,21 @@ export interface Step<Value = unknown> {
 }
 
 /** The value type of calls with this `f`. */
-export type ValueOf<C extends Call, F> = NonNullable<(C & { readonly f: F })['value']>
+export type CallValue<C extends Call, F> = NonNullable<(C & { readonly f: F })['value']>
 
-export interface KeyHistory<C extends Call> {
+export interface RuleContext<C extends Call> {
   /** The successful reads and all other operations, each in invocation order. */
-  readonly reads: readonly Step<ValueOf<C, 'read'>>[]
-  readonly updates: readonly Step<ValueOf<C, Exclude<C['f'], 'read'>>>[]
+  readonly reads: readonly KeyOperation<CallValue<C, 'read'>>[]
+  readonly updates: readonly KeyOperation<CallValue<C, Exclude<C['f'], 'read'>>>[]
   readonly meter: Meter
   /** Whether `a` completed before `b` was invoked, by at least `byMs`. */
-  precedes(a: Step, b: Step, byMs?: number): boolean
+  precedes(a: KeyOperation, b: KeyOperation, byMs?: number): boolean
   /** Whether `read` was invoked at least `graceMs` after both the completion of `since` and the last heal. */
-  isOverdue(since: Step, read: Step, graceMs: number): boolean
+  isOverdue(since: KeyOperation, read: KeyOperation, graceMs: number): boolean
   /** Describes an operation, such as "the read of process 3 at 1.204 s". */
-  name(step: Step): string
+  name(step: KeyOperation): string
   /** Reports an anomaly. Only the first of each type is kept. */
-  report(type: string, summary: string, ...proof: readonly (Step | undefined)[]): void
+  report(type: string, summary: string, ...proof: readonly (KeyOperation | undefined)[]): void
 }
 
 /** For each `f`: a description of the expected value, and a predicate that validates it. */
@@ -52,14 +52,14 @@ type Shapes<C extends Call> = Readonly<Record<C['f'], readonly [string, (value: 
  * Defines a checker from a function that judges the operations of one key.
  * @param judge reports the key's anomalies, and returns a reason if the verdict for the key is unknown
  */
-export const defineRules = <C extends Call>(
+export const defineRuleChecker = <C extends Call>(
   name: string,
   shapes: Shapes<C>,
-  judge: (history: KeyHistory<C>) => string | undefined,
+  judge: (history: RuleContext<C>) => string | undefined,
 ): Checker =>
   defineChecker(name, (history, meter) => {
     const { time } = history.columns
-    const precedes = (end: number, b: Step, byMs: number): boolean =>
+    const precedes = (end: number, b: KeyOperation, byMs: number): boolean =>
       end < b.start && (byMs === 0 || (history.timed && time[b.start]! - time[end]! >= byMs * 1e6))
     const healed = explainUnhealedFault(history) === undefined ? findLastFault(history) : Infinity
     const found = new Map<string, Anomaly>()
@@ -96,14 +96,14 @@ export const defineRules = <C extends Call>(
 
 const readSteps = (history: History, shapes: Shapes<Call>, meter: Meter) => {
   const { type, process, partner } = history.columns
-  const byKey = new Map<Key | undefined, Step<never>[]>()
+  const byKey = new Map<Key | undefined, KeyOperation<never>[]>()
   for (let start = 0; start < history.length; start++) {
     meter.step()
     if (type[start] !== INVOKE || process[start] === NEMESIS) continue
     const { invoke, completion, outcome } = history.operation(start)
     const { f, key, index } = invoke
     if (!Object.hasOwn(shapes, f))
-      throw unexpectedOperation(history, start, Object.keys(shapes).join(' or '))
+      throw unexpectedOperationError(history, start, Object.keys(shapes).join(' or '))
     if (f === 'read' && outcome !== 'ok') continue
     const value = ((outcome === 'ok' ? completion!.value : undefined) ?? invoke.value) as never
     const [expected, fits] = shapes[f]!

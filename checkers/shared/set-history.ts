@@ -1,18 +1,18 @@
 /** Reads the updates and reads of sets from a history, with elements numbered by key and value. */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { requireAcknowledgements } from '../core/results.ts'
-import { readList, unexpectedOperation } from './define-checker.ts'
+import { readList, unexpectedOperationError } from './define-checker.ts'
 import type { Meter } from './limits.ts'
-import type { Read } from './quiescence.ts'
-import { Versions } from './registers/versions.ts'
+import type { CompletedRead } from './quiescence.ts'
+import { VersionTable } from './registers/versions.ts'
 
-export interface SetRead extends Read {
+export interface SetRead extends CompletedRead {
   /** The numbers of the elements that the read returned, including duplicates. */
   readonly elements: Int32Array
 }
 
 export interface SetHistory {
-  readonly elements: Versions
+  readonly elements: VersionTable
   readonly updates: readonly { readonly element: number; readonly start: number }[]
   /** The successful reads, in completion order. */
   readonly reads: readonly SetRead[]
@@ -32,7 +32,7 @@ export const readSetHistory = (
   // An add that returns false found the element already present, so it counts as acknowledged.
   requireAcknowledgements(history, kinds, (name, result) => name === 'add' && result === false)
   const keys = history.keys.length
-  const elements = new Versions(keys + 1, null, history.length, history.columns.value.span)
+  const elements = new VersionTable(keys + 1, null, history.length, history.columns.value.span)
   const updates: { readonly element: number; readonly start: number }[] = []
   const reads: SetRead[] = []
   for (let position = 0; position < history.length; position++) {
@@ -41,7 +41,7 @@ export const readSetHistory = (
     const name = history.fs[f[position]!]!
     const isUpdate = kinds.includes(name)
     if (!isUpdate && name !== 'read')
-      throw unexpectedOperation(history, position, `${kinds.join(', ')} or read`)
+      throw unexpectedOperationError(history, position, `${kinds.join(', ')} or read`)
     if (type[position] !== (isUpdate ? INVOKE : OK)) continue
     const start = isUpdate ? position : partner[position]!
     const own = key[start] === NONE ? keys : key[start]!

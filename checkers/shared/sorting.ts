@@ -31,7 +31,7 @@ export const sortedIndices = (values: ArrayLike<number>): Int32Array =>
   )
 
 /** The numbers 0 … length-1 for which a condition holds. */
-export const indicesWhere = (length: number, holds: (index: number) => boolean): number[] => {
+export const filterIndices = (length: number, holds: (index: number) => boolean): number[] => {
   const indices: number[] = []
   for (let index = 0; index < length; index++) if (holds(index)) indices.push(index)
   return indices

@@ -96,7 +96,7 @@ export const someOrder = <S, O>(
 export interface Subject<S> {
   readonly model: Model
   readonly initial: S
-  /** An alternative initial state, and the same state in the form of `Settings.initial`. */
+  /** An alternative initial state, and the same state in the form of `ModelSettings.initial`. */
   readonly begun?: readonly [state: S, initial: unknown]
   readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the state after the call, and the call's completion. */

@@ -1,6 +1,6 @@
 /** Builds the histories of whole runs, with phases, faults and observations. Times are in seconds. */
 import { type EventInput, History } from '../core/history/history.ts'
-import type { Evidence, Harm, Json, Observation } from '../shared/fault-events.ts'
+import type { Evidence, FaultHarm, Json, Observation } from '../shared/fault-events.ts'
 
 export type Events = readonly EventInput[]
 
@@ -33,7 +33,7 @@ export const read = (at: number, { node = 'n1', key = 0, error }: ReadSettings =
 export interface EpisodeSettings {
   readonly episode?: number
   readonly targets?: readonly string[]
-  readonly harm?: Harm
+  readonly harm?: FaultHarm
   readonly planned?: Json
   readonly evidence?: Evidence
   readonly isHealed?: boolean

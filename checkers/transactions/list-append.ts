@@ -3,7 +3,7 @@
  * 2020). A read reveals the order of all appends in the list, so the dependencies between transactions follow from the
  * history alone. Only the order of unread appends is left to the search in `isolation/decide/`.
  */
-import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
+import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
 import { dependenciesOf } from './isolation/append/dependencies.ts'
 import { reasonOf } from './isolation/append/explain.ts'
 import { findInternal } from './isolation/append/internal-anomalies.ts'
@@ -28,7 +28,7 @@ const find: Search['find'] = (transactions, tally, meter) => {
 }
 
 /** The checker for an isolation level from `shared/isolation-lattice.ts`. */
-export const listAppend = (level: string, choice: IsolationChoice = {}): Checker =>
+export const listAppend = (level: string, choice: IsolationOptions = {}): Checker =>
   isolation('list-append', { find, knowsVersions: true }, level, choice)
 
 export default {

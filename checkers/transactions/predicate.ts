@@ -11,9 +11,9 @@ import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
 import { NotInModel, primitive, show } from '../core/model.ts'
-import { defineChecker, makeVerdict, unexpectedOperation } from '../shared/define-checker.ts'
+import { defineChecker, makeVerdict, unexpectedOperationError } from '../shared/define-checker.ts'
 import { pluralize } from '../shared/format.ts'
-import { forbids } from '../shared/isolation-lattice.ts'
+import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 
 const most = 10
 
@@ -92,7 +92,7 @@ export const predicateAt = (level: string): Checker =>
       meter.step()
       const name = history.fs[f[position]!]!
       if (name !== 'insert' && name !== 'scan')
-        throw unexpectedOperation(history, position, '"insert" or "scan"')
+        throw unexpectedOperationError(history, position, '"insert" or "scan"')
       if (key[position] === NONE)
         throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
       const completion = partner[position]!
@@ -112,9 +112,9 @@ export const predicateAt = (level: string): Checker =>
     const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
     // // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
     const told = [
-      ...(forbids(level, 'G2') ? shown : []),
-      ...(forbids(level, 'G-single') ? phantoms.slice(0, most) : []),
-      ...(forbids(level, 'G1a') ? findAbortedReads(history).slice(0, most) : []),
+      ...(isForbiddenAtLevel(level, 'G2') ? shown : []),
+      ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, most) : []),
+      ...(isForbiddenAtLevel(level, 'G1a') ? findAbortedReads(history).slice(0, most) : []),
     ]
     const done = inserts.size + scans
     return makeVerdict(told, [], stats, done === 0 ? 'no insert or scan completed' : undefined)

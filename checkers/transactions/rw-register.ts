@@ -3,7 +3,7 @@
  * among the known dependencies, which come from reads and from the chosen sources of version order. If the version order is
  * still open, `isolation/decide/` searches for one.
  */
-import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
+import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
 import type { Tally } from './isolation/anomaly-tally.ts'
 import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
@@ -59,7 +59,7 @@ const addContradiction = (
 export const rwRegister = (
   level: string,
   chosen: readonly Source[] = [],
-  choice: IsolationChoice = {},
+  choice: IsolationOptions = {},
 ): Checker =>
   isolation(
     'rw-register',

@@ -11,7 +11,7 @@ import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History, HistoryBuilder, NONE } from '../core/history/history.ts'
 import type { Model, RegisterSettings } from '../core/model.ts'
 import casRegister from '../models/cas-register.ts'
-import { type Registers, registers } from '../shared/registers/registers.ts'
+import { type RegisterColumns, toRegisterColumns } from '../shared/registers/registers.ts'
 import { sequential } from '../strong-consistency/sequential/index.ts'
 import { describeAction, describeProcess } from './causality/describe-operation.ts'
 import { sessionsOf, THIN_AIR, withWitnesses } from './causality/sessions.ts'
@@ -59,7 +59,7 @@ const describeAnomaly = (
   settings: RegisterSettings,
   anomaly: Anomaly,
 ): Anomaly => {
-  const all = registers(history, settings)
+  const all = toRegisterColumns(history, settings)
   const { rows, invented } = proofRows(all, new Set(anomaly.ops))
   const ops = rows.map((row) => history.columns.index[all.start[row]!]!)
   const deeds = rows
@@ -80,7 +80,7 @@ const describeAnomaly = (
  * the proof contains a thin-air read.
  */
 const proofRows = (
-  all: Registers,
+  all: RegisterColumns,
   named: ReadonlySet<number>,
 ): { readonly rows: readonly number[]; readonly invented: boolean } => {
   const sessions = sessionsOf(all)

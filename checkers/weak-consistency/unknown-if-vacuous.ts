@@ -3,7 +3,7 @@ import type { Checker } from '../core/checker.ts'
 import { type History, INFO, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import type { Model } from '../core/model.ts'
 import { explainNoSuccess } from '../run/stats.ts'
-import { getRecorded, readOperation } from '../shared/part.ts'
+import { getRecordedOperation, readOperation } from '../shared/part.ts'
 
 /** Makes a checker answer `unknown` instead of valid if no operation in the history observed the state. */
 export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
@@ -29,7 +29,11 @@ const asks = (history: History, model: Model): boolean => {
 /** Whether a completed operation constrains the state, either through its result or because it is not legal in every state. */
 const mayBeWrong = (history: History, model: Model, position: number, op: unknown): boolean => {
   if (model.pure(op)) return true
-  const silent = { ...getRecorded(history, position), outcome: 'info', result: undefined } as const
+  const silent = {
+    ...getRecordedOperation(history, position),
+    outcome: 'info',
+    result: undefined,
+  } as const
   const unanswered = model.operation(silent)
   if (unanswered === undefined || model.opKey(unanswered) !== model.opKey(op)) return true
   const once = model.step(model.init, op)

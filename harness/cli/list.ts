@@ -6,7 +6,7 @@
 import chalk from 'chalk'
 import {
   describeDefault,
-  describeExpected,
+  describeValidValues,
   type OptionDeclarations,
 } from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
@@ -99,7 +99,7 @@ const describeOptions = (prefix: string, options: OptionDeclarations = {}): read
     const usual = `default: ${describeDefault(option)}`
     return option.type === 'choice'
       ? `${prefix}${name}=${option.choices.join('|')} (${usual}): ${option.summary}`
-      : `${prefix}${name}=… (${usual}): ${option.summary}; ${describeExpected(option)}`
+      : `${prefix}${name}=… (${usual}): ${option.summary}; ${describeValidValues(option)}`
   })
 
 const print = (kind: string, entries: readonly Entry[]): void => {

@@ -3,7 +3,11 @@
  * Maelstrom's defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { isolationLevels, levelNamed, weakerThan } from '../../checkers/shared/isolation-lattice.ts'
+import {
+  isolationLevels,
+  listImpliedLevels,
+  resolveIsolationLevel,
+} from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import { quote } from '../../results/command-line.ts'
 import { messageOf, UsageError } from '../errors.ts'
@@ -21,13 +25,15 @@ const ignored: Replacement = () => []
  */
 const replaceModels: Replacement = (value) => {
   const levels = value.split(/\s*,\s*/).map((name) => {
-    const level = levelNamed(name)
+    const level = resolveIsolationLevel(name)
     if (level !== undefined) return level
     const hint = suggestion(name, isolationLevels)
     throw new UsageError(`--consistency-models: unknown model ${JSON.stringify(name)}${hint}`)
   })
-  const promise = consistencyModels.find((one) => levels.some((at) => weakerThan(at).has(one)))!
-  const others = levels.filter((level) => !weakerThan(promise).has(level))
+  const promise = consistencyModels.find((one) =>
+    levels.some((at) => listImpliedLevels(at).has(one)),
+  )!
+  const others = levels.filter((level) => !listImpliedLevels(promise).has(level))
   return [`--promise=${promise}`, ...(others.length > 0 ? option('also')(others.join()) : [])]
 }
 

@@ -3,7 +3,7 @@
  * name inherits its value from the environment. An unquoted value ends before ` #`. Except in single quotes, variables are
  * interpolated from the environment, then the lines above, then earlier files. A `$` that starts no variable is kept.
  */
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { messageOf } from '../errors.ts'
 import { interpolate } from './interpolate.ts'
 
@@ -15,7 +15,7 @@ type LookUp = (name: string) => string | undefined
 export const readVariables = (text: string, around: LookUp, earlier: Values = {}): Values => {
   const found = new Map<string, string>()
   const value = (name: string): string | undefined =>
-    around(name) ?? found.get(name) ?? ownValue(earlier, name)
+    around(name) ?? found.get(name) ?? getOwnValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {}, dollar: 'kept' })
   let rest = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
   const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
@@ -50,7 +50,7 @@ export const readRaw = (text: string, around: LookUp, earlier: Values = {}): Val
       const at = line.indexOf('=')
       const [name, value] =
         at < 0
-          ? [line, around(line) ?? ownValue(earlier, line)]
+          ? [line, around(line) ?? getOwnValue(earlier, line)]
           : [line.slice(0, at), line.slice(at + 1)]
       return value === undefined ? [] : [[name, value] as const]
     }),

@@ -4,7 +4,7 @@
  */
 
 import { devNull } from 'node:os'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { readRegular } from '../../results/regular-file.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { addSecretVariables } from '../secrets.ts'
@@ -26,8 +26,8 @@ export class Environment {
   }
 
   value(name: string): string | undefined {
-    const value = ownValue(this.shell, name)
-    if (value === undefined) return ownValue(this.files, name)
+    const value = getOwnValue(this.shell, name)
+    if (value === undefined) return getOwnValue(this.files, name)
     this.taken.set(name, value)
     return value
   }

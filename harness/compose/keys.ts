@@ -2,7 +2,7 @@
  * Lists the keys of a compose file that schism ignores. Some have no effect on a test. For the others, and for unknown
  * keys, schism prints a line with the reason before the run.
  */
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import type { Raw } from './merge.ts'
 import { buildSchema, mountSchema, networkSchema, serviceSchema } from './schema.ts'
 
@@ -112,7 +112,7 @@ export const findIgnoredKeys = (
   const names = (text: string): readonly string[] => text.split(/\s+/)
   return Object.entries(raw).flatMap(([key, value]) => {
     if (known.includes(key) || names(harmless).includes(key) || key.startsWith('x-')) return []
-    if (value === null || value === false || ownValue(defaults, key)?.includes(value)) return []
+    if (value === null || value === false || getOwnValue(defaults, key)?.includes(value)) return []
     const found = Object.entries(ignored).find(([, keys]) => names(keys).includes(key))
     return [{ key, reason: found?.[0] ?? 'unknown key' }]
   })

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { suggestion } from '../suggestion.ts'
 import { ComposeDocument, type Path } from './document.ts'
@@ -178,7 +178,7 @@ const extendService = (name: string, place: Extending, way: readonly string[]): 
     ...nothing,
     services: { [name]: below },
   })
-  return mergeParts(ownValue(cleared.services, name) ?? {}, own)
+  return mergeParts(getOwnValue(cleared.services, name) ?? {}, own)
 }
 
 /** Reads the services of another file, resolving its relative paths against its own folder. */
@@ -200,7 +200,7 @@ const mergeSections = (before: Sections, later: Sections): Sections =>
     sections.map((section) => {
       const both: Record<string, Raw> = { ...before[section] }
       for (const [name, one] of Object.entries(later[section])) {
-        const earlier = ownValue(both, name)
+        const earlier = getOwnValue(both, name)
         both[name] = earlier === undefined ? one : mergeParts(earlier, one)
       }
       return [section, both]

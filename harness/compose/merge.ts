@@ -2,7 +2,7 @@
  * Merges one compose file over another, or a service over its `extends` base, as docker compose does: maps are merged by
  * key, lists are concatenated, and commands are replaced. Fields that may be a list or a map are converted to maps first.
  */
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { splitAtColons } from '../../results/platform.ts'
 
 export type Raw = Readonly<Record<string, unknown>>
@@ -58,7 +58,7 @@ export const normalizeService = (service: Raw): Raw =>
   Object.fromEntries(
     Object.entries(service).map(([key, value]) => [
       key,
-      ownValue(normalize, key)?.(value) ?? value,
+      getOwnValue(normalize, key)?.(value) ?? value,
     ]),
   )
 
@@ -73,7 +73,7 @@ const placed = new Set(['volumes', 'configs', 'secrets', 'devices'])
 export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {
-    const [there, path] = [ownValue(both, key), `${within}${key}`]
+    const [there, path] = [getOwnValue(both, key), `${within}${key}`]
     if (there === undefined || there === null || replaced.has(path)) both[key] = value
     // A key without a value changes nothing.
     else if (value === null) continue

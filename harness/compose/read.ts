@@ -2,7 +2,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { splitAtColons } from '../../results/platform.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
@@ -100,13 +100,13 @@ export class ComposeProject {
 
   /** A network's description, which is empty if the file has none. */
   network(name: string): Network {
-    const raw = ownValue(this.sections.networks, name) ?? {}
+    const raw = getOwnValue(this.sections.networks, name) ?? {}
     return this.parsed(networkSchema, raw, ['networks', name])
   }
 
   /** The source of a config or a secret; undefined if there is none of that name. */
   source(kind: 'configs' | 'secrets', name: string): Source | undefined {
-    const raw = ownValue(this.sections[kind], name)
+    const raw = getOwnValue(this.sections[kind], name)
     return raw === undefined ? undefined : this.parsed(sourceSchema, raw, [kind, name])
   }
 

@@ -2,7 +2,7 @@
  * A violation in a history from another tool may depend on our assumptions: the initial state, the meaning of a failed
  * operation, or the model, if the operations fit two. This file tells the user when it does.
  */
-import { type Limits, type Verdict, worst } from '../../checkers/core/checker.ts'
+import { combineValidity, type Limits, type Verdict } from '../../checkers/core/checker.ts'
 import { FAIL, type History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { recordUnjudged } from '../../results/unjudged.ts'
@@ -29,7 +29,7 @@ export const noteAssumptions = async (
     const checkers = Object.values(await selectCheckers({ ...input, choice: other }))
     const verdicts = checkers.map((check) => check(history, { ...limits, isProofUnread: true }))
     // A vacuous check has no violation either.
-    return worst(
+    return combineValidity(
       verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),
     )
   }

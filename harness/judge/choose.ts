@@ -3,7 +3,7 @@
  * it uses no Node APIs.
  */
 import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { configureModel, type Model, NotInModel } from '../../checkers/core/model.ts'
 import type { DeclaredValues, OptionDeclarations } from '../../checkers/core/options.ts'
 import casRegister from '../../checkers/models/cas-register.ts'
@@ -63,7 +63,7 @@ const chosenCheck = (
   const start = initialStates({ initial, initials })
   const begins = Object.keys(start).length > 0
   if (failedCas !== undefined) throw checkerWithoutOption(name, 'failed-cas')
-  if (begins && !configurable?.begins) throw checkerWithoutOption(name, 'initial')
+  if (begins && !configurable?.acceptsInitialValues) throw checkerWithoutOption(name, 'initial')
   const [option] = Object.keys(options)
   if (option === undefined && !begins) return check
   if (configurable === undefined)
@@ -252,10 +252,10 @@ const unknownLevel = async (name: string): Promise<string> => {
 }
 
 const loadChecker = async (name: string): Promise<CheckerPlugin | undefined> =>
-  (await ownValue<() => Promise<{ default: CheckerPlugin }>>(builtInCheckers, name)?.())?.default
+  (await getOwnValue<() => Promise<{ default: CheckerPlugin }>>(builtInCheckers, name)?.())?.default
 
 const loadModel = async (name: string): Promise<Model | undefined> =>
-  (await ownValue<() => Promise<{ default: Model }>>(builtInModels, name)?.())?.default
+  (await getOwnValue<() => Promise<{ default: Model }>>(builtInModels, name)?.())?.default
 
 const loadAllCheckers = async (): Promise<ReadonlyMap<string, CheckerPlugin>> => {
   const load = async (name: string) => [name, (await loadChecker(name))!] as const

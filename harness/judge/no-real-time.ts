@@ -5,9 +5,9 @@
 import type { Checker, Stats } from '../../checkers/core/checker.ts'
 import {
   isolationLevels,
-  levelNamed,
-  unsearched,
-  weakerThan,
+  listImpliedLevels,
+  resolveIsolationLevel,
+  unsearchedLevels,
 } from '../../checkers/shared/isolation-lattice.ts'
 import { UsageError } from '../errors.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
@@ -31,7 +31,8 @@ export const CONSISTENCY_LEVELS = [
   'read-your-writes',
 ]
 
-const isAllowedIsolation = (level: string): boolean => weakerThan(STRONGEST_ISOLATION).has(level)
+const isAllowedIsolation = (level: string): boolean =>
+  listImpliedLevels(STRONGEST_ISOLATION).has(level)
 
 /**
  * Completes the user's choice for a history without real time.
@@ -56,7 +57,8 @@ export const chooseWithoutRealTime = async (
     // An unknown level gets its own error later.
     const wrong = consistency.find(
       (name) =>
-        name === 'linearizable' || !isAllowedIsolation(levelNamed(name) ?? STRONGEST_ISOLATION),
+        name === 'linearizable' ||
+        !isAllowedIsolation(resolveIsolationLevel(name) ?? STRONGEST_ISOLATION),
     )
     if (wrong === undefined) return { ...choice, model, consistency, hasRealTime: false }
     throw refuse(`--consistency ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
@@ -91,14 +93,17 @@ const restrict = ({ undecided, ...stats }: Stats): Stats => {
     isolationLevels.filter((level) => String(text).split(', ').includes(level))
   const implied = (levels: readonly string[]): string[] =>
     isolationLevels.filter(
-      (level) => isAllowedIsolation(level) && levels.some((one) => weakerThan(one).has(level)),
+      (level) =>
+        isAllowedIsolation(level) && levels.some((one) => listImpliedLevels(one).has(level)),
     )
   const strongest = (levels: readonly string[]): string[] =>
-    levels.filter((level) => !levels.some((one) => one !== level && weakerThan(one).has(level)))
+    levels.filter(
+      (level) => !levels.some((one) => one !== level && listImpliedLevels(one).has(level)),
+    )
   const words = (levels: readonly string[]): string => levels.join(', ') || 'none'
   const kept = implied(listed(stats.strongest))
   const open = implied(listed(undecided)).filter(
-    (level) => !kept.includes(level) && !unsearched.has(level),
+    (level) => !kept.includes(level) && !unsearchedLevels.has(level),
   )
   return {
     ...Object.fromEntries(Object.entries(stats).filter(([name]) => !name.endsWith('-realtime'))),

@@ -10,7 +10,7 @@ import {
   type JsValue,
   UncomparableValue,
 } from '../../checkers/core/js-values.ts'
-import type { Model as CheckerModel, Recorded } from '../../checkers/core/model.ts'
+import type { Model as CheckerModel, RecordedOperation } from '../../checkers/core/model.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { suggestion } from '../suggestion.ts'
 
@@ -54,7 +54,7 @@ export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
 export const BLOCKED: JsValue = { $js: 'never returned' }
 
 interface Operation {
-  readonly recorded: Recorded
+  readonly recorded: RecordedOperation
   /** `deposit(5)` */
   readonly call: string
   /** The text of the result; undefined if the outcome is unknown. */
@@ -122,7 +122,11 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
 }
 
 /** `deposit(5)`, or `write(x, 5)` for a call with a key. */
-export const formatCall = ({ f, key, value }: Pick<Recorded, 'f' | 'key' | 'value'>): string => {
+export const formatCall = ({
+  f,
+  key,
+  value,
+}: Pick<RecordedOperation, 'f' | 'key' | 'value'>): string => {
   const texts = [key, value == null ? undefined : shorten(formatValue(value))]
   return `${f}(${texts.filter((text) => text !== undefined).join(', ')})`
 }

@@ -1,5 +1,5 @@
 /** Runs checkers on a history and records their verdict. Stored runs, in-memory runs and imported histories all use it. */
-import { type Checker, type Verdict, worst } from '../../checkers/core/checker.ts'
+import { type Checker, combineValidity, type Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
@@ -57,7 +57,7 @@ export const makeVerdictRecord = (
     version: 1,
     input,
     ...conclude(reasons, anomalies.length > 0),
-    valid: worst(entries.map(([, { valid }]) => valid)),
+    valid: combineValidity(entries.map(([, { valid }]) => valid)),
     anomalies,
     checkers: Object.fromEntries(
       entries.map(([name, { valid, stats }]) => [name, { valid, ...defined({ stats }) }]),

@@ -7,7 +7,7 @@ import { type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/his
 import { TRANSACTION } from '../../checkers/core/history/values.ts'
 import { type Primitive, primitive } from '../../checkers/core/model.ts'
 import { readLockOperation } from '../../checkers/models/locks/operations.ts'
-import { getRecorded } from '../../checkers/shared/part.ts'
+import { getRecordedOperation } from '../../checkers/shared/part.ts'
 
 /** Values of operations with these names: their arguments (`INVOKE`) or their results (`OK`). */
 function* valuesOf(
@@ -114,7 +114,7 @@ export const findLockTokens = (history: History): 'ordered' | 'unordered' | unde
   for (let position = 0; position < history.length; position++) {
     if (f[position] !== acquire || type[position] !== INVOKE || process[position] === NEMESIS)
       continue
-    const recorded = getRecorded(history, position)
+    const recorded = getRecordedOperation(history, position)
     const op = readLockOperation(recorded)
     if (op?.f !== 'acquire') continue
     // A string alone may also be the name of the lock or of its holder.

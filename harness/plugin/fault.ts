@@ -1,6 +1,6 @@
 /** Faults: how they are planned, injected, verified and healed. */
 import type { z } from 'zod'
-import type { Evidence, Harm, Json } from '../../checkers/shared/fault-events.ts'
+import type { Evidence, FaultHarm, Json } from '../../checkers/shared/fault-events.ts'
 import type { Ability, CapabilityFor } from './capabilities/abilities.ts'
 import type { Cluster, ClusterWith } from './cluster.ts'
 import type { Random } from './random.ts'
@@ -39,7 +39,7 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * What the fault may do to a correct system, such as make a process stop. Absent: a process that ends by itself
    * during this fault has crashed.
    */
-  readonly harm?: Harm
+  readonly harm?: FaultHarm
   /**
    * Each injection fully replaces the previous one (`partition`: exactly the new cuts), so that consecutive episodes
    * need no heal between them.

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import type { Call } from '../../checkers/core/history/history.ts'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { UsageError } from '../errors.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
@@ -86,7 +86,7 @@ export const checkCalls = (source: string, calls: readonly Call[], type: DataTyp
   const shapes = callShapes[type]
   if (shapes === undefined) return
   for (const [nth, { f, value }] of calls.entries()) {
-    const shape = ownValue(shapes, f)
+    const shape = getOwnValue(shapes, f)
     if (shape === undefined)
       throw new UsageError(
         `${source}: calls.${nth}.f: expected ${Object.keys(shapes).join(' or ')}, found ${JSON.stringify(f)}`,

@@ -5,7 +5,7 @@
  */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { ATTEMPTS } from '../../checkers/run/progress.ts'
-import type { Probe } from '../../checkers/shared/fault-events.ts'
+import type { LivenessProbe } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../clock.ts'
 import { stagger, stream } from '../generators/index.ts'
@@ -31,7 +31,7 @@ export interface ProbeRequest {
 }
 
 export type ProbeResult = Pick<
-  Probe,
+  LivenessProbe,
   'nodes' | 'lacksWrite' | 'silentNodes' | 'failedKinds' | 'error'
 >
 

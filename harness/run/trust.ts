@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { quote } from '../../results/command-line.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { formatSystem } from '../../results/user-system.ts'
@@ -79,7 +79,7 @@ export const listTextOptions = (
   }
   return Object.entries(options)
     .filter(([name, value]) => {
-      const option = ownValue(declared, name)
+      const option = getOwnValue(declared, name)
       return option?.type === 'text' && value !== option.default && !Object.hasOwn(given, name)
     })
     .map(optionAsCode)

@@ -1,7 +1,7 @@
 /** For tests: runs the checks for an in-progress history on prefixes of a complete one. */
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
-import { GROWING } from '../../checkers/shared/quiescence.ts'
+import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
 import { keepSettled } from '../judge/growing/settled.ts'
 
 /** Checks `count` evenly spaced prefixes, and lists the anomalies that would stop a run as `length: checker type`. */
@@ -18,7 +18,7 @@ export const findStops = (
     const { index = 0, time = 0 } = events[length - 1] ?? {}
     const prefix = History.from([
       ...events.slice(0, length),
-      { ...GROWING, index: index + 1, time },
+      { ...RUN_IN_PROGRESS_EVENT, index: index + 1, time },
     ])
     return Object.entries(keepSettled(checkers)).flatMap(([name, check]) => {
       const verdict = check(prefix, unlimited)

@@ -1,7 +1,7 @@
 /** Extracts login details from a container's command and environment. */
 
 import { split } from 'shlex'
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { interpolate } from '../compose/interpolate.ts'
 import type { Target } from '../plugin/protocol.ts'
 
@@ -12,7 +12,7 @@ export const expandArgv = (argv: readonly string[], environment: Values): readon
   argv.flatMap((word) => {
     if (!/\s/.test(word)) return [word]
     try {
-      const value = (name: string): string | undefined => ownValue(environment, name)
+      const value = (name: string): string | undefined => getOwnValue(environment, name)
       return split(word).map((one) => interpolate(one, { value, unset: () => {} }))
     } catch {
       // The script uses shell syntax that we cannot parse.

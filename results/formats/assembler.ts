@@ -15,7 +15,7 @@ import {
   HistoryError,
 } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
-import { GROWING } from '../../checkers/shared/quiescence.ts'
+import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
 import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, splitKeyValue } from './jepsen.ts'
@@ -115,7 +115,11 @@ export class HistoryAssembler implements Sink {
   private markAsGrowing(): void {
     const { length, timed, columns } = this.builder.build()
     const index = (columns.index.at(-1) ?? -1) + 1
-    this.builder.add({ ...GROWING, index, time: timed ? columns.time.at(-1)! : length })
+    this.builder.add({
+      ...RUN_IN_PROGRESS_EVENT,
+      index,
+      time: timed ? columns.time.at(-1)! : length,
+    })
   }
 
   private release(kept: readonly HeldEvent[]): void {

@@ -47,7 +47,7 @@ export interface ReadOptions {
   readonly failedCas?: 'observe' | 'drop' | undefined
   /** Whether to order events by time instead of by line, for files that concatenate the logs of several clients. */
   readonly sortByTime?: boolean
-  /** Whether the file is still being written: only whole lines count, and the history ends with `GROWING`. */
+  /** Whether the file is still being written: only whole lines count, and the history ends with `RUN_IN_PROGRESS_EVENT`. */
   readonly isGrowing?: boolean
   /** False if the order of the events of different processes means nothing. */
   readonly realTime?: boolean

@@ -2,7 +2,7 @@
  * States the verdict in one sentence: what the system violated and what its vendor promises. Common anomalies have their
  * own sentence. The others get their name from the literature and the checker's summary.
  */
-import { ownValue } from '../../checkers/core/maps.ts'
+import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { knowsFaults, neverStarted, type ReportInput, subject } from './findings.ts'
@@ -135,7 +135,7 @@ const describeViolation = (findings: ReportInput): string => {
   const misbehaviour = misbehaviours.get(anomaly.type)
   if (misbehaviour !== undefined)
     return `${system} ${misbehaviour}: ${printableLine(anomaly.summary)}${more}`
-  const describe = findSubject(anomaly) && ownValue(anomalySentences, anomaly.type)
+  const describe = findSubject(anomaly) && getOwnValue(anomalySentences, anomaly.type)
   const sentence = describe?.(anomaly, findings)
   return `${system} ${sentence ?? `shows ${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary)}`}${more}`
 }
@@ -222,7 +222,7 @@ const describeValid = (findings: ReportInput): string => {
   const kept = passedCheckers(verdict).map((name) =>
     run !== undefined && ISOLATION_CHECKERS.includes(name)
       ? `no violation of ${printableLine(run.claim.model, 60)}`
-      : (ownValue(meanings, name) ?? `${printableLine(name, 60)} passed`),
+      : (getOwnValue(meanings, name) ?? `${printableLine(name, 60)} passed`),
   )
   return (
     `${subject(findings)}: ${formatList(kept) || 'no checker judged it'} over ` +

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
-import { levelNamed } from '../../checkers/shared/isolation-lattice.ts'
+import { resolveIsolationLevel } from '../../checkers/shared/isolation-lattice.ts'
 import {
   type ListAppendCall,
   type Plan,
@@ -57,7 +57,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   const checkers = { ...plan.checkers, [name]: withHints(plan.checkers[name]!, listHints) }
   const others = context.options.also === 'none' ? [] : String(context.options.also).split(',')
   for (const other of others) {
-    const level = levelNamed(other)
+    const level = resolveIsolationLevel(other)
     if (level === undefined)
       throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
     checkers[level] = workload.plan({ ...context, level }).checkers[name]!

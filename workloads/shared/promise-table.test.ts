@@ -1,6 +1,6 @@
 /** Runs every workload under every promise that it accepts, against stores that keep exactly one promise. */
 import { describe, expect, test } from 'vitest'
-import { unlimited, type Verdict, worst } from '../../checkers/core/checker.ts'
+import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import {
   type ConsistencyModel,
@@ -137,7 +137,7 @@ const judge = (workload: Workload, promise: string, history: History): readonly 
 const isValid = ({ valid }: Verdict): boolean => valid === true
 
 const isViolation = (verdicts: readonly Verdict[]): boolean =>
-  worst(verdicts.map(({ valid }) => valid)) === false
+  combineValidity(verdicts.map(({ valid }) => valid)) === false
 
 const listAccepted = (workload: Workload) =>
   consistencyModels.filter((one) => canJudge(workload, one))

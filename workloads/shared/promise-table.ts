@@ -6,7 +6,7 @@
  * verifies that each level rejects a store that passes the next weaker level, and that a stronger promise is never checked
  * less strictly than a weaker one.
  */
-import { atLeast, forbidding } from '../../checkers/shared/promises.ts'
+import { atLeast, listModelsForbidding } from '../../checkers/shared/promises.ts'
 import type { PromiseLevels } from '../../harness/index.ts'
 
 const linearizable = atLeast('linearizable')
@@ -79,7 +79,7 @@ export const promiseTable = {
     causal: ['causal'],
     'linearizable-writes': ['linearizable-writes'],
     'consistent-prefix': ['consistent-prefix'],
-    serializable: forbidding('long-fork'),
+    serializable: listModelsForbidding('long-fork'),
     eventual: [...nothingLost, 'parallel-snapshot-isolation', 'exactly-once'],
   },
   counter: { linearizable, ...finalState },
@@ -88,20 +88,26 @@ export const promiseTable = {
 
   transactions,
   bank: {
-    'strong-snapshot-isolation': forbidding('G-single-item-realtime'),
-    'snapshot-isolation': forbidding('G-single-item'),
+    'strong-snapshot-isolation': listModelsForbidding('G-single-item-realtime'),
+    'snapshot-isolation': listModelsForbidding('G-single-item'),
     'read-uncommitted': atLeast('read-uncommitted'),
   },
   predicate: {
-    serializable: forbidding('G2'),
-    'snapshot-isolation': forbidding('G-single'),
+    serializable: listModelsForbidding('G2'),
+    'snapshot-isolation': listModelsForbidding('G-single'),
     'read-committed': readCommitted,
   },
-  'write-skew': { serializable: forbidding('G2-item'), 'read-committed': readCommitted },
-  'long-fork': { 'snapshot-isolation': forbidding('long-fork'), 'read-committed': readCommitted },
-  'dirty-read': { 'read-atomic': forbidding('fractured-read'), 'read-committed': readCommitted },
+  'write-skew': { serializable: listModelsForbidding('G2-item'), 'read-committed': readCommitted },
+  'long-fork': {
+    'snapshot-isolation': listModelsForbidding('long-fork'),
+    'read-committed': readCommitted,
+  },
+  'dirty-read': {
+    'read-atomic': listModelsForbidding('fractured-read'),
+    'read-committed': readCommitted,
+  },
   'causal-reverse': {
-    'strong-snapshot-isolation': forbidding('G-single-item-realtime'),
+    'strong-snapshot-isolation': listModelsForbidding('G-single-item-realtime'),
     'read-committed': readCommitted,
   },
   monotonic: {

@@ -9,7 +9,7 @@ export const NULL_CODE = -(2 ** 31)
 /** Codes from this value up are indexes into `others`. Integers too large to be their own code are stored there too. */
 const FIRST_TABLE_CODE = 2 ** 30
 
-export class Elements {
+export class ElementInterner {
   private readonly codes = new Map<Primitive, number>()
   private readonly others: unknown[] = []
 

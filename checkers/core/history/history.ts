@@ -7,10 +7,10 @@
  * names the rule.
  */
 
-import { numberFor } from '../maps.ts'
+import { internKey } from '../maps.ts'
 import type { Key } from './micro-operations.ts'
 import { growArray, NONE } from './typed-arrays.ts'
-import { Values } from './values.ts'
+import { ValueColumn } from './values.ts'
 
 export type OpType = 'invoke' | 'ok' | 'fail' | 'info'
 export type Process = number | 'nemesis'
@@ -76,7 +76,7 @@ export interface Columns {
   readonly key: Int32Array
   /** Position of the matching invocation or completion; NONE for an invocation that never completed, and for nemesis events. */
   readonly partner: Int32Array
-  readonly value: Values
+  readonly value: ValueColumn
 }
 
 /** The events of a run, as checkers receive them. Iterate with `operations()`, and build one with `History.from`. */
@@ -246,7 +246,7 @@ export class HistoryBuilder<C extends Call = Call> {
   private f = new Uint16Array(this.capacity)
   private key = new Int32Array(this.capacity)
   private partner = new Int32Array(this.capacity)
-  private value = new Values()
+  private value = new ValueColumn()
   private node = new Int32Array(this.capacity)
   private readonly nodeIds = new Map<string, number>()
   private readonly errors = new Map<number, string>()
@@ -281,11 +281,11 @@ export class HistoryBuilder<C extends Call = Call> {
     this.type[position] = type
     this.process[position] = process
     this.f[position] = this.internF(event.f)
-    this.key[position] = event.key === undefined ? NONE : numberFor(this.keyIds, event.key)
+    this.key[position] = event.key === undefined ? NONE : internKey(this.keyIds, event.key)
     this.partner[position] = partner
     if (partner !== NONE) this.partner[partner] = position
     this.value.push(event.value)
-    this.node[position] = event.node === undefined ? NONE : numberFor(this.nodeIds, event.node)
+    this.node[position] = event.node === undefined ? NONE : internKey(this.nodeIds, event.node)
     if (event.error !== undefined) this.errors.set(position, event.error)
     this.length++
   }
@@ -298,7 +298,7 @@ export class HistoryBuilder<C extends Call = Call> {
     this.value = this.value.map((value, position) => {
       const pair = this.process[position] === NEMESIS ? undefined : split(value)
       if (pair === undefined) return value
-      this.key[position] = numberFor(this.keyIds, pair[0])
+      this.key[position] = internKey(this.keyIds, pair[0])
       return pair[1]
     })
   }
@@ -369,7 +369,7 @@ export class HistoryBuilder<C extends Call = Call> {
 
   /** Returns the number of a function name. Throws beyond 65,536 distinct names, because the `f` column has 16 bits. */
   private internF(f: string): number {
-    const id = numberFor(this.fIds, f)
+    const id = internKey(this.fIds, f)
     if (id === this.fs.length) {
       if (id === 2 ** 16)
         throw new HistoryError(`f ${JSON.stringify(f)}: more than 65,536 different`)

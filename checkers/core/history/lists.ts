@@ -6,28 +6,28 @@
  * For example, [1], [1, 2, 3] and [1, 2] share the spine [1, 2, 3], with the lengths 1, 3 and 2. The read [1, 4] diverges,
  * so it starts a second spine.
  */
-import { Elements } from './elements.ts'
-import { growArray, Ints, NONE } from './typed-arrays.ts'
+import { ElementInterner } from './elements.ts'
+import { growArray, IntList, NONE } from './typed-arrays.ts'
 
 /** A new list is compared with this many of its key's most recently stored lists, to find one that it can share. */
 const MAX_COMPARISONS = 4
 const MIN_CAPACITY = 8
 
-export class Lists {
+export class SharedPrefixLists {
   /** The element codes of all stored lists, concatenated. */
   items = new Int32Array(1024)
   /** For each stored list: its offset in `items`, and its length. */
-  readonly start = new Ints()
-  readonly length = new Ints()
+  readonly start = new IntList()
+  readonly length = new IntList()
   /** For each stored list: the number of its key. */
-  readonly key = new Ints()
-  private readonly capacity = new Ints()
+  readonly key = new IntList()
+  private readonly capacity = new IntList()
   /** The stored lists of each key form a linked list: `newest` holds its head, and `older` the next pointers. */
-  private readonly newest = new Ints()
-  private readonly older = new Ints()
+  private readonly newest = new IntList()
+  private readonly older = new IntList()
   private used = 0
 
-  constructor(private readonly elements: Elements = new Elements()) {}
+  constructor(private readonly elements: ElementInterner = new ElementInterner()) {}
 
   /** The number of stored lists. */
   get size(): number {

@@ -3,10 +3,10 @@
  * heap would take gigabytes. A transaction is a range of rows.
  */
 
-import { numberFor } from '../maps.ts'
-import { Elements } from './elements.ts'
-import { Lists } from './lists.ts'
-import { growArray, Ints, NONE } from './typed-arrays.ts'
+import { internKey } from '../maps.ts'
+import { ElementInterner } from './elements.ts'
+import { SharedPrefixLists } from './lists.ts'
+import { growArray, IntList, NONE } from './typed-arrays.ts'
 
 /** The name of a register, a list or a queue. */
 export type Key = string | number
@@ -29,10 +29,10 @@ export class MicroOperations {
   length = new Int32Array(64)
   readonly fs: string[] = []
   readonly keys: Key[] = []
-  readonly elements = new Elements()
-  readonly lists = new Lists(this.elements)
+  readonly elements = new ElementInterner()
+  readonly lists = new SharedPrefixLists(this.elements)
   /** The index of each transaction's first micro-operation. A transaction ends where the next one begins. */
-  private readonly begin = new Ints()
+  private readonly begin = new IntList()
   private readonly fIds = new Map<string, number>()
   private readonly keyIds = new Map<Key, number>()
 
@@ -113,7 +113,7 @@ const isKey = (key: unknown): key is Key =>
   typeof key === 'string' || (typeof key === 'number' && !Object.is(key, -0))
 
 const internInto = <T>(ids: Map<T, number>, items: T[], item: T): number => {
-  const number = numberFor(ids, item)
+  const number = internKey(ids, item)
   if (number === items.length) items.push(item)
   return number
 }

@@ -15,7 +15,7 @@ export const growArray = <A extends { readonly length: number; set(from: A): voi
 }
 
 /** A growable list of 32-bit integers. */
-export class Ints {
+export class IntList {
   length = 0
 
   constructor(

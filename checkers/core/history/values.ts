@@ -5,7 +5,7 @@
 import { MicroOperations } from './micro-operations.ts'
 import { growArray, NONE } from './typed-arrays.ts'
 
-/** Kinds of value in `Values.kind`. */
+/** Kinds of value in `ValueColumn.kind`. */
 export const ABSENT = 0
 export const NULL = 1
 /** A 32-bit integer: the code is the number itself. */
@@ -22,13 +22,13 @@ export const TRANSACTION = 6
 export const NULL_ELEMENT = -(2 ** 31)
 
 /** An inclusive range of numbers. It is empty if `least` is greater than `greatest`. */
-export interface Span {
+export interface IntegerRange {
   readonly least: number
   readonly greatest: number
 }
 
 /** The `value` column of a history. Each value is stored as a kind and a 32-bit code. */
-export class Values {
+export class ValueColumn {
   length = 0
   private least = Number.POSITIVE_INFINITY
   private greatest = Number.NEGATIVE_INFINITY
@@ -87,7 +87,7 @@ export class Values {
   }
 
   /** The range of all small integers, including those in pairs and triples. */
-  get span(): Span {
+  get span(): IntegerRange {
     return { least: this.least, greatest: this.greatest }
   }
 
@@ -115,19 +115,19 @@ export class Values {
   }
 
   /** Returns a copy with `change` applied to every value. O(n). */
-  map(change: (value: unknown, position: number) => unknown): Values {
-    const changed = new Values()
+  map(change: (value: unknown, position: number) => unknown): ValueColumn {
+    const changed = new ValueColumn()
     for (let position = 0; position < this.length; position++)
       changed.push(change(this.at(position), position))
     return changed
   }
 
   /** A read-only column of the values at these positions. It shares its tables with this column. O(positions). */
-  pick(positions: Int32Array): Values {
+  pick(positions: Int32Array): ValueColumn {
     const { elements, transactions, others } = this
     const kind = new Uint8Array(positions.length)
     const code = new Int32Array(positions.length)
-    const picked = new Values(kind, code, elements, transactions, others)
+    const picked = new ValueColumn(kind, code, elements, transactions, others)
     picked.length = positions.length
     for (let place = 0; place < kind.length; place++) {
       kind[place] = this.kind[positions[place]!]!

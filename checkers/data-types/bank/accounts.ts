@@ -2,8 +2,8 @@
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
-import { fieldsOf } from '../../shared/key-names.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
+import { listFieldNames } from '../../shared/key-names.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 /** Balances by account; null if the read returned no balance for the account. */
@@ -45,7 +45,7 @@ export const readAccounts = (history: History, meter: Meter): Accounts => {
     meter.step()
     const name = history.fs[f[position]!]!
     if (name !== 'read' && name !== 'transfer' && name !== 'open')
-      throw unexpectedOperation(history, position, '"read", "transfer" or "open"')
+      throw unexpectedOperationError(history, position, '"read", "transfer" or "open"')
     const end = partner[position]!
     const outcome = end === NONE ? NONE : type[end]!
     if (outcome === FAIL) continue
@@ -102,7 +102,7 @@ const readBalances = (history: History, position: number): Balances => {
 /** The names under which a read may list the recipient of a transfer. */
 const listReceivers = (value: unknown): readonly string[] => {
   const to = typeof value === 'object' && value !== null && 'to' in value ? value.to : undefined
-  return typeof to === 'string' || typeof to === 'number' ? fieldsOf(to) : []
+  return typeof to === 'string' || typeof to === 'number' ? listFieldNames(to) : []
 }
 
 export const sum = (balances: Iterable<number | null>): number => {

@@ -4,7 +4,7 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import { missingFinalReads, type UnknownReason } from '../../shared/define-checker.ts'
+import { explainMissingFinalReads, type UnknownReason } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { findFinalReads, listNodes, type ReplicaReads } from '../../shared/quiescence.ts'
@@ -59,7 +59,7 @@ export const checkAgreement = (
     lost,
     differing,
     reasons: [
-      missingFinalReads(unread),
+      explainMissingFinalReads(unread),
       ...(names.length === 0 ? [] : [`shown too late to be judged: ${abbreviateList(names)}`]),
     ],
   }

@@ -8,13 +8,13 @@ import {
   NONE,
   OK,
 } from '../../core/history/history.ts'
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import { NotInModel, type Primitive, primitive, show } from '../../core/model.ts'
-import { readList, unexpectedOperation } from '../../shared/define-checker.ts'
+import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { findNodeName, type Read } from '../../shared/quiescence.ts'
+import { type CompletedRead, findNodeName } from '../../shared/quiescence.ts'
 
-export interface Log extends Read {
+export interface Log extends CompletedRead {
   /** The node, or the process if the history names no nodes. */
   readonly site: string
   /** Numbers of the messages, in the order of delivery. */
@@ -42,7 +42,7 @@ export class Channel {
 
   number(message: unknown): number {
     const name = primitive(message)
-    const number = numberFor(this.numbers, name)
+    const number = internKey(this.numbers, name)
     if (number < this.messages.length) return number
     this.messages.push(name)
     this.starts.push(NONE)
@@ -72,7 +72,7 @@ export const readChannels = (history: History, meter: Meter): readonly Channel[]
     channels.set(at, channel)
     const name = history.fs[f[position]!]
     if (name !== 'broadcast' && name !== 'read')
-      throw unexpectedOperation(history, position, 'broadcast or read')
+      throw unexpectedOperationError(history, position, 'broadcast or read')
     const before = channel.messages.length
     if (name === 'broadcast' && type[position] === INVOKE) addBroadcast(channel, position)
     if (name === 'read' && type[position] === OK) addRead(channel, partner[position]!, position)

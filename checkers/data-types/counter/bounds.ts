@@ -9,7 +9,7 @@
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
 import { requireAcknowledgements } from '../../core/results.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export interface OutOfBoundsRead {
@@ -48,7 +48,7 @@ export class Bounds {
       meter.step()
       if (process[position] === NEMESIS) continue
       const kind = kinds[f[position]!]!
-      if (kind === OTHER) throw unexpectedOperation(history, position, 'add or read')
+      if (kind === OTHER) throw unexpectedOperationError(history, position, 'add or read')
       if (kind === ADD) this.add(position)
       else if (type[position] === INVOKE) {
         const { ackedUp, ackedDown } = this.sums

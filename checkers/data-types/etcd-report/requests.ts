@@ -1,5 +1,5 @@
 /** Reads the requests, responses and watches of a report (`tests/robustness/model` in etcd's repository). */
-import type { Recorded } from '../../core/model.ts'
+import type { RecordedOperation } from '../../core/model.ts'
 import { Fields } from './fields.ts'
 import type { Action, Range, Result, Transaction, Version } from './store.ts'
 
@@ -47,7 +47,7 @@ export interface Watch {
 }
 
 /** Returns undefined for an operation that neither changes nor observes the store. @throws NotInModel */
-export const readEtcdOperation = (recorded: Recorded): EtcdOperation | undefined => {
+export const readEtcdOperation = (recorded: RecordedOperation): EtcdOperation | undefined => {
   const { f, value, result, outcome } = recorded
   if (outcome === 'fail' || f === 'defragment') return undefined
   const input = new Fields(value, 'Input')

@@ -4,17 +4,17 @@
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
-import { type Owner, readLockOperation, readOwner } from '../../models/locks/operations.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
-import type { Exact } from '../../shared/exact-numbers.ts'
+import { type LockOwner, readLockOperation, readOwner } from '../../models/locks/operations.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
+import type { ExactNumber } from '../../shared/exact-numbers.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { getRecorded } from '../../shared/part.ts'
+import { getRecordedOperation } from '../../shared/part.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
 export interface Holding {
   /** Number of the key, or NONE. */
   readonly key: number
-  readonly owner: Owner
+  readonly owner: LockOwner
   readonly process: number
   /** Invocation and completion of the acquire. */
   readonly start: number
@@ -22,7 +22,7 @@ export interface Holding {
   /** The first position at which the lock may be free: its release is invoked, or its lease is over. */
   until: number
   /** The fencing token. String tokens cannot be ordered. */
-  readonly token: Exact | string | undefined
+  readonly token: ExactNumber | string | undefined
   /** Invocation of the owner's last release that was acknowledged before this acquire began, or NONE. */
   readonly released: number
 }
@@ -46,7 +46,7 @@ export const readHoldings = (
     if (process[position] === NEMESIS) continue
     const name = history.fs[f[position]!]!
     if (name !== 'acquire' && name !== 'release')
-      throw unexpectedOperation(history, position, 'acquire or release')
+      throw unexpectedOperationError(history, position, 'acquire or release')
     const isInvoked = type[position] === INVOKE
     if (name === 'release' && isInvoked) holders.release(position)
     else if (name === 'release' && type[position] === OK) holders.released(partner[position]!)
@@ -64,9 +64,9 @@ interface Dealings {
 
 class Holders {
   readonly held: Holding[] = []
-  private readonly locks = new Map<number, Map<Owner, Dealings>>()
+  private readonly locks = new Map<number, Map<LockOwner, Dealings>>()
   /** By process: the name of its client, if a response revealed it. */
-  private readonly names = new Map<number, Owner>()
+  private readonly names = new Map<number, LockOwner>()
 
   constructor(
     private readonly history: History,
@@ -75,7 +75,7 @@ class Holders {
 
   /** Ends the owner's holding at the invocation of a release that may succeed. */
   release(start: number): void {
-    if (readLockOperation(getRecorded(this.history, start)) === undefined) return
+    if (readLockOperation(getRecordedOperation(this.history, start)) === undefined) return
     const owner = this.ownerOf(start)
     for (const [one, { holding }] of this.lock(start)) {
       // A process whose client is unknown may act for any client.
@@ -85,14 +85,14 @@ class Holders {
   }
 
   released(start: number): void {
-    if (readLockOperation(getRecorded(this.history, start)) === undefined) return
+    if (readLockOperation(getRecordedOperation(this.history, start)) === undefined) return
     const { releases } = this.dealings(start, this.ownerOf(start))
     releases.push([start, this.history.columns.partner[start]!])
   }
 
   acquired(start: number, from: number): void {
     const { history } = this
-    const op = readLockOperation(getRecorded(history, start))
+    const op = readLockOperation(getRecordedOperation(history, start))
     if (op?.f !== 'acquire') return
     const { owner, token } = op
     const { time, key, process } = history.columns
@@ -115,19 +115,19 @@ class Holders {
     this.held.push(holding)
   }
 
-  private ownerOf(start: number): Owner {
-    const owner = readOwner(getRecorded(this.history, start))
+  private ownerOf(start: number): LockOwner {
+    const owner = readOwner(getRecordedOperation(this.history, start))
     return typeof owner === 'string' ? owner : (this.names.get(owner) ?? owner)
   }
 
-  private lock(start: number): Map<Owner, Dealings> {
+  private lock(start: number): Map<LockOwner, Dealings> {
     const key = this.history.columns.key[start]!
-    const known = this.locks.get(key) ?? new Map<Owner, Dealings>()
+    const known = this.locks.get(key) ?? new Map<LockOwner, Dealings>()
     this.locks.set(key, known)
     return known
   }
 
-  private dealings(start: number, owner: Owner): Dealings {
+  private dealings(start: number, owner: LockOwner): Dealings {
     const lock = this.lock(start)
     const known = lock.get(owner) ?? { holding: undefined, releases: [] }
     lock.set(owner, known)

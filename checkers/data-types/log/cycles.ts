@@ -8,7 +8,7 @@
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
-import { digraph, Edges } from '../../shared/graph.ts'
+import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import type { Finding } from './findings.ts'
 import type { Message, Partition } from './partitions.ts'
 import type { LogOperation } from './records.ts'
@@ -43,7 +43,7 @@ export const findCycles = (
 ): readonly Finding[] => {
   if (!operations.some(isTransaction)) return []
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
-  const edges = new Edges(operations.length)
+  const edges = new EdgeList(operations.length)
   /** By edge: a message that proves it. */
   const proofs = new Map<string, { readonly message: Message; readonly relation: number }>()
   const add = (from: LogOperation, to: LogOperation, message: Message, relation: number): void => {
@@ -63,7 +63,7 @@ export const findCycles = (
       add(sent[at]!.message.sender!, message.sender!, message, WW)
     })
   }
-  const { cycles } = findShortCycles(digraph(edges), MOST)
+  const { cycles } = findShortCycles(buildDigraph(edges), MOST)
   if (cycles.length === 0) return findRealTimeCycles(operations, partitions)
   return cycles.map((cycle) => {
     const links = cycle.map((from, at) => proofs.get(`${from} ${cycle[(at + 1) % cycle.length]}`)!)
@@ -89,7 +89,7 @@ const findRealTimeCycles = (
   const { length } = operations
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
   const completed = operations.filter(({ type }) => type === OK)
-  const edges = new Edges(length + completed.length)
+  const edges = new EdgeList(length + completed.length)
   completed.forEach((operation, at) => {
     edges.add(numbers.get(operation)!, length + at, REAL_TIME)
     if (at > 0) edges.add(length + at - 1, length + at, REAL_TIME)
@@ -107,7 +107,7 @@ const findRealTimeCycles = (
     edges.add(from, to, WR)
     reads.set(`${from} ${to}`, message)
   })
-  return findShortCycles(digraph(edges), MOST).cycles.map((vertices) => {
+  return findShortCycles(buildDigraph(edges), MOST).cycles.map((vertices) => {
     const cycle = vertices.filter((vertex) => vertex < length)
     const links = cycle.map((from, at) => reads.get(`${from} ${cycle[(at + 1) % cycle.length]}`))
     const steps = links.map((message) =>

@@ -5,7 +5,7 @@
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel, type Primitive, primitive } from '../../core/model.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { fieldNames, keyNames } from '../../shared/key-names.ts'
 import type { Meter } from '../../shared/limits.ts'
 
@@ -56,7 +56,7 @@ export const readOperations = (history: History, meter: Meter): readonly LogOper
     // Jepsen records the state of Kafka's partitions with this operation.
     if (history.fs[f[position]!] === 'debug-topic-partitions') continue
     if (!names.includes(history.fs[f[position]!]!))
-      throw unexpectedOperation(history, position, names.join(', '))
+      throw unexpectedOperationError(history, position, names.join(', '))
     const operation = readOperation(history, isInvoked ? position : partner[position]!)
     if (isInvoked) open.push(operation)
     else completed.push(operation)

@@ -6,10 +6,10 @@ import { FAIL, type History, INFO, INVOKE, NEMESIS, NONE, OK } from '../../core/
 import { growArray } from '../../core/history/typed-arrays.ts'
 import type { Primitive } from '../../core/model.ts'
 import { requireAcknowledgements } from '../../core/results.ts'
-import { readList, unexpectedOperation } from '../../shared/define-checker.ts'
+import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { Versions } from '../../shared/registers/versions.ts'
-import { bucketSort, indicesWhere } from '../../shared/sorting.ts'
+import { VersionTable } from '../../shared/registers/versions.ts'
+import { bucketSort, filterIndices } from '../../shared/sorting.ts'
 
 /** Acknowledged copies that were never dequeued: one entry for each copy. */
 interface Missing {
@@ -37,13 +37,13 @@ export class QueueFlow {
   private emptyEnd = NONE
   /** The last invocation of a dequeue that returned an element. */
   private lastGiving = NONE
-  private readonly values: Versions
+  private readonly values: VersionTable
 
   constructor(
     readonly history: History,
     private readonly meter: Meter,
   ) {
-    this.values = new Versions(1, null, history.length, history.columns.value.span)
+    this.values = new VersionTable(1, null, history.length, history.columns.value.span)
     requireAcknowledgements(history, ['enqueue'])
     const { type, process, f } = history.columns
     for (let position = 0; position < history.length; position++) {
@@ -51,7 +51,7 @@ export class QueueFlow {
       if (process[position] === NEMESIS) continue
       const name = history.fs[f[position]!]!
       if (name !== 'enqueue' && name !== 'dequeue' && name !== 'drain' && name !== 'peek')
-        throw unexpectedOperation(history, position, 'enqueue, dequeue, drain or peek')
+        throw unexpectedOperationError(history, position, 'enqueue, dequeue, drain or peek')
       const isInvoked = type[position] === INVOKE
       if (name !== 'enqueue' && !isInvoked) this.noteAnswer(name, position)
       else if (name === 'enqueue' && isInvoked) this.noteEnqueue(position)
@@ -104,7 +104,7 @@ export class QueueFlow {
   /** Elements that were returned before an enqueue of them had begun. */
   unexpected(): readonly number[] {
     const { puts } = this
-    return indicesWhere(this.values.size, (element) => {
+    return filterIndices(this.values.size, (element) => {
       const put = puts.count(element) === 0 ? Number.POSITIVE_INFINITY : puts.first(element)
       return this.firstSight(element) < put
     })
@@ -112,7 +112,7 @@ export class QueueFlow {
 
   /** Elements that were enqueued, and at some point had been dequeued more often than enqueued. */
   duplicated(): readonly number[] {
-    return indicesWhere(this.values.size, (element) => {
+    return filterIndices(this.values.size, (element) => {
       if (this.puts.count(element) === 0 || this.outs.count(element) < 2) return false
       const puts = this.puts.of(element)
       const later = this.outs.of(element).filter((out) => out > puts[0]!)

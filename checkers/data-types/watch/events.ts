@@ -2,7 +2,7 @@
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NotInModel } from '../../core/model.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 /** A key and its new value; null: deleted. */
@@ -97,7 +97,7 @@ export const readEvents = (history: History, meter: Meter): Events => {
       case 'load':
         break
       default:
-        throw unexpectedOperation(history, start, 'write, read, watch, compact or load')
+        throw unexpectedOperationError(history, start, 'write, read, watch, compact or load')
     }
   }
   return { watches, reads, writes, attempts }

@@ -5,27 +5,32 @@
  *
  * A holder may lose the lock at any time after its lease expires. It may still call release afterwards, which has no effect.
  */
-import { type Model, NotInModel, type Recorded, type Settings } from '../../core/model.ts'
-import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
-import { type LockOp, mayBeSameOwner, type Owner, readLockOperation } from './operations.ts'
+import {
+  type Model,
+  type ModelSettings,
+  NotInModel,
+  type RecordedOperation,
+} from '../../core/model.ts'
+import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
+import { type LockOp, type LockOwner, mayBeSameOwner, readLockOperation } from './operations.ts'
 
 export interface LockState {
-  readonly holder: Owner | undefined
+  readonly holder: LockOwner | undefined
   /** How often the holder has acquired the lock without releasing it. */
   readonly depth: number
-  readonly token: Exact | undefined
+  readonly token: ExactNumber | undefined
   /** The largest token issued so far. */
-  readonly largest: Exact
+  readonly largest: ExactNumber
   /** When the holder's lease expires, in ns. */
   readonly until: number
   /** A lower bound on the current time, in ns: the expiry of the last lease that another owner took over. */
   readonly now: number
   /** Owners whose leases may have ended before they released the lock. */
-  readonly lapsed: readonly Owner[]
+  readonly lapsed: readonly LockOwner[]
 }
 
 type Release = Extract<LockOp, { f: 'release' }>
-type Acquire = Extract<LockOp, { f: 'acquire' }> & { readonly token: Exact | undefined }
+type Acquire = Extract<LockOp, { f: 'acquire' }> & { readonly token: ExactNumber | undefined }
 type Op = Acquire | Release
 
 const free: LockState = {
@@ -38,15 +43,15 @@ const free: LockState = {
   lapsed: [],
 }
 
-export interface LockKind {
+export interface LockDefinition {
   readonly name: string
   readonly summary: string
   readonly reentrant: boolean
 }
 
 /** Returns the `configure` function of a lock model, reentrant or not. */
-export const lockModel = ({ reentrant, ...named }: LockKind) => {
-  const configure = (settings: Settings = {}): Model<LockState, Op> => {
+export const createLockModel = ({ reentrant, ...named }: LockDefinition) => {
+  const configure = (settings: ModelSettings = {}): Model<LockState, Op> => {
     const init = initialState(settings.initial)
     return {
       ...named,
@@ -73,7 +78,7 @@ export const lockModel = ({ reentrant, ...named }: LockKind) => {
   return configure
 }
 
-const operation = (recorded: Recorded): Op | undefined => {
+const operation = (recorded: RecordedOperation): Op | undefined => {
   const op = readLockOperation(recorded)
   if (op?.f !== 'acquire' || typeof op.token !== 'string') return op as Op | undefined
   throw new NotInModel(
@@ -140,7 +145,7 @@ const release = (state: LockState, { owner }: Release): LockState | undefined =>
   return lapsed.some((one) => mayBeSameOwner(one, owner)) ? state : undefined
 }
 
-const withOwner = (owners: readonly Owner[], owner: Owner): readonly Owner[] =>
+const withOwner = (owners: readonly LockOwner[], owner: LockOwner): readonly LockOwner[] =>
   owners.includes(owner) ? owners : [...owners, owner].sort()
 
 const stateKey = ({ holder, depth, token, largest, until, now, lapsed }: LockState): string =>

@@ -5,20 +5,20 @@
  * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if there is
  * one, and otherwise the process. `ttlMs` is the length of the lease.
  */
-import { NotInModel, primitive, type Recorded } from '../../core/model.ts'
-import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
+import { NotInModel, primitive, type RecordedOperation } from '../../core/model.ts'
+import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 
 /** The owner of a lock: a client name or a process number. */
-export type Owner = string | number
+export type LockOwner = string | number
 
 export type LockOp = {
-  readonly owner: Owner
+  readonly owner: LockOwner
   /** When the operation was acknowledged, in ns. Infinite if its outcome is unknown. */
   readonly answered: number
 } & (
   | {
       readonly f: 'acquire'
-      readonly token: Exact | string | undefined
+      readonly token: ExactNumber | string | undefined
       /** When the lease expires, ns; infinite without a lease. */
       readonly until: number
     }
@@ -26,7 +26,7 @@ export type LockOp = {
 )
 
 /** Parses an acquire or a release. Returns undefined if it did not take effect. @throws NotInModel */
-export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
+export const readLockOperation = (recorded: RecordedOperation): LockOp | undefined => {
   const { f, outcome, value, result } = recorded
   if (f !== 'acquire' && f !== 'release')
     throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)
@@ -46,18 +46,18 @@ export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
   }
 }
 
-export const readOwner = ({ process, value, result }: Recorded): Owner =>
+export const readOwner = ({ process, value, result }: RecordedOperation): LockOwner =>
   readName(result) ?? readName(value) ?? process
 
 /**
  * Whether two owners may be the same client. A process number may match any client name, because some histories name the
  * client only in responses.
  */
-export const mayBeSameOwner = (one: Owner, other: Owner): boolean =>
+export const mayBeSameOwner = (one: LockOwner, other: LockOwner): boolean =>
   one === other || typeof one !== typeof other
 
 /** Returns the token of an acquire, unless the result just echoes the invocation's value. */
-const readToken = (value: unknown, result: unknown): Exact | string | undefined => {
+const readToken = (value: unknown, result: unknown): ExactNumber | string | undefined => {
   const given = findToken(result)
   if (given === undefined || primitive(given) === primitive(findToken(value))) return undefined
   return parseExactNumber(given) ?? JSON.stringify(given)

@@ -8,7 +8,7 @@
  * Cost: an update visits at most one node per bit of the largest key.
  * Source: Pugh and Teitelbaum (POPL 1989).
  */
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import type { Primitive } from '../../core/model.ts'
 
 export type CanonicalMap = Empty | Leaf | Branch
@@ -51,7 +51,7 @@ export class CanonicalMaps {
 
   /** Interns a primitive: equal values always get the same number. */
   number(name: Primitive): number {
-    const number = numberFor(this.numbers, name)
+    const number = internKey(this.numbers, name)
     if (number === this.named.length) this.named.push(name)
     return number
   }

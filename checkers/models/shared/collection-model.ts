@@ -7,10 +7,10 @@
  */
 import {
   type Model,
+  type ModelSettings,
   NotInModel,
   type Primitive,
-  type Recorded,
-  type Settings,
+  type RecordedOperation,
   show,
   tag,
 } from '../../core/model.ts'
@@ -19,7 +19,7 @@ import type { CollectionOp } from './collection-op.ts'
 import { reduceToRemovals } from './reduce-queue.ts'
 
 /** The names that one kind of collection uses for its operations, in histories and in reports. */
-export interface Vocabulary {
+export interface CollectionVocabulary {
   /** Operation names accepted in histories. Error messages use the first of each list. */
   readonly insert: readonly [string, ...string[]]
   readonly remove: readonly [string, ...string[]]
@@ -31,7 +31,7 @@ export interface Vocabulary {
 }
 
 export interface CollectionDefinition<S>
-  extends Vocabulary,
+  extends CollectionVocabulary,
     Pick<Model<S, CollectionOp>, 'summary' | 'step' | 'stateKey'> {
   readonly name: Exclude<NonNullable<Model['collection']>, 'set'>
   readonly empty: () => S
@@ -40,7 +40,7 @@ export interface CollectionDefinition<S>
 /** Returns a model's `configure` function. The `initial` setting lists elements in insertion order. */
 export const createCollectionModel = <S>(kind: CollectionDefinition<S>) => {
   const { name, summary, empty, step, stateKey, element } = kind
-  const configure = (settings: Settings = {}): Model<S, CollectionOp> => {
+  const configure = (settings: ModelSettings = {}): Model<S, CollectionOp> => {
     const initial = readInitialElements(settings.initial).map(element)
     return {
       name,
@@ -73,7 +73,10 @@ export const readInitialElements = (initial: unknown): readonly unknown[] => {
   throw new NotInModel(`initial state ${JSON.stringify(initial)}: expected a list of elements`)
 }
 
-const readOperation = (recorded: Recorded, vocabulary: Vocabulary): CollectionOp | undefined => {
+const readOperation = (
+  recorded: RecordedOperation,
+  vocabulary: CollectionVocabulary,
+): CollectionOp | undefined => {
   const { f, outcome, value, result } = recorded
   const { insert, remove, element } = vocabulary
   if (insert.includes(f)) {
@@ -107,7 +110,10 @@ const explains = (cause: CollectionOp, effect: CollectionOp): boolean => {
   return cause.f === 'take' || cause.f === 'remove'
 }
 
-const describeOperation = (op: CollectionOp, { inserted, removed }: Vocabulary): string => {
+const describeOperation = (
+  op: CollectionOp,
+  { inserted, removed }: CollectionVocabulary,
+): string => {
   switch (op.f) {
     case 'insert':
       return `${inserted} ${show(op.value)}`

@@ -14,11 +14,11 @@
  * Cost: still exponential in the worst case, but in the number of overlapping operations, not in the length of the queue.
  * Source: docs/concepts/algorithms.md has the proof.
  */
-import type { Model, Part, Primitive, Reduced } from '../../core/model.ts'
+import type { Model, Part, Primitive, ReducedProblem } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
-import { indicesWhere } from '../../shared/sorting.ts'
+import { filterIndices } from '../../shared/sorting.ts'
 import type { CollectionOp } from './collection-op.ts'
-import { type RemovalMatching, Removals } from './removals.ts'
+import { RemovalMatcher, type RemovalMatching } from './removals.ts'
 
 interface NumberedOperation {
   readonly op: CollectionOp
@@ -28,7 +28,7 @@ interface NumberedOperation {
 export const reduceToRemovals = (
   part: Part<CollectionOp>,
   initial: readonly Primitive[],
-): Reduced<RemovalMatching, NumberedOperation> | undefined => {
+): ReducedProblem<RemovalMatching, NumberedOperation> | undefined => {
   const { ops, start, end } = part
   // A peek needs the contents of the queue, which this search does not keep.
   if (ops.some(({ f }) => f === 'peek')) return undefined
@@ -36,7 +36,7 @@ export const reduceToRemovals = (
     initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
   const isEmptyAfterInsert = ({ f }: CollectionOp, number: number): boolean =>
     f === 'empty' && end[number]! > firstInsertStart
-  const removals = new Removals(part, ops.some(isEmptyAfterInsert) ? firstInsertStart : NEVER)
+  const removals = new RemovalMatcher(part, ops.some(isEmptyAfterInsert) ? firstInsertStart : NEVER)
   const init = initial.reduce<RemovalMatching | undefined>(
     (matched, value) => matched && removals.withOne(matched, value, NEVER),
     removals.none,
@@ -44,7 +44,7 @@ export const reduceToRemovals = (
   if (init === undefined) return undefined
   return {
     ...(ops.some(isEmptyAfterInsert)
-      ? { certain: indicesWhere(ops.length, (number) => ops[number]!.f !== 'empty') }
+      ? { certain: filterIndices(ops.length, (number) => ops[number]!.f !== 'empty') }
       : {}),
     part: { ...part, ops: ops.map((op, number) => ({ op, number })) },
     model: createRemovalModel(part, removals, init),
@@ -54,7 +54,7 @@ export const reduceToRemovals = (
 
 const createRemovalModel = (
   { end }: Part<CollectionOp>,
-  removals: Removals,
+  removals: RemovalMatcher,
   init: RemovalMatching,
 ): Model<RemovalMatching, NumberedOperation> => ({
   name: 'queue',
@@ -80,7 +80,7 @@ const findLegalOrder = (
   { ops, start }: Part<CollectionOp>,
   initial: readonly Primitive[],
   order: readonly number[],
-  removals: Removals,
+  removals: RemovalMatcher,
 ): number[] => {
   const moments: { readonly op: number; readonly at: number; readonly turn: number }[] = []
   let matched = removals.none

@@ -1,5 +1,5 @@
 /** Matches the removals of a queue with its elements in the order of their insertion; see reduce-queue.ts. */
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import type { Part, Primitive } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CollectionOp } from './collection-op.ts'
@@ -20,7 +20,7 @@ export interface RemovalMatching {
 }
 
 /** Matches each inserted element with the removal that returned it, for the reduced queue search (reduce-queue.ts). */
-export class Removals {
+export class RemovalMatcher {
   readonly none: RemovalMatching
   /** Removals of unknown outcome, in the order of their invocations. */
   readonly takes: readonly number[]
@@ -63,7 +63,7 @@ export class Removals {
 
   /** Returns the `opKey` of an insertion. Insertions with equal keys have the same effect on every state. */
   kindOf(value: Primitive, end: number): string {
-    const name = numberFor(this.names, value)
+    const name = internKey(this.names, value)
     return this.firstInsertStart === NEVER ? `${name}` : `${name}<${end}`
   }
 

@@ -6,8 +6,8 @@ import { configure } from '../../models/cas-register.ts'
 import { lines, randomHistories } from '../../testing/histories.ts'
 import { casSubject } from '../../testing/subjects.ts'
 import { NEVER, splitIntoParts } from '../part.ts'
-import { registers } from './registers.ts'
-import { Versions } from './versions.ts'
+import { toRegisterColumns } from './registers.ts'
+import { VersionTable } from './versions.ts'
 
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 
@@ -17,7 +17,7 @@ describe('the columns of a register history', () => {
     fc.assert(
       fc.property(randomHistories(casSubject, 9), choice, (history, failedCas) => {
         const model = configure({ failedCas })
-        const found = registers(history, { ...settings, failedCas })
+        const found = toRegisterColumns(history, { ...settings, failedCas })
         const value = (version: number) =>
           version === NONE ? undefined : { value: found.versions.value(version) }
         const ours = Array.from({ length: found.size }, (_, op) => ({
@@ -43,7 +43,7 @@ describe('the columns of a register history', () => {
   })
 
   test('give equal values different versions under different keys, or under no key', () => {
-    const { key, installed, versions } = registers(
+    const { key, installed, versions } = toRegisterColumns(
       lines('0 invoke write@x 1', '1 invoke write@y 1', '2 invoke write 1', '3 invoke write@x 1'),
       settings,
     )
@@ -54,7 +54,7 @@ describe('the columns of a register history', () => {
   })
 
   test('record NEVER as the end of an indeterminate operation', () => {
-    const { end } = registers(
+    const { end } = toRegisterColumns(
       lines('0 invoke write 1', '0 info write 1', '1 invoke write 2'),
       settings,
     )
@@ -62,13 +62,15 @@ describe('the columns of a register history', () => {
   })
 
   test('reject unsupported and malformed operations', () => {
-    expect(() => registers(lines('0 invoke pop 1'), settings)).toThrow(
+    expect(() => toRegisterColumns(lines('0 invoke pop 1'), settings)).toThrow(
       new NotInModel('operation 0: f "pop": expected read, write, cas or delete'),
     )
-    expect(() => registers(lines('0 invoke cas 1'), settings)).toThrow(/cas of 1: expected \[from/)
-    expect(() => registers(lines('0 invoke cas [1,2]'), { ...settings, cas: false })).toThrow(
-      'f "cas": expected read, write or delete',
+    expect(() => toRegisterColumns(lines('0 invoke cas 1'), settings)).toThrow(
+      /cas of 1: expected \[from/,
     )
+    expect(() =>
+      toRegisterColumns(lines('0 invoke cas [1,2]'), { ...settings, cas: false }),
+    ).toThrow('f "cas": expected read, write or delete')
   })
 })
 
@@ -87,7 +89,7 @@ describe('version numbers', () => {
     )
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(3), value), { maxLength: 60 }), span, (pairs, near) => {
-        const versions = new Versions(4, null, 2, near)
+        const versions = new VersionTable(4, null, 2, near)
         const numbers = new Map<string, number>()
         for (const [key, given] of pairs) {
           const version = versions.of(key, given)

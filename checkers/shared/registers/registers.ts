@@ -16,14 +16,14 @@ import {
   NONE,
   OK,
 } from '../../core/history/history.ts'
-import { ownValue } from '../../core/maps.ts'
+import { getOwnValue } from '../../core/maps.ts'
 import { NotInModel, type RegisterSettings } from '../../core/model.ts'
 import { describeDeleteArgument, requireAcknowledgements } from '../../core/results.ts'
 import { NEVER } from '../part.ts'
-import { Versions } from './versions.ts'
+import { VersionTable } from './versions.ts'
 
 /** A register history in columns, with one entry per operation. Operations are numbered in invocation order. */
-export class Registers {
+export class RegisterColumns {
   private keys: Int32Array | undefined
   private processes: Int32Array | undefined
 
@@ -41,12 +41,12 @@ export class Registers {
     /** Maps each failed compare-and-set that did not return the current value to the version that it expected. */
     readonly differs: ReadonlyMap<number, number>,
     /** The table of versions, which are numbered (key, value) pairs. Version k is the initial value of key k. */
-    readonly versions: Versions,
+    readonly versions: VersionTable,
   ) {}
 
   /** Each operation's key, as an index into `history.keys`; `keys.length` if it has none. */
   get key(): Int32Array {
-    this.keys ??= this.start.map((position) => keyAt(this.history, position))
+    this.keys ??= this.start.map((position) => getKeyNumber(this.history, position))
     return this.keys
   }
 
@@ -57,17 +57,21 @@ export class Registers {
 }
 
 /** The key number of the event at a position; `keys.length` if it has no key. */
-export const keyAt = ({ columns: { key }, keys }: History, position: number): number =>
+export const getKeyNumber = ({ columns: { key }, keys }: History, position: number): number =>
   key[position] === NONE ? keys.length : key[position]!
 
 /** The key's name, or undefined for operations without one. */
-export const keyName = ({ history }: Registers, key: number): Key | undefined => history.keys[key]
+export const getKeyName = ({ history }: RegisterColumns, key: number): Key | undefined =>
+  history.keys[key]
 
 /** Converts a register history to columns. O(n). @throws NotInModel for an operation that registers do not support */
-export const registers = (history: History, settings: RegisterSettings): Registers => {
+export const toRegisterColumns = (
+  history: History,
+  settings: RegisterSettings,
+): RegisterColumns => {
   const { length, columns } = history
   const { type, partner, process, value } = columns
-  const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindByName, f) ?? OTHER)
+  const kinds = Uint8Array.from(history.fs, (f) => getOwnValue(kindByName, f) ?? OTHER)
   const versions = initialVersions(history, settings)
   requireAcknowledgements(history, ['write', 'delete', 'cas'])
   // Hot loop: keep the columns in local variables, and build the object only at the end.
@@ -82,7 +86,7 @@ export const registers = (history: History, settings: RegisterSettings): Registe
     const completion = partner[position]!
     const outcome = completion === NONE ? INFO : type[completion]!
     const kind = kinds[columns.f[position]!]!
-    const key = keyAt(history, position)
+    const key = getKeyNumber(history, position)
     let saw = NONE
     let wrote = NONE
     if (kind === READ) {
@@ -113,7 +117,7 @@ export const registers = (history: History, settings: RegisterSettings): Registe
     size++
   }
   const trim = (full: Int32Array): Int32Array => full.subarray(0, size)
-  return new Registers(
+  return new RegisterColumns(
     history,
     size,
     trim(start),
@@ -128,9 +132,9 @@ export const registers = (history: History, settings: RegisterSettings): Registe
 const initialVersions = (
   { keys, columns, length }: History,
   { initial, initialOf }: RegisterSettings,
-): Versions => {
+): VersionTable => {
   const first = initialOf === undefined ? initial : (key: number) => initialOf(keys[key])
-  return new Versions(keys.length + 1, first, (length >> 1) + 1, columns.value.span)
+  return new VersionTable(keys.length + 1, first, (length >> 1) + 1, columns.value.span)
 }
 
 const OTHER = 0

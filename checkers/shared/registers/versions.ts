@@ -4,12 +4,12 @@
  */
 import { growArray } from '../../core/history/typed-arrays.ts'
 import {
+  type IntegerRange,
   NULL_ELEMENT,
   NUMBER,
   PAIR,
-  type Span,
   TRIPLE,
-  type Values,
+  type ValueColumn,
 } from '../../core/history/values.ts'
 import { type Primitive, primitive } from '../../core/model.ts'
 
@@ -18,7 +18,7 @@ const SMALL = 0
 const INTERNED = 1
 
 /** Gives each (key, value) pair a number, called its version. */
-export class Versions {
+export class VersionTable {
   /** The number of versions. */
   size = 0
   /** Two integers per version, adjacent because they are read together: its code, and key * 2 + kind. */
@@ -43,7 +43,7 @@ export class Versions {
     readonly keys: number,
     initial: Primitive | ((key: number) => Primitive),
     expected: number,
-    { least, greatest }: Span,
+    { least, greatest }: IntegerRange,
   ) {
     const capacity = keys + expected
     const width = greatest - least + 1
@@ -77,14 +77,14 @@ export class Versions {
   }
 
   /** Returns the version number of the value at `position` in `values`. */
-  at(key: number, values: Values, position: number): number {
+  at(key: number, values: ValueColumn, position: number): number {
     return values.kind[position] === NUMBER
       ? this.ofInteger(key, values.code[position]!)
       : this.of(key, values.at(position))
   }
 
   /** Returns the version number of the `nth` element of the list at `position` in `values`. */
-  element(key: number, values: Values, position: number, nth: number): number {
+  element(key: number, values: ValueColumn, position: number, nth: number): number {
     const kind = values.kind[position]
     if (kind !== PAIR && kind !== TRIPLE)
       return this.of(key, (values.at(position) as readonly unknown[])[nth])

@@ -5,11 +5,11 @@ import type { History } from '../../core/history/history.ts'
 import type { RegisterSettings } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { bruteForce, restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { type Odds, uniqueHistories } from '../../testing/unique.ts'
-import { Blocks } from './blocks.ts'
+import { WriteBlocks } from './blocks.ts'
 import { decideFailedCas } from './failed-cas.ts'
 import { linearizable } from './index.ts'
 import { createProblem, createSearch } from './problem.ts'
@@ -22,9 +22,9 @@ const check = linearizable(casRegister)
 
 /** Returns the verdict of the block algorithm alone, or undefined if it cannot decide. */
 const byBlocks = (history: History): boolean | undefined => {
-  const chains = new VersionChains(registers(history, settings), unlimited)
+  const chains = new VersionChains(toRegisterColumns(history, settings), unlimited)
   if (chains.repeats.includes(1)) return undefined
-  const undecided = decideFailedCas(chains, new Blocks(chains))
+  const undecided = decideFailedCas(chains, new WriteBlocks(chains))
   if (chains.contradictions.size > 0) return false
   return undecided.size > 0 ? undefined : true
 }

@@ -21,7 +21,7 @@ import { POLL_MASK, type VersionChains } from './version-chains.ts'
  * Splits each register's operations into blocks (a write and all operations that depend on it) and checks that the blocks
  * can be ordered.
  */
-export class Blocks {
+export class WriteBlocks {
   /** Maps the position of each block's last invocation to 1 + the block's first version. Other entries are 0. */
   private readonly heads: Int32Array
   /** The position of each block's earliest completion, indexed by the block's first version. NONE for the initial value. */
@@ -157,7 +157,7 @@ export class Blocks {
  * Returns the operations of all keys that have no contradiction, in an order that is legal for each key. Omits failed
  * compare-and-sets that did not report the value they saw. O(operations).
  */
-export const findLegalOrder = (chains: VersionChains, blocks: Blocks): Int32Array => {
+export const findLegalOrder = (chains: VersionChains, blocks: WriteBlocks): Int32Array => {
   const { size, versions, installed } = chains.registers
   const { reader, next } = listReaders(chains)
   const order = new Int32Array(size)

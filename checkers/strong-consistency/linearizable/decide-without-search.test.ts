@@ -4,7 +4,7 @@ import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import {
   bruteForce,
   lines,
@@ -32,7 +32,7 @@ describe('the stale read finder', () => {
       const seen = { refuted: 0, missed: 0 }
       fc.assert(
         fc.property(randomHistories(subject, 7), (history) => {
-          const all = registers(history, casRegister.registers!)
+          const all = toRegisterColumns(history, casRegister.registers!)
           const refuted = findStaleReads(all, new Set(all.key), () => {}).size > 0
           const linear = bruteForce(history, casRegister)
           if (refuted) expect(linear).toBe(false)

@@ -6,20 +6,20 @@
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
-import { checkLimits, keepingViolations } from '../../shared/limits.ts'
+import { checkLimits, searchKeepingViolations } from '../../shared/limits.ts'
 import { classifyOperations, NEVER, splitIntoParts } from '../../shared/part.ts'
 import {
-  keyAt,
-  type Registers,
-  registers as registersOf,
+  getKeyNumber,
+  type RegisterColumns,
+  toRegisterColumns,
 } from '../../shared/registers/registers.ts'
-import { Blocks } from './blocks.ts'
+import { WriteBlocks } from './blocks.ts'
 import { decidePart, type PartDecision } from './collections/decide-part.ts'
 import { decideFailedCas } from './failed-cas.ts'
 import { findStaleReads, type StaleRead } from './find-stale-reads.ts'
-import { createClassifiedProblem, type Problem } from './problem.ts'
+import { createClassifiedProblem, type SearchProblem } from './problem.ts'
 import { proveContradiction, proveStaleRead } from './prove-violation.ts'
-import { classifyKey, groupByKey } from './register-parts.ts'
+import { buildKeyPart, groupByKey } from './register-parts.ts'
 import type { UndecidedPart } from './search-parts.ts'
 import { VersionChains } from './version-chains.ts'
 
@@ -77,7 +77,7 @@ const decideParts = <S, O>(
 ): KeyDecisions<O> => {
   const all = splitIntoParts(history, model)
   const decisions: PartDecision<O>[] = []
-  keepingViolations(
+  searchKeepingViolations(
     () => {
       for (const part of all) decisions.push(decidePart(history, part, model, limits))
     },
@@ -99,11 +99,11 @@ const decideRegisters = <S, O>(
   limits: Limits,
 ): KeyDecisions<O> => {
   checkLimits(limits, history.length * BYTES_PER_EVENT)
-  const all = registersOf(history, settings)
+  const all = toRegisterColumns(history, settings)
   const chains = new VersionChains(all, limits)
   let left: ReadonlySet<number> = new Set()
   let staleReads: ReadonlyMap<number, StaleRead> = new Map()
-  keepingViolations(
+  searchKeepingViolations(
     () => {
       left = findUndecidedKeys(chains)
       if (left.size > 0) staleReads = findStaleReads(all, left, () => chains.poll(all.size * 16))
@@ -118,8 +118,8 @@ const decideRegisters = <S, O>(
   for (const one of undecided) {
     const staleRead = staleReads.get(one.key)
     if (staleRead === undefined) continue
-    const createKeyProblem = (): Problem<S, O> =>
-      createClassifiedProblem(classifyKey(all, model, one), model)
+    const createKeyProblem = (): SearchProblem<S, O> =>
+      createClassifiedProblem(buildKeyPart(all, model, one), model)
     const prove = (): Anomaly => proveStaleRead(all, staleRead, createKeyProblem, model, limits)
     violations.push({ at: all.start[staleRead.observer]!, prove })
   }
@@ -127,7 +127,7 @@ const decideRegisters = <S, O>(
     ends: [all.end],
     keys: countKeys(all),
     proofs: violations.sort((a, b) => a.at - b.at).map(({ prove }) => prove),
-    undecided: undecided.map((one) => () => classifyKey(all, model, one)),
+    undecided: undecided.map((one) => () => buildKeyPart(all, model, one)),
   }
 }
 
@@ -140,15 +140,15 @@ const findUndecidedKeys = (chains: VersionChains): ReadonlySet<number> => {
   const left = new Set<number>()
   for (let key = 0; key < repeats.length; key++) if (repeats[key] === 1) left.add(key)
   if (left.size === repeats.length) return left
-  const blocks = new Blocks(chains)
+  const blocks = new WriteBlocks(chains)
   for (const key of decideFailedCas(chains, blocks)) left.add(key)
   return left
 }
 
-const countKeys = ({ history, start, versions }: Registers): number => {
+const countKeys = ({ history, start, versions }: RegisterColumns): number => {
   if (versions.keys === 1) return Math.min(1, start.length)
   const seen = new Uint8Array(versions.keys)
-  for (let op = 0; op < start.length; op++) seen[keyAt(history, start[op]!)] = 1
+  for (let op = 0; op < start.length; op++) seen[getKeyNumber(history, start[op]!)] = 1
   return countEqual(seen, 1)
 }
 

@@ -6,7 +6,7 @@ import { appendTo } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 import type { OperationClasses } from '../../shared/part.ts'
 
-export class Effects<S, O> {
+export class OperationDependencies<S, O> {
   private readonly found = new Map<number, readonly number[]>()
   private readonly all: readonly number[]
   private readonly byObserved = new Map<Primitive, number[]>()

@@ -2,8 +2,8 @@
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { findLongestOrder } from './longest-prefix.ts'
-import { MAX_SHOWN, OperationFormatter } from './operation-formatter.ts'
-import type { Problem } from './problem.ts'
+import { MAX_OPERATIONS_SHOWN, OperationFormatter } from './operation-formatter.ts'
+import type { SearchProblem } from './problem.ts'
 
 type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
 
@@ -11,9 +11,9 @@ type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
  * Explains a violation by the first operation that the model rejects. The model must have `describeExpected`.
  * @throws OutOfLimits
  */
-export const explainStep = <S, O>(
+export const explainRejectedStep = <S, O>(
   history: History,
-  proof: Problem<S, O>,
+  proof: SearchProblem<S, O>,
   limits: Limits,
 ): Explanation => {
   const { order, stuck } = findLongestOrder(proof, limits)
@@ -26,18 +26,18 @@ class StepExplainer<S, O> extends OperationFormatter<S, O> {
     const state = order.reduce((before, op) => model.step(before, proof.ops[op]!)!, model.init)
     const expected = model.describeExpected!(state, proof.ops[stuck]!)
     const key = proof.key === undefined ? '' : `key ${proof.key}: `
-    const summary = `${key}${this.doesDuring(stuck)}, but ${expected}`
+    const summary = `${key}${this.describeWithTimes(stuck)}, but ${expected}`
     if (proof.ops.length === 1) return { summary }
-    const hidden = order.length - MAX_SHOWN
+    const hidden = order.length - MAX_OPERATIONS_SHOWN
     const others = [...proof.ops.keys()].filter((op) => op !== stuck && !order.includes(op))
     const list = (title: string, ops: readonly number[]): string[] =>
-      ops.length === 0 ? [] : [title, ...ops.map((op) => `  ${this.doesDuring(op)}`)]
+      ops.length === 0 ? [] : [title, ...ops.map((op) => `  ${this.describeWithTimes(op)}`)]
     const reasoning = [
       ...list(
         `this order leads to that state${hidden > 0 ? `, after ${hidden} earlier operations` : ''}:`,
-        order.slice(-MAX_SHOWN),
+        order.slice(-MAX_OPERATIONS_SHOWN),
       ),
-      ...list('these operations do not help:', others.slice(0, MAX_SHOWN)),
+      ...list('these operations do not help:', others.slice(0, MAX_OPERATIONS_SHOWN)),
       `no other order of the ${proof.ops.length} operations is legal either`,
     ]
     return { summary, reasoning }

@@ -13,14 +13,17 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
-import { type Blocks, findLegalOrder } from './blocks.ts'
+import { findLegalOrder, type WriteBlocks } from './blocks.ts'
 import type { VersionChains } from './version-chains.ts'
 
 /** The maximum number of compare-and-sets to follow when looking for proof that a version was already current. */
 const MAX_CHAIN_STEPS = 64
 
 /** Checks the failed compare-and-sets, and records definite violations in `chains`. Returns the keys that stay undecided. */
-export const decideFailedCas = (chains: VersionChains, blocks: Blocks): ReadonlySet<number> => {
+export const decideFailedCas = (
+  chains: VersionChains,
+  blocks: WriteBlocks,
+): ReadonlySet<number> => {
   const { differs, key } = chains.registers
   const open = [...differs].filter(([op]) => chains.isOpen(key[op]!))
   if (open.length === 0) return new Set()

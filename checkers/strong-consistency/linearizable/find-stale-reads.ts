@@ -13,7 +13,7 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { POLL_MASK } from './version-chains.ts'
 
 export interface StaleRead {
@@ -27,7 +27,7 @@ export interface StaleRead {
 
 /** Returns the first stale read of each key in `wanted`. */
 export const findStaleReads = (
-  registers: Registers,
+  registers: RegisterColumns,
   wanted: ReadonlySet<number>,
   poll: () => void,
 ): ReadonlyMap<number, StaleRead> => {
@@ -49,7 +49,10 @@ export const findStaleReads = (
 }
 
 /** Maps each history position to 1 + the number of its operation, or to 0 if the operation's key is not in `wanted`. */
-const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<number>): Int32Array => {
+const getOperationsByPosition = (
+  registers: RegisterColumns,
+  wanted: ReadonlySet<number>,
+): Int32Array => {
   const { history, size, key, start, end } = registers
   const all = wanted.size === registers.versions.keys
   const opAt = new Int32Array(history.length)
@@ -72,7 +75,7 @@ class StaleReadFinder {
   private readonly latestThen: Int32Array
   private readonly otherThen: Int32Array
 
-  constructor(private readonly registers: Registers) {
+  constructor(private readonly registers: RegisterColumns) {
     const { versions, size } = registers
     this.lastInstall = new Int32Array(versions.size).fill(NONE)
     this.latest = new Int32Array(versions.keys).fill(NONE)

@@ -15,11 +15,11 @@ import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { decideWithoutSearch, type FastDecision } from './decide-without-search.ts'
-import { explainStep } from './explain-step.ts'
+import { explainRejectedStep } from './explain-step.ts'
 import { minimizeViolation } from './minimize-violation.ts'
-import { type Problem, restrictProblem } from './problem.ts'
+import { restrictProblem, type SearchProblem } from './problem.ts'
 import { describeViolation } from './prove-violation.ts'
-import type { Search } from './search.ts'
+import type { LinearizationSearch } from './search.ts'
 import { searchParts } from './search-parts.ts'
 
 /** Returns a linearizability checker for a model, such as `linearizable(casRegister)`. */
@@ -55,7 +55,10 @@ const BYTES_PER_EVENT = 32
 const proveViolation = <S, O>(
   history: History,
   model: Model<S, O>,
-  { problem, search }: { readonly problem: Problem<S, O>; readonly search: Search },
+  {
+    problem,
+    search,
+  }: { readonly problem: SearchProblem<S, O>; readonly search: LinearizationSearch },
   limits: Limits,
 ): Anomaly => {
   const { key, start } = problem.part
@@ -68,7 +71,7 @@ const proveViolation = <S, O>(
   )
   if (model.describeExpected === undefined || limits.isProofUnread) return anomaly
   return unlessOutOfLimits(
-    () => ({ ...anomaly, ...explainStep(history, restrictProblem(problem, kept), limits) }),
+    () => ({ ...anomaly, ...explainRejectedStep(history, restrictProblem(problem, kept), limits) }),
     () => anomaly,
   )
 }

@@ -6,7 +6,7 @@ import type { Limits } from '../../core/checker.ts'
 import type { History, Key } from '../../core/history/history.ts'
 import { type Part, show } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
-import { createSearch, getFoundOrder, type Problem, runSearch } from './problem.ts'
+import { createSearch, getFoundOrder, runSearch, type SearchProblem } from './problem.ts'
 
 /** Operations are identified by the `index` of their invocations. */
 export interface LongestPrefix {
@@ -30,7 +30,7 @@ const MAX_STATES = 100
 
 export const findLongestPrefix = <S, O>(
   history: History,
-  problem: Problem<S, O>,
+  problem: SearchProblem<S, O>,
   limits: Limits,
 ): LongestPrefix => {
   const { part } = problem
@@ -52,7 +52,7 @@ export const findLongestPrefix = <S, O>(
 
 /** Returns the longest prefix and the operation that cannot follow it, as operation numbers. @throws OutOfLimits */
 export const findLongestOrder = <S, O>(
-  problem: Problem<S, O>,
+  problem: SearchProblem<S, O>,
   limits: Limits,
 ): { readonly order: readonly number[]; readonly stuck: number } => {
   let end = searchToEnd(problem, limits).deepest
@@ -67,7 +67,7 @@ export const findLongestOrder = <S, O>(
 }
 
 /** Truncates the operations just before completion number `end`. Operations that complete later become pending. */
-const cutBeforeReturn = <S, O>(problem: Problem<S, O>, end: number): Problem<S, O> => {
+const cutBeforeReturn = <S, O>(problem: SearchProblem<S, O>, end: number): SearchProblem<S, O> => {
   const { part, classes } = problem
   const returns = part.returns.subarray(0, end)
   const at = part.end[part.returns[end]!]!
@@ -90,13 +90,19 @@ interface SearchedProblem {
   readonly deepest: number
 }
 
-export const searchToEnd = <S, O>(problem: Problem<S, O>, limits: Limits): SearchedProblem => {
+export const searchToEnd = <S, O>(
+  problem: SearchProblem<S, O>,
+  limits: Limits,
+): SearchedProblem => {
   const search = createSearch(problem)
   const found = runSearch(search, limits) === 'linearizable'
   return { found, order: found ? getFoundOrder(problem, search) : [], deepest: search.deepest }
 }
 
-const showStates = <S, O>({ part, model }: Problem<S, O>, order: readonly number[]): string[] => {
+const showStates = <S, O>(
+  { part, model }: SearchProblem<S, O>,
+  order: readonly number[],
+): string[] => {
   const texts: string[] = []
   let state = model.init
   order.forEach((number, at) => {

@@ -2,7 +2,7 @@
  * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept in a
  * fixed-size direct-mapped cache, so a collision only costs another call to the model.
  */
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 
 /** `step` returns this if the model does not allow the operation in the state. */
@@ -84,7 +84,7 @@ export class InternedModel<S, O> {
 
   private intern(state: S): number {
     const key = this.model.stateKey(state)
-    const id = numberFor(this.ids, key)
+    const id = internKey(this.ids, key)
     if (id < this.states.length) return id
     this.states.push(state)
     this.bytes += 64 + (typeof key === 'string' ? key.length : 0)

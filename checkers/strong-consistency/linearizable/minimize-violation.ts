@@ -10,7 +10,7 @@ import type { Part, Primitive } from '../../core/model.ts'
 import { unlessOutOfLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { NEVER } from '../../shared/part.ts'
-import { createSearch, type Problem, restrictProblem, runSearch } from './problem.ts'
+import { createSearch, restrictProblem, runSearch, type SearchProblem } from './problem.ts'
 
 /** The statistics of a search that found a violation. */
 export interface FoundViolation {
@@ -21,7 +21,7 @@ export interface FoundViolation {
 
 /** Returns the operation numbers of a minimal violation, ascending. If the limits are exceeded, the result may not be minimal. */
 export const minimizeViolation = <S, O>(
-  problem: Problem<S, O>,
+  problem: SearchProblem<S, O>,
   { deepest, configurations }: FoundViolation,
   limits: Limits,
 ): readonly number[] => {
@@ -58,7 +58,7 @@ const cutAfterViolation = <S, O>(
 }
 
 class Dependents<S, O> {
-  constructor(private readonly problem: Problem<S, O>) {}
+  constructor(private readonly problem: SearchProblem<S, O>) {}
 
   /**
    * Removes `dropped` from `kept`, along with all operations that may depend on them, transitively. A completed operation

@@ -4,7 +4,7 @@ import type { Model, Part } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 
 /** The maximum number of operations that a summary lists. */
-export const MAX_SHOWN = 8
+export const MAX_OPERATIONS_SHOWN = 8
 
 export class OperationFormatter<S, O> {
   /** Decimal places for times in seconds: 3, or 6 if milliseconds do not tell the events apart. */
@@ -26,9 +26,10 @@ export class OperationFormatter<S, O> {
     const { length } = this.proof.ops
     // Show the last operations, because the offending operation is at the end of a proof.
     const shown = [...this.proof.ops.keys()]
-      .slice(-MAX_SHOWN)
+      .slice(-MAX_OPERATIONS_SHOWN)
       .map((op) => this.describeWithTimes(op))
-    const more = length > MAX_SHOWN ? `${length - MAX_SHOWN} earlier ones; ` : ''
+    const more =
+      length > MAX_OPERATIONS_SHOWN ? `${length - MAX_OPERATIONS_SHOWN} earlier ones; ` : ''
     return length === 1
       ? `${shown[0]}, which is not possible in any order`
       : `no order of these ${length} operations explains them all: ${more}${shown.join('; ')}`

@@ -6,56 +6,59 @@ import type { Limits } from '../../core/checker.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
 import { checkLimits } from '../../shared/limits.ts'
 import { classifyOperations, type OperationClasses, restrictPart } from '../../shared/part.ts'
-import { Effects } from './effects.ts'
+import { OperationDependencies } from './effects.ts'
 import { InternedModel } from './machine.ts'
 import { RegisterValues } from './register-values.ts'
-import { type Outcome, type PruningRules, Search } from './search.ts'
+import { LinearizationSearch, type PruningRules, type SearchOutcome } from './search.ts'
 import { planSearch } from './search-plan.ts'
 
-export interface Problem<S, O> {
+export interface SearchProblem<S, O> {
   readonly part: Part<O>
   readonly model: Model<S, O>
   readonly classes: OperationClasses<O>
-  readonly effects: Effects<S, O>
+  readonly effects: OperationDependencies<S, O>
   readonly machine: InternedModel<S, O>
 }
 
-export type Classified<O> = Pick<Problem<never, O>, 'part' | 'classes'>
+export type ClassifiedPart<O> = Pick<SearchProblem<never, O>, 'part' | 'classes'>
 
-export const createProblem = <S, O>(part: Part<O>, model: Model<S, O>): Problem<S, O> =>
+export const createProblem = <S, O>(part: Part<O>, model: Model<S, O>): SearchProblem<S, O> =>
   createClassifiedProblem({ part, classes: classifyOperations(part, model) }, model)
 
 export const createClassifiedProblem = <S, O>(
-  { part, classes }: Classified<O>,
+  { part, classes }: ClassifiedPart<O>,
   baseModel: Model<S, O>,
-): Problem<S, O> => {
+): SearchProblem<S, O> => {
   const model = getObjectModel(baseModel, part.key)
   return {
     part,
     model,
     classes,
-    effects: new Effects(classes, model),
+    effects: new OperationDependencies(classes, model),
     machine: new InternedModel(model, classes.ops),
   }
 }
 
 /** Restricts the problem to the operations in `keep`, which must be ascending. */
 export const restrictProblem = <S, O>(
-  problem: Problem<S, O>,
+  problem: SearchProblem<S, O>,
   keep: readonly number[],
-): Problem<S, O> => {
+): SearchProblem<S, O> => {
   const of = Int32Array.from(keep, (op) => problem.classes.of[op]!)
   return { ...problem, part: restrictPart(problem.part, keep), classes: { ...problem.classes, of } }
 }
 
-export const createSearch = <S, O>(of: Problem<S, O>, rules?: PruningRules): Search => {
+export const createSearch = <S, O>(
+  of: SearchProblem<S, O>,
+  rules?: PruningRules,
+): LinearizationSearch => {
   const { part, classes, effects, machine, model } = of
   const reduced = model.reduced?.(part)
   if (reduced !== undefined && reduced.certain === undefined)
     return createSearch(createProblem(reduced.part, reduced.model), rules)
   const plan = planSearch(part, classes, effects)
   const isRegister = model.registers !== undefined
-  return new Search(
+  return new LinearizationSearch(
     plan,
     machine,
     rules,
@@ -64,7 +67,10 @@ export const createSearch = <S, O>(of: Problem<S, O>, rules?: PruningRules): Sea
 }
 
 /** Returns the linearization that a search found, as operation numbers. */
-export const getFoundOrder = <S, O>({ part, model }: Problem<S, O>, search: Search): number[] => {
+export const getFoundOrder = <S, O>(
+  { part, model }: SearchProblem<S, O>,
+  search: LinearizationSearch,
+): number[] => {
   const order = search.order()
   const reduced = model.reduced?.(part)
   return reduced === undefined || reduced.certain !== undefined ? order : reduced.legalOrder(order)
@@ -72,10 +78,10 @@ export const getFoundOrder = <S, O>({ part, model }: Problem<S, O>, search: Sear
 
 /** Runs the search until the outcome is known, or for about `maxConfigurations` configurations. @throws OutOfLimits */
 export const runSearch = (
-  search: Search,
+  search: LinearizationSearch,
   limits: Limits,
   maxConfigurations = Number.POSITIVE_INFINITY,
-): Outcome => {
+): SearchOutcome => {
   while (search.run(0) === 'undecided' && search.configurations < maxConfigurations) {
     checkLimits(limits, search.bytes)
     search.run(1024)

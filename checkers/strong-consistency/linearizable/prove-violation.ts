@@ -6,11 +6,11 @@ import type { Anomaly, Limits } from '../../core/checker.ts'
 import { type History, type Key, NONE } from '../../core/history/history.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 import { NEVER, readPart } from '../../shared/part.ts'
-import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 import { explainViolation } from './explain-violation.ts'
 import type { StaleRead } from './find-stale-reads.ts'
 import { minimizeViolation } from './minimize-violation.ts'
-import { createProblem, createSearch, type Problem, restrictProblem } from './problem.ts'
+import { createProblem, createSearch, restrictProblem, type SearchProblem } from './problem.ts'
 import type { Contradiction, VersionChains } from './version-chains.ts'
 
 /** The maximum number of operations in a proof, and in a proof that is reported without minimization. */
@@ -51,7 +51,7 @@ export const proveContradiction = <S, O>(
   ]
   const all = addCauses(ops, MAX_PROOF_OPERATIONS, causesOf)
   const positions = getPositions(registers, all)
-  const name = keyName(registers, key)
+  const name = getKeyName(registers, key)
   const incomplete = [...all].filter((op) =>
     causesOf(op).some((cause) => cause !== NONE && !all.has(cause)),
   )
@@ -73,16 +73,16 @@ export const proveContradiction = <S, O>(
  * @param createKeyProblem creates the search problem for all operations on the key
  */
 export const proveStaleRead = <S, O>(
-  registers: Registers,
+  registers: RegisterColumns,
   staleRead: StaleRead,
-  createKeyProblem: () => Problem<S, O>,
+  createKeyProblem: () => SearchProblem<S, O>,
   model: Model<S, O>,
   limits: Limits,
 ): Anomaly => {
   const { history, key, start, end, observed, versions } = registers
   const { observer, install } = staleRead
   const core = [observer, findWriteBetween(registers, staleRead), install]
-  const name = keyName(registers, key[observer]!)
+  const name = getKeyName(registers, key[observer]!)
   const all = addCauses(core, MAX_UNMINIMIZED_OPERATIONS, (op, known) =>
     op === observer ? [] : [findMissingWrite(registers, op, known)],
   )
@@ -120,11 +120,11 @@ const addCauses = (
   return all
 }
 
-const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
+const getPositions = ({ start }: RegisterColumns, ops: ReadonlySet<number>): number[] =>
   [...ops].map((op) => start[op]!).sort((a, b) => a - b)
 
 /** Whether the operations violate the model with the read, but are linearizable without it. */
-const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
+const isMinimal = <S, O>(small: SearchProblem<S, O>, read: number): boolean => {
   const rest = [...small.part.ops.keys()].filter((number) => small.part.start[number] !== read)
   return (
     createSearch(small).run(SHORT_SEARCH_CONFIGURATIONS) === 'violation' &&
@@ -139,7 +139,7 @@ const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
  * observes nothing, so the proof needs no further operations.
  */
 const findWriteBetween = (
-  registers: Registers,
+  registers: RegisterColumns,
   { observer, between, install }: StaleRead,
 ): number => {
   const { key, start, end, observed, installed } = registers
@@ -154,7 +154,11 @@ const findWriteBetween = (
 }
 
 /** Finds a write of the value that `op` saw. Returns NONE if `known` already has one, or if there is none nearby. */
-const findMissingWrite = (registers: Registers, op: number, known: ReadonlySet<number>): number => {
+const findMissingWrite = (
+  registers: RegisterColumns,
+  op: number,
+  known: ReadonlySet<number>,
+): number => {
   const { start, end, observed, installed, versions } = registers
   const version = observed[op]!
   if (version === NONE || version < versions.keys) return NONE
@@ -166,7 +170,7 @@ const findMissingWrite = (registers: Registers, op: number, known: ReadonlySet<n
 
 /** Finds the nearest write of `version` invoked before `op` completed, or failing that a compare-and-set that installs it. */
 const findInstallBefore = (
-  { size, start, end, observed, installed }: Registers,
+  { size, start, end, observed, installed }: RegisterColumns,
   op: number,
   version: number,
 ): number => {

@@ -1,11 +1,11 @@
 /** Converts the columns of a register history into search problems, one per key. Identical operations are parsed only once. */
 import { NONE } from '../../core/history/history.ts'
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import type { Model, Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses, readOperation } from '../../shared/part.ts'
-import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import type { Classified } from './problem.ts'
+import type { ClassifiedPart } from './problem.ts'
 
 /** The operation numbers of one key. `returns` lists the completed operations, as indices into `ops`, in completion order. */
 export interface KeyOperations {
@@ -15,7 +15,10 @@ export interface KeyOperations {
 }
 
 /** Collects the operations of each key in `wanted`. O(events). */
-export const groupByKey = (registers: Registers, wanted: ReadonlySet<number>): KeyOperations[] => {
+export const groupByKey = (
+  registers: RegisterColumns,
+  wanted: ReadonlySet<number>,
+): KeyOperations[] => {
   const { history, key, end, versions } = registers
   const { offset, items } = bucketSort(key, versions.keys)
   // These map the position of a completion to its operation's key, and to its index among that key's operations.
@@ -36,15 +39,15 @@ export const groupByKey = (registers: Registers, wanted: ReadonlySet<number>): K
   }))
 }
 
-export const classifyKey = <S, O>(
-  registers: Registers,
+export const buildKeyPart = <S, O>(
+  registers: RegisterColumns,
   model: Model<S, O>,
   { key, ops, returns }: KeyOperations,
-): Classified<O> => {
+): ClassifiedPart<O> => {
   const { start, end } = registers
   const all = classifyVersions(registers, model, ops)
   const part: Part<O> = {
-    key: keyName(registers, key),
+    key: getKeyName(registers, key),
     ops: Array.from(all.of, (cls) => all.ops[cls]!),
     start: ops.map((op) => start[op]!),
     end: ops.map((op) => end[op]!),
@@ -54,7 +57,7 @@ export const classifyKey = <S, O>(
 }
 
 const classifyVersions = <S, O>(
-  { history, start, observed, installed, differs, versions }: Registers,
+  { history, start, observed, installed, differs, versions }: RegisterColumns,
   model: Model<S, O>,
   numbers: Int32Array,
 ): OperationClasses<O> => {
@@ -65,10 +68,10 @@ const classifyVersions = <S, O>(
   numbers.forEach((op, number) => {
     const other = differs.get(op)
     const id = other === undefined ? (observed[op]! + 1) * width + installed[op]! + 1 : -1 - other
-    const cls = numberFor(ids, id)
+    const cls = internKey(ids, id)
     if (cls === ops.length) ops.push(readOperation(history, model, start[op]!)!)
     of[number] = cls
   })
   const pure = Uint8Array.from(ops, (op) => (model.pure(op) ? 1 : 0))
-  return { of, ops, pure, forgetful: undefined }
+  return { of, ops, pure, overwriting: undefined }
 }

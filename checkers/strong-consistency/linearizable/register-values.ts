@@ -6,7 +6,7 @@
  *    which hides it. The rule is off if a failed compare-and-set only shows that a value was absent.
  * R8 Never overwrite a value that a remaining operation must observe, unless another operation can install it again.
  */
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 import type { OperationClasses } from '../../shared/part.ts'
 import { type Buckets, binarySearch, bucketSort } from '../../shared/sorting.ts'
@@ -37,7 +37,7 @@ export class RegisterValues {
     model: Model<unknown, unknown>,
   ) {
     const number = (of: { readonly value: Primitive } | undefined): number =>
-      of === undefined ? NO_VALUE : numberFor(this.numbers, of.value)
+      of === undefined ? NO_VALUE : internKey(this.numbers, of.value)
     this.observed = Int32Array.from(classes.ops, (op) => number(model.observed?.(op)))
     this.installed = Int32Array.from(classes.ops, (op, cls) =>
       classes.pure[cls] === 1 ? NO_VALUE : number(model.installed?.(op)),

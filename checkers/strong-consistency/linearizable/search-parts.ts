@@ -4,12 +4,17 @@
  */
 import type { Limits } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'
-import { type Classified, createClassifiedProblem, createSearch, type Problem } from './problem.ts'
-import type { Search } from './search.ts'
+import {
+  type ClassifiedPart,
+  createClassifiedProblem,
+  createSearch,
+  type SearchProblem,
+} from './problem.ts'
+import type { LinearizationSearch } from './search.ts'
 import { countOpenEntries } from './search-plan.ts'
 
 /** A function that builds the operations of an undecided key. It is called only when the search reaches that key. */
-export type UndecidedPart<O> = () => Classified<O>
+export type UndecidedPart<O> = () => ClassifiedPart<O>
 
 /** The result of searching all keys. If neither `violation` nor `reason` is set, every key is linearizable. */
 export interface SearchResult<S, O> {
@@ -20,8 +25,8 @@ export interface SearchResult<S, O> {
 }
 
 interface SearchedPart<S, O> {
-  readonly problem: Problem<S, O>
-  readonly search: Search
+  readonly problem: SearchProblem<S, O>
+  readonly search: LinearizationSearch
 }
 
 /** Keys are searched in turns. These are the budget of the first turn, in configurations, and its growth factor per turn. */
@@ -79,7 +84,7 @@ export const searchParts = <S, O>(
 /** Runs the search for `budget` more configurations. Returns the reason if a limit stopped it. */
 const searchFor = (
   budget: number,
-  search: Search,
+  search: LinearizationSearch,
   exceeded: (bytes: number) => string | undefined,
 ): string | undefined => {
   const until = search.configurations + budget

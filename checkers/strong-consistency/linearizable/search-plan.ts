@@ -6,7 +6,7 @@
  */
 import type { Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses } from '../../shared/part.ts'
-import type { Effects } from './effects.ts'
+import type { OperationDependencies } from './effects.ts'
 
 export interface SearchPlan {
   /** The number of completed operations, which must take effect. They have the ranks 0 … required-1, in completion order. */
@@ -38,7 +38,7 @@ export interface SearchPlan {
 export const planSearch = <S, O>(
   part: Part<O>,
   classes: OperationClasses<O>,
-  effects: Effects<S, O>,
+  effects: OperationDependencies<S, O>,
 ): SearchPlan => {
   const required = part.returns.length
   const wanted = findUsefulOptional(part, classes, effects)
@@ -89,7 +89,7 @@ export const planSearch = <S, O>(
 const findUsefulOptional = <S, O>(
   part: Part<O>,
   classes: OperationClasses<O>,
-  effects: Effects<S, O>,
+  effects: OperationDependencies<S, O>,
 ): number[] => {
   if (part.returns.length === part.end.length) return []
   const indeterminate: number[] = []
@@ -188,20 +188,20 @@ export interface LookAhead {
   readonly overwritesInvoked: Int32Array
   /** For each rank, the number of overwrites that completed earlier. */
   readonly overwritesCompleted: Int32Array
-  readonly forgetful: Uint8Array
+  readonly overwriting: Uint8Array
 }
 
 export const planLookAhead = <O>(
   part: Part<O>,
   classes: OperationClasses<O>,
 ): LookAhead | undefined => {
-  const { forgetful } = classes
-  if (forgetful === undefined) return undefined
+  const { overwriting } = classes
+  if (overwriting === undefined) return undefined
   const required = part.returns.length
   const read = new Int32Array(required + 1).fill(required)
   const overwritesCompleted = new Int32Array(required + 1)
   const overwritesInvoked = new Int32Array(required + 1)
-  const isOverwrite = (op: number): boolean => forgetful[classes.of[op]!] === 1
+  const isOverwrite = (op: number): boolean => overwriting[classes.of[op]!] === 1
   for (let rank = 0, begun = 0, invoked = 0; rank < required; rank++) {
     const op = part.returns[rank]!
     for (; invoked < part.ops.length && part.start[invoked]! < part.end[op]!; invoked++)
@@ -211,5 +211,5 @@ export const planLookAhead = <O>(
   }
   for (let rank = required - 1; rank >= 0; rank--)
     read[rank] = classes.pure[classes.of[part.returns[rank]!]!] === 1 ? rank : read[rank + 1]!
-  return { read, overwritesInvoked, overwritesCompleted, forgetful }
+  return { read, overwritesInvoked, overwritesCompleted, overwriting }
 }

@@ -10,12 +10,12 @@ import { longHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueHistories } from '../../testing/unique.ts'
 import { createProblem, createSearch } from './problem.ts'
-import { allRules, type PruningRules } from './search.ts'
+import { allPruningRules, type PruningRules } from './search.ts'
 import { findOrderError } from './verify-order.ts'
 
 const numRuns = propertyRuns(1500)
 
-const allRulesFromStart: PruningRules = { ...allRules, valuesAfter: 0 }
+const allRulesFromStart: PruningRules = { ...allPruningRules, valuesAfter: 0 }
 const noRules: PruningRules = {
   pureFirst: false,
   twins: false,

@@ -25,7 +25,7 @@ import { VisitedConfigurations } from './memo.ts'
 import type { RanksByValue, RegisterValues } from './register-values.ts'
 import type { SearchPlan } from './search-plan.ts'
 
-export type Outcome = 'linearizable' | 'violation' | 'undecided'
+export type SearchOutcome = 'linearizable' | 'violation' | 'undecided'
 
 /** Which pruning rules are enabled. Benchmarks and tests turn some off. */
 export interface PruningRules {
@@ -36,7 +36,7 @@ export interface PruningRules {
   /** The register-specific rules R7 and R8 are enabled after this many configurations. */
   readonly valuesAfter: number
 }
-export const allRules: PruningRules = {
+export const allPruningRules: PruningRules = {
   pureFirst: true,
   twins: true,
   needed: true,
@@ -52,7 +52,7 @@ const K = 2
 const STATE = 3
 const MASK = 4
 
-export class Search {
+export class LinearizationSearch {
   configurations = 0
   /** The index, in completion order, of the first completion that the search has not got past. */
   deepest = 0
@@ -61,7 +61,7 @@ export class Search {
   private readonly memo: VisitedConfigurations
   private stack: Int32Array
   private depth = -1
-  private outcome: Outcome = 'undecided'
+  private outcome: SearchOutcome = 'undecided'
   private values: RegisterValues | undefined
   private examined = 0
 
@@ -69,7 +69,7 @@ export class Search {
   constructor(
     private readonly plan: SearchPlan,
     private readonly machine: InternedModel<unknown, unknown>,
-    private readonly rules = allRules,
+    private readonly rules = allPruningRules,
     private readonly createValueIndex?: () => RegisterValues,
   ) {
     const maskWords = (plan.slots + 31) >>> 5
@@ -130,7 +130,7 @@ export class Search {
   }
 
   /** Explores about this many more configurations, or fewer if each has very many candidates. */
-  run(configurations: number): Outcome {
+  run(configurations: number): SearchOutcome {
     const until = this.configurations + configurations
     const maxExamined = this.examined + configurations * 256
     while (
@@ -335,7 +335,7 @@ export class Search {
     let done = 0
     for (let entry = offset[k]!; entry < offset[k + 1]!; entry++) {
       const op = open[entry]!
-      if (ahead!.forgetful[cls[op]!] === 1 && this.isApplied(base, op)) done++
+      if (ahead!.overwriting[cls[op]!] === 1 && this.isApplied(base, op)) done++
     }
     return done
   }

@@ -7,7 +7,7 @@ import { getObjectModel, type Model, type Part } from '../../core/model.ts'
 import { NEVER, splitIntoParts } from '../../shared/part.ts'
 
 /** The linearization of one key: the operations that took effect, in order, each given by the `index` of its invocation. */
-export interface Order {
+export interface Linearization {
   readonly key: Key | undefined
   readonly ops: readonly number[]
 }
@@ -16,7 +16,7 @@ export interface Order {
 export const findOrderError = <S, O>(
   history: History,
   model: Model<S, O>,
-  orders: readonly Order[],
+  orders: readonly Linearization[],
 ): string | undefined => {
   const byKey = new Map(orders.map(({ key, ops }) => [key, ops]))
   const { index } = history.columns

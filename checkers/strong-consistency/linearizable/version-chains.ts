@@ -7,7 +7,7 @@ import type { Limits } from '../../core/checker.ts'
 import { INVOKE, NONE } from '../../core/history/history.ts'
 import { checkLimits } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
 /** The numbers of operations on one key that contradict each other. */
@@ -38,7 +38,7 @@ export class VersionChains {
 
   /** Builds the index, and records the contradictions that it finds on the way. O(operations). @throws OutOfLimits */
   constructor(
-    readonly registers: Registers,
+    readonly registers: RegisterColumns,
     private readonly limits: Limits,
   ) {
     const { versions } = registers

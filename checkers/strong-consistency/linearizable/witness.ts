@@ -4,16 +4,16 @@ import type { History } from '../../core/history/history.ts'
 import { type Model, NotInModel, type RegisterSettings } from '../../core/model.ts'
 import { OutOfLimits } from '../../shared/limits.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { keyName, registers as registersOf } from '../../shared/registers/registers.ts'
-import { Blocks, findLegalOrder } from './blocks.ts'
+import { getKeyName, toRegisterColumns } from '../../shared/registers/registers.ts'
+import { findLegalOrder, WriteBlocks } from './blocks.ts'
 import { findLongestPrefix, type LongestPrefix, searchToEnd } from './longest-prefix.ts'
-import { createClassifiedProblem, createProblem, type Problem } from './problem.ts'
-import { classifyKey, groupByKey } from './register-parts.ts'
-import { findOrderError, type Order } from './verify-order.ts'
+import { createClassifiedProblem, createProblem, type SearchProblem } from './problem.ts'
+import { buildKeyPart, groupByKey } from './register-parts.ts'
+import { findOrderError, type Linearization } from './verify-order.ts'
 import { VersionChains } from './version-chains.ts'
 
 export type Witness =
-  | { readonly valid: true; readonly orders: readonly Order[] }
+  | { readonly valid: true; readonly orders: readonly Linearization[] }
   | { readonly valid: false; readonly partial: LongestPrefix }
   | { readonly valid: 'unknown'; readonly reason: string }
 
@@ -57,10 +57,10 @@ const orderRegisters = <S, O>(
   model: Model<S, O>,
   settings: RegisterSettings,
   limits: Limits,
-): { orders: Order[]; left: (() => Problem<S, O>)[] } => {
-  const all = registersOf(history, settings)
+): { orders: Linearization[]; left: (() => SearchProblem<S, O>)[] } => {
+  const all = toRegisterColumns(history, settings)
   const chains = new VersionChains(all, limits)
-  const order = findLegalOrder(chains, new Blocks(chains))
+  const order = findLegalOrder(chains, new WriteBlocks(chains))
   const left = new Set(all.key)
   const byKey = new Map<number, number[]>()
   for (const key of left) if (chains.isOpen(key)) byKey.set(key, [])
@@ -68,9 +68,9 @@ const orderRegisters = <S, O>(
   for (const op of order) byKey.get(all.key[op]!)?.push(history.columns.index[all.start[op]!]!)
   for (const key of byKey.keys()) left.delete(key)
   return {
-    orders: [...byKey].map(([key, ops]) => ({ key: keyName(all, key), ops })),
+    orders: [...byKey].map(([key, ops]) => ({ key: getKeyName(all, key), ops })),
     left: groupByKey(all, left).map(
-      (one) => () => createClassifiedProblem(classifyKey(all, model, one), model),
+      (one) => () => createClassifiedProblem(buildKeyPart(all, model, one), model),
     ),
   }
 }

@@ -6,13 +6,13 @@
  * An operation of unknown outcome counts only if a counted operation observed its value.
  */
 import { type Key, NONE } from '../../core/history/history.ts'
-import { numberFor } from '../../core/maps.ts'
+import { internKey } from '../../core/maps.ts'
 import { NEVER } from '../../shared/part.ts'
-import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 
 export interface RegisterBlocks {
-  readonly registers: Registers
+  readonly registers: RegisterColumns
   /** For each operation, 1 if it certainly took effect: it completed, or such an operation observed its value. */
   readonly counts: Uint8Array
   /** For each indeterminate operation that took effect, an operation that observed its value. */
@@ -47,7 +47,7 @@ export interface ProcessChains {
 }
 
 /** Returns the operation that installed each version, or a message if a value was installed twice. O(n). */
-export const findProducers = (registers: Registers): Int32Array | string => {
+export const findProducers = (registers: RegisterColumns): Int32Array | string => {
   const { size, observed, installed, versions } = registers
   const producer = new Int32Array(versions.size).fill(NONE)
   for (let op = 0; op < size; op++) {
@@ -62,13 +62,13 @@ export const findProducers = (registers: Registers): Int32Array | string => {
   return producer
 }
 
-const describeKey = (registers: Registers, op: number): string => {
-  const key: Key | undefined = keyName(registers, registers.key[op]!)
+const describeKey = (registers: RegisterColumns, op: number): string => {
+  const key: Key | undefined = getKeyName(registers, registers.key[op]!)
   return key === undefined ? 'the register' : `key ${key}`
 }
 
 /** Groups the operations into blocks: a write, the reads of its value, the compare-and-set that replaced it, and so on. O(n). */
-export const createBlocks = (registers: Registers, producer: Int32Array): RegisterBlocks => {
+export const createBlocks = (registers: RegisterColumns, producer: Int32Array): RegisterBlocks => {
   const { size, observed, versions } = registers
   const { counts, shownBy } = findEffectiveOperations(registers, producer)
   const installed = registers.installed.map((version, op) =>
@@ -127,7 +127,7 @@ const findHeads = (heads: readonly number[], observed: Int32Array): Int32Array =
   Int32Array.from(heads, (op) => (op !== NONE && observed[op] === NONE ? op : NONE))
 
 const findEffectiveOperations = (
-  { size, end, observed }: Registers,
+  { size, end, observed }: RegisterColumns,
   producer: Int32Array,
 ): Pick<RegisterBlocks, 'counts' | 'shownBy'> => {
   const counts = new Uint8Array(size)
@@ -150,7 +150,7 @@ const createChains = (process: Int32Array, counts: Uint8Array): ProcessChains =>
   const chains = new Map<number, number>()
   const of = process.map((one, op) => {
     if (counts[op] === 0) return NONE
-    return numberFor(chains, one)
+    return internKey(chains, one)
   })
   const { offset, items } = bucketSort(of, chains.size)
   const place = new Int32Array(process.length)

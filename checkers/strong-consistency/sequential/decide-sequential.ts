@@ -7,11 +7,11 @@ import { type History, NONE } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import { checkLimits } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
-import { type Registers, registers } from '../../shared/registers/registers.ts'
+import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
 import { linearizable } from '../linearizable/index.ts'
 import { createBlocks, findProducers, type RegisterBlocks } from './blocks.ts'
 import { BlockOrdering, type Refutation } from './order-blocks.ts'
-import { createProgram, type Program } from './program.ts'
+import { groupByProcess, type ProcessOrderedHistory } from './program.ts'
 import { SequentialSearch } from './search.ts'
 import { findThinAirReads } from './thin-air.ts'
 
@@ -31,7 +31,10 @@ export interface Contradiction {
 }
 
 /** Decides a register history by ordering its blocks (order-blocks.ts). If that method does not apply, returns the reason.  */
-export const decideByBlocks = (all: Registers, limits: Limits): SequentialOutcome | string => {
+export const decideByBlocks = (
+  all: RegisterColumns,
+  limits: Limits,
+): SequentialOutcome | string => {
   const thinAir = findThinAirReads(all)
   const [first, ...others] = thinAir.cores.map((core) => ({ core }))
   if (first !== undefined) {
@@ -78,7 +81,7 @@ const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlyS
   return closed
 }
 
-const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
+const getPositions = ({ start }: RegisterColumns, ops: ReadonlySet<number>): number[] =>
   [...ops].sort((a, b) => a - b).map((op) => start[op]!)
 
 /** Decides whether a history is sequentially consistent, trying the cheapest method first. @throws OutOfLimits, NotInModel */
@@ -89,13 +92,13 @@ export const decideSequential = <S, O>(
 ): SequentialOutcome => {
   let why = 'the model is no register'
   if (model.registers !== undefined) {
-    const outcome = decideByBlocks(registers(history, model.registers), limits)
+    const outcome = decideByBlocks(toRegisterColumns(history, model.registers), limits)
     if (typeof outcome !== 'string') return outcome
     why = outcome
   }
   const linearizability = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
   if (linearizability.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
-  return new AlternatingSearch(createProgram(history, model), limits, why).run()
+  return new AlternatingSearch(groupByProcess(history, model), limits, why).run()
 }
 
 /** How long to try proving linearizability, which implies sequential consistency. Counted in limit checks; about ten seconds. */
@@ -118,7 +121,7 @@ export class AlternatingSearch<S, O> {
   private perObject: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
 
   constructor(
-    private readonly program: Program<S, O>,
+    private readonly program: ProcessOrderedHistory<S, O>,
     private readonly limits: Limits,
     private readonly why: string,
   ) {
@@ -198,7 +201,7 @@ const CONFIGURATIONS_PER_POLL = 1024
  *
  * @param order operation numbers; larger numbers (nodes that mark the end of a block) are ignored
  */
-export const isLegalOrder = (registers: Registers, order: Int32Array): boolean => {
+export const isLegalOrder = (registers: RegisterColumns, order: Int32Array): boolean => {
   const { size, key, process, observed, installed, end, versions, differs } = registers
   const current = Int32Array.from({ length: versions.keys }, (_, initial) => initial)
   const lastOf = new Map<number, number>()

@@ -9,8 +9,8 @@ import type { RestrictedHistory } from '../../shared/minimize.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { RegisterBlocks } from './blocks.ts'
 import type { Contradiction } from './decide-sequential.ts'
-import type { Step } from './order-blocks.ts'
-import { createProgram, type Program } from './program.ts'
+import type { ProofStep } from './order-blocks.ts'
+import { groupByProcess, type ProcessOrderedHistory } from './program.ts'
 
 const MAX_SHOWN = 12
 
@@ -24,7 +24,7 @@ export const explainContradiction = <S, O>(
   model: Model<S, O>,
   refuted: Contradiction['refuted'],
 ): Anomaly => {
-  const program = createProgram(history, model)
+  const program = groupByProcess(history, model)
   const formatter = new ProcessFormatter(history, program, (position) =>
     original.moment(from[position]!),
   )
@@ -49,7 +49,10 @@ const formatCycle = (cycle: readonly Edge[]): string => {
 }
 
 /** Returns the anomaly's name in the literature, based only on the proof. */
-const nameAnomaly = <S, O>(program: Program<S, O>, edges: ExplainedEdges | undefined): string => {
+const nameAnomaly = <S, O>(
+  program: ProcessOrderedHistory<S, O>,
+  edges: ExplainedEdges | undefined,
+): string => {
   if (edges?.cycle.length === 2 && edges.cycle.every(({ relation }) => relation === 'rw'))
     return 'lost-update'
   const objects = new Set(program.object)
@@ -69,7 +72,7 @@ class ProcessFormatter<S, O> {
 
   constructor(
     private readonly history: History,
-    private readonly program: Program<S, O>,
+    private readonly program: ProcessOrderedHistory<S, O>,
     private readonly moment: (position: number) => string,
   ) {
     program.start.forEach((position, op) => {
@@ -127,7 +130,7 @@ class EdgeFormatter<S, O> {
     private readonly formatter: ProcessFormatter<S, O>,
   ) {}
 
-  of(steps: readonly Step[]): ExplainedEdges {
+  of(steps: readonly ProofStep[]): ExplainedEdges {
     const paths = steps.map(({ nodes, claim }) => this.toPairs(nodes, claim === undefined))
     const [cycle] = paths
     const edges = paths.map((pairs) => pairs.map(([from, to]) => this.edge(from, to, steps)))
@@ -171,14 +174,14 @@ class EdgeFormatter<S, O> {
     return of[one] === of[other] && place[one]! < place[other]!
   }
 
-  private edge(from: number, to: number, steps: readonly Step[]): Edge {
+  private edge(from: number, to: number, steps: readonly ProofStep[]): Edge {
     const { index } = this.history.columns
     const { start } = this.blocks.registers
     const [relation, why] = this.explainEdge(from, to, steps)
     return { from: index[start[from]!]!, to: index[start[to]!]!, relation, why }
   }
 
-  private explainEdge(from: number, to: number, steps: readonly Step[]): [string, string] {
+  private explainEdge(from: number, to: number, steps: readonly ProofStep[]): [string, string] {
     const { registers, installed, producer, block, head } = this.blocks
     const { observed, start, versions } = registers
     const process = (op: number): string => this.formatter.process(start[op]!)

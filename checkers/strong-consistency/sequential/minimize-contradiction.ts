@@ -7,9 +7,9 @@ import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import { checkLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { minimize, restrictHistory } from '../../shared/minimize.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { AlternatingSearch, decideByBlocks, limitPolls } from './decide-sequential.ts'
-import { createProgram, Dependents } from './program.ts'
+import { DependentOperations, groupByProcess } from './program.ts'
 
 /** The time budget for checking one candidate subset, counted in limit checks. */
 const POLLS_PER_CANDIDATE = 64
@@ -25,9 +25,9 @@ export const minimizeContradiction = <S, O>(
   limits: Limits,
 ): readonly number[] => {
   const { history: small, from } = restrictHistory(history, core)
-  const program = createProgram(small, model)
+  const program = groupByProcess(small, model)
   const positionOf = program.start.map((position) => from[position]!)
-  const dependents = new Dependents(program)
+  const dependents = new DependentOperations(program)
   const violates = (ops: readonly number[]): boolean => {
     checkLimits(limits, 0)
     const rest = restrictHistory(
@@ -46,10 +46,10 @@ const contradicts = <S, O>(history: History, model: Model<S, O>, limits: Limits)
   unlessOutOfLimits(
     () => {
       if (model.registers !== undefined) {
-        const outcome = decideByBlocks(registers(history, model.registers), limits)
+        const outcome = decideByBlocks(toRegisterColumns(history, model.registers), limits)
         if (typeof outcome !== 'string') return !outcome.valid
       }
-      return !new AlternatingSearch(createProgram(history, model), limits, '').run().valid
+      return !new AlternatingSearch(groupByProcess(history, model), limits, '').run().valid
     },
     () => false,
   )

@@ -31,7 +31,7 @@ import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 type Pair = readonly [before: number, after: number]
 
 /** One step of a refutation: either the cycle itself, or a path that justifies one of its edges. */
-export interface Step {
+export interface ProofStep {
   /** The block order that the path `nodes` proves; undefined if `nodes` is the cycle itself. */
   readonly claim: { readonly before: number; readonly after: number } | undefined
   /** A path in the graph. A cycle repeats its first node at the end. */
@@ -42,7 +42,7 @@ export interface Step {
 export interface Refutation {
   /** The operations of all cycles found. Together they are not sequentially consistent. */
   readonly core: ReadonlySet<number>
-  readonly steps: readonly Step[] | undefined
+  readonly steps: readonly ProofStep[] | undefined
 }
 
 /** One branching decision: the order of a pair of blocks. */
@@ -188,11 +188,11 @@ export class BlockOrdering {
   /** Traces a cycle back to the paths that justify its edges and the decisions that it depends on. */
   private explain(cycle: readonly number[]): {
     readonly used: Set<number>
-    readonly steps: readonly Step[]
+    readonly steps: readonly ProofStep[]
   } {
     const { order } = this
     const used = new Set<number>()
-    const steps: Step[] = [{ claim: undefined, nodes: cycle }]
+    const steps: ProofStep[] = [{ claim: undefined, nodes: cycle }]
     const claimed = new Set<number>()
     for (const { nodes } of steps) {
       for (const one of nodes) if (one < this.blocks.block.length) this.core.add(one)
@@ -208,7 +208,7 @@ export class BlockOrdering {
     return { used, steps }
   }
 
-  private justifyEdge(before: number, after: number, edge: number): Step {
+  private justifyEdge(before: number, after: number, edge: number): ProofStep {
     const { order, blocks } = this
     const inside = (node: number): boolean => blocks.block[node] === after
     const nodes = order.path(this.listMembers(before), inside, order.stamp[edge]!)

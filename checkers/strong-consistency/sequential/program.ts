@@ -3,14 +3,14 @@
  * objects. Real time only affects which operation the search tries first.
  */
 import type { History, Key } from '../../core/history/history.ts'
-import { appendTo, numberFor } from '../../core/maps.ts'
+import { appendTo, internKey } from '../../core/maps.ts'
 import { getObjectModel, type Model } from '../../core/model.ts'
 import { classifyOperations, type OperationClasses, readOperations } from '../../shared/part.ts'
-import { Effects } from '../linearizable/effects.ts'
+import { OperationDependencies } from '../linearizable/effects.ts'
 import { InternedModel } from '../linearizable/machine.ts'
 
 /** The operations of a history that matter to the model, numbered in invocation order and grouped by process. */
-export interface Program<S, O> {
+export interface ProcessOrderedHistory<S, O> {
   readonly model: Model<S, O>
   readonly ops: readonly O[]
   readonly start: Int32Array
@@ -28,14 +28,17 @@ export interface Program<S, O> {
 }
 
 /** Parses a history with the model, and groups its operations by process. @throws NotInModel */
-export const createProgram = <S, O>(history: History, model: Model<S, O>): Program<S, O> => {
+export const groupByProcess = <S, O>(
+  history: History,
+  model: Model<S, O>,
+): ProcessOrderedHistory<S, O> => {
   const { whole, group, keys } = readOperations(history, model)
   const { ops, start, end } = whole
   const classes = classifyOperations(whole, model)
   const numbers = new Map<number, number>()
   const chains: number[][] = []
   const chain = start.map((position, op) => {
-    const number = numberFor(numbers, history.columns.process[position]!)
+    const number = internKey(numbers, history.columns.process[position]!)
     if (number === chains.length) chains.push([])
     chains[number]!.push(op)
     return number
@@ -49,12 +52,12 @@ export const createProgram = <S, O>(history: History, model: Model<S, O>): Progr
 }
 
 /** Finds the operations that may depend on dropped operations, so that minimization can drop them too. */
-export class Dependents<S, O> {
-  private readonly effects: Effects<S, O>
+export class DependentOperations<S, O> {
+  private readonly effects: OperationDependencies<S, O>
   private readonly byClass = new Map<number, number[]>()
 
-  constructor(private readonly program: Program<S, O>) {
-    this.effects = new Effects(program.classes, program.model)
+  constructor(private readonly program: ProcessOrderedHistory<S, O>) {
+    this.effects = new OperationDependencies(program.classes, program.model)
     program.classes.of.forEach((cls, op) => {
       appendTo(this.byClass, cls, op)
     })

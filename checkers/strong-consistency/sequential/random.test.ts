@@ -6,7 +6,7 @@ import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import kv from '../../models/kv.ts'
 import { restrictHistory } from '../../shared/minimize.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { randomHistories, restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { randomImplications } from '../../testing/sequential-histories.ts'
@@ -15,7 +15,7 @@ import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import { AlternatingSearch, decideByBlocks } from './decide-sequential.ts'
 import { sequential } from './index.ts'
-import { createProgram } from './program.ts'
+import { groupByProcess } from './program.ts'
 
 const seed = 20261121
 const runs = propertyRuns(1000)
@@ -63,7 +63,7 @@ describe('the verdict agrees with brute force or the general search', () => {
   const expectMinimalProof = (history: History, model: Model, ops: readonly number[]): void => {
     const proof = restrictToOperations(history, ops)
     expect(bruteForceSequential(proof, model)).toBe(false)
-    const { ops: read, object: part, chain } = createProgram(proof, model)
+    const { ops: read, object: part, chain } = groupByProcess(proof, model)
     for (const [dropped, op] of read.entries()) {
       const explains = read.some(
         (other, kept) =>
@@ -84,9 +84,9 @@ describe('the verdict agrees with brute force or the general search', () => {
     let decided = 0
     fc.assert(
       fc.property(randomImplications(4, 12), (history) => {
-        const blocks = decideByBlocks(registers(history, casRegister.registers!), unlimited)
+        const blocks = decideByBlocks(toRegisterColumns(history, casRegister.registers!), unlimited)
         const search = new AlternatingSearch(
-          createProgram(history, casRegister),
+          groupByProcess(history, casRegister),
           unlimited,
           '',
         ).run()
@@ -98,7 +98,7 @@ describe('the verdict agrees with brute force or the general search', () => {
         const [{ core }] = blocks.contradictions
         const again = restrictHistory(history, core).history
         expect(
-          new AlternatingSearch(createProgram(again, casRegister), unlimited, '').run().valid,
+          new AlternatingSearch(groupByProcess(again, casRegister), unlimited, '').run().valid,
         ).toBe(false)
       }),
       { numRuns: runs / 4, seed },

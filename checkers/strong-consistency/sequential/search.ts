@@ -14,9 +14,9 @@
 import { NEVER } from '../../shared/part.ts'
 import { IMPOSSIBLE } from '../linearizable/machine.ts'
 import { VisitedConfigurations } from '../linearizable/memo.ts'
-import type { Program } from './program.ts'
+import type { ProcessOrderedHistory } from './program.ts'
 
-export type Outcome = 'valid' | 'violation' | 'undecided'
+export type SequentialSearchOutcome = 'valid' | 'violation' | 'undecided'
 
 export class SequentialSearch<S, O> {
   configurations = 0
@@ -37,7 +37,7 @@ export class SequentialSearch<S, O> {
   private readonly memo: VisitedConfigurations
   private remaining: number
   private indeterminate = 0
-  private outcome: Outcome = 'undecided'
+  private outcome: SequentialSearchOutcome = 'undecided'
   private hasStarted = false
 
   /**
@@ -46,7 +46,7 @@ export class SequentialSearch<S, O> {
    * `violation` proves nothing.
    */
   constructor(
-    private readonly program: Program<S, O>,
+    private readonly program: ProcessOrderedHistory<S, O>,
     wanted: (op: number) => boolean,
     private readonly maxIndeterminate = Number.POSITIVE_INFINITY,
   ) {
@@ -69,7 +69,7 @@ export class SequentialSearch<S, O> {
   }
 
   /** Continues the search for about `budget` more configurations. */
-  run(budget: number): Outcome {
+  run(budget: number): SequentialSearchOutcome {
     const until = this.configurations + budget
     if (!this.hasStarted) {
       this.hasStarted = true

@@ -7,7 +7,7 @@
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 
 export interface ThinAirReads {
   readonly reads: number
@@ -18,7 +18,7 @@ export interface ThinAirReads {
 const MAX_KEYS_SHOWN = 10
 
 /** Finds the reads of values that no write can have produced. O(n). */
-export const findThinAirReads = (registers: Registers): ThinAirReads => {
+export const findThinAirReads = (registers: RegisterColumns): ThinAirReads => {
   const { size, observed, end, key } = registers
   const possible = findPossibleVersions(registers)
   const first = new Map<number, number>()
@@ -32,7 +32,12 @@ export const findThinAirReads = (registers: Registers): ThinAirReads => {
   return { reads, cores: shown.map((op) => findCore(registers, op)) }
 }
 
-const findPossibleVersions = ({ size, observed, installed, versions }: Registers): Uint8Array => {
+const findPossibleVersions = ({
+  size,
+  observed,
+  installed,
+  versions,
+}: RegisterColumns): Uint8Array => {
   const possible = new Uint8Array(versions.size).fill(1, 0, versions.keys)
   /** Maps each version to the versions that compare-and-sets replaced it with. */
   const successors = new Map<number, number[]>()
@@ -52,7 +57,7 @@ const findPossibleVersions = ({ size, observed, installed, versions }: Registers
 }
 
 /** Returns the proof of a thin-air read: the read and, transitively, the compare-and-sets that installed what it saw. */
-const findCore = ({ size, observed, installed, start }: Registers, op: number): number[] => {
+const findCore = ({ size, observed, installed, start }: RegisterColumns, op: number): number[] => {
   const ops = new Set([op])
   const wanted = new Set([observed[op]!])
   for (let before = -1; before < wanted.size; ) {

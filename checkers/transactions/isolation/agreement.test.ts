@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { isolationLevels, weakerThan } from '../../shared/isolation-lattice.ts'
+import { isolationLevels, listImpliedLevels } from '../../shared/isolation-lattice.ts'
 import { restrictToOperations } from '../../testing/histories.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
 import {
@@ -126,7 +126,7 @@ test('a history that is valid at a level is valid at every weaker level', () => 
       const valid = (level: string) => checkers[type](level)(history!, unlimited).valid
       for (const level of isolationLevels)
         if (valid(level) === true)
-          for (const weaker of weakerThan(level))
+          for (const weaker of listImpliedLevels(level))
             expect([weaker, valid(weaker)]).toEqual([weaker, true])
     }),
     { numRuns: Math.ceil(numRuns / 10), seed },

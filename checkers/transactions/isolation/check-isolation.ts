@@ -7,17 +7,17 @@
  *
  * The requested level is decided first. A level is valid only if it is proven, or implied by a proven level.
  */
-import type { Checker, CheckerPlugin, IsolationChoice, Verdict } from '../../core/checker.ts'
+import type { Checker, CheckerPlugin, IsolationOptions, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import {
   classifyLevels,
-  forbids,
+  findViolatedLevels,
+  isForbiddenAtLevel,
   isolationLevels,
-  levelNamed,
-  unsearched,
-  violatedLevels,
-  weakerThan,
+  listImpliedLevels,
+  resolveIsolationLevel,
+  unsearchedLevels,
 } from '../../shared/isolation-lattice.ts'
 import { type Meter, OutOfLimits } from '../../shared/limits.ts'
 import { vacuousReason } from './accesses.ts'
@@ -52,7 +52,7 @@ export const isolation = (
   type: DataType,
   search: Search,
   level: string,
-  choice: IsolationChoice,
+  choice: IsolationOptions,
 ): Checker =>
   defineChecker(type, (whole, meter) => {
     const check = (history: History, placesHistory: boolean): Verdict => {
@@ -69,13 +69,13 @@ export const isolation = (
 export const isolationAt = <S extends string>(
   type: DataType,
   sources: readonly S[],
-  make: (level: string, chosen: readonly S[], choice: IsolationChoice) => Checker,
+  make: (level: string, chosen: readonly S[], choice: IsolationOptions) => Checker,
 ): NonNullable<CheckerPlugin['isolation']> => ({
   levels: isolationLevels,
   sources,
   anomalies: tolerable,
   at: (name, chosen, choice = {}) => {
-    const level = levelNamed(name)
+    const level = resolveIsolationLevel(name)
     const known = sources.filter((source) => chosen.includes(source))
     return level === undefined ? undefined : make(level, known, validateInitials(type, choice))
   },
@@ -104,7 +104,7 @@ class Check {
     history: History,
     private readonly type: DataType,
     private readonly asked: string,
-    choice: IsolationChoice,
+    choice: IsolationOptions,
     private readonly meter: Meter,
   ) {
     // // With `tolerate`, describe every anomaly: those left out would cost another round of checking.
@@ -173,7 +173,7 @@ class Check {
 
   private decideAsked(search: Search): void {
     const { asked } = this
-    const isReplayed = weakerThan(asked).has('snapshot-isolation')
+    const isReplayed = listImpliedLevels(asked).has('snapshot-isolation')
     if (search.knowsVersions || !isReplayed || !this.provesQuickly(asked)) {
       if (this.scans.length === 0) this.findCycles(search)
       this.addSearched(CYCLE_LEVELS)
@@ -201,12 +201,13 @@ class Check {
 
   private addSearched(names: readonly string[]): void {
     if (this.blindSpot !== undefined) return
-    for (const name of names) for (const weaker of weakerThan(name)) this.searched.add(weaker)
+    for (const name of names)
+      for (const weaker of listImpliedLevels(name)) this.searched.add(weaker)
   }
 
   private decide(name: string): void {
     const { decider, asked } = this
-    const broken = violatedLevels(this.types())
+    const broken = findViolatedLevels(this.types())
     if (decider === undefined || this.searched.has(name) || broken.has(name)) return
     const before = decider.steps
     decider.decide(name, name === asked ? Number.POSITIVE_INFINITY : this.spareSteps)
@@ -240,7 +241,7 @@ class Check {
       ...(undecided.length === 0 ? {} : { undecided: words(undecided) }),
     }
     const against = tallies
-      .map(({ anomalies }) => anomalies.filter(({ type }) => forbids(asked, type)))
+      .map(({ anomalies }) => anomalies.filter(({ type }) => isForbiddenAtLevel(asked, type)))
       .find((anomalies) => anomalies.length > 0)
     const doubt =
       this.isProven(asked) && !this.lacksVersions ? undefined : this.describeDoubt(asked)
@@ -251,8 +252,8 @@ class Check {
   private describeDoubt(level: string): UnknownReason {
     const { ended, blindSpot, decider } = this
     if (ended !== undefined) return ended
-    if (unsearched.has(level))
-      return `${unsearched.get(level)}, which breaks ${level}, is not searched for, and every stronger level is broken`
+    if (unsearchedLevels.has(level))
+      return `${unsearchedLevels.get(level)}, which breaks ${level}, is not searched for, and every stronger level is broken`
     if (this.cycles.of('internal') > 0 && levels.has(level))
       return `a read contradicts its own transaction (internal), which the definition of ${level} does not cover`
     if (blindSpot === undefined) return `no order that proves ${level} explains all reads`

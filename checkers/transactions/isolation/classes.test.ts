@@ -1,8 +1,8 @@
 /** Compares `classesOf` with a brute-force enumeration of all cycles in small graphs. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { cyclicComponents } from '../../shared/components.ts'
-import { digraph, Edges } from '../../shared/graph.ts'
+import { findCyclicComponents } from '../../shared/components.ts'
+import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { classesOf } from './classes.ts'
 
@@ -88,10 +88,10 @@ const expected = (all: readonly Edge[]): ReadonlyMap<string, number> => {
 test('finds every cycle class that is not suppressed, each with its shortest cycle', () => {
   fc.assert(
     fc.property(edges, (all) => {
-      const list = new Edges(NODES)
+      const list = new EdgeList(NODES)
       for (const { from, to, relation } of all) list.add(from, to, relation)
-      const graph = digraph(list)
-      for (const { nodes: own, graph: component } of cyclicComponents(graph)) {
+      const graph = buildDigraph(list)
+      for (const { nodes: own, graph: component } of findCyclicComponents(graph)) {
         const inside = all.filter(({ from, to }) => own.includes(from) && own.includes(to))
         const found = classesOf(component(), () => true)
         const wanted = expected(inside)

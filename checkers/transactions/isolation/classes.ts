@@ -14,8 +14,8 @@
  *
  * Each pass over components is linear. The search for the shortest example has a budget; beyond it, a longer cycle is shown.
  */
-import { type Components, components, isCyclic } from '../../shared/components.ts'
-import { type Digraph, digraph, Edges } from '../../shared/graph.ts'
+import { type Components, findComponents, isCyclic } from '../../shared/components.ts'
+import { buildDigraph, type Digraph, EdgeList } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 import { findClosingEdges } from './closing-edges.ts'
@@ -73,14 +73,14 @@ class Classes {
 
   private ofDependencies(suffix: string, order: number): void {
     if (this.writes) return
-    const writes = components(this.graph, WW | order | PASS)
+    const writes = findComponents(this.graph, WW | order | PASS)
     if (isCyclic(writes)) {
       this.writes = true
       this.show(`G0${suffix}`, this.within(writes, WW), WW | order)
       return
     }
     if (this.dependencies) return
-    const reads = this.within(components(this.graph, WW | WR | order | PASS), WR)
+    const reads = this.within(findComponents(this.graph, WW | WR | order | PASS), WR)
     if (reads.length === 0) return
     this.dependencies = true
     this.show(`G1c${suffix}`, reads, WW | WR | order)
@@ -88,11 +88,11 @@ class Classes {
 
   private ofAntiDependencies(suffix: string, order: number): void {
     const relations = WW | WR | RW | order
-    const every = this.within(components(this.graph, relations | PASS), RW)
+    const every = this.within(findComponents(this.graph, relations | PASS), RW)
     if (every.length === 0) return
     const apart = this.apart(relations)
     if (apart.length > 0) {
-      const along = components(this.graph, WW | WR | order | PASS)
+      const along = findComponents(this.graph, WW | WR | order | PASS)
       const pairs = apart.map((edge) => [this.beginning(edge), this.graph.to[edge]!] as const)
       const closing = findClosingEdges(this.graph, along, WW | WR | order | PASS, pairs, BUDGET)
       if (closing.length > 0) {
@@ -127,7 +127,7 @@ class Classes {
    */
   private apart(relations: number): readonly number[] {
     const { size, offset, to, relation } = this.graph
-    const edges = new Edges(size * 2)
+    const edges = new EdgeList(size * 2)
     for (let node = 0; node < size; node++)
       for (let edge = offset[node]!; edge < offset[node + 1]!; edge++) {
         const kind = relation[edge]!
@@ -139,7 +139,7 @@ class Classes {
           edges.add(node * 2 + 1, kind === PASS ? target + 1 : target, kind)
         }
       }
-    const { of } = components(digraph(edges), relations | PASS)
+    const { of } = findComponents(buildDigraph(edges), relations | PASS)
     const found: number[] = []
     for (let node = 0; node < size; node++)
       for (let edge = offset[node]!; edge < offset[node + 1]!; edge++)

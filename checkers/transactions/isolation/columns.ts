@@ -16,10 +16,10 @@ import {
 } from '../../core/history/history.ts'
 import { type MicroOperations, SCALAR } from '../../core/history/micro-operations.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
-import { ownValue } from '../../core/maps.ts'
+import { getOwnValue } from '../../core/maps.ts'
 import { NotInModel } from '../../core/model.ts'
-import { unexpectedOperation } from '../../shared/define-checker.ts'
-import { indicesWhere } from '../../shared/sorting.ts'
+import { unexpectedOperationError } from '../../shared/define-checker.ts'
+import { filterIndices } from '../../shared/sorting.ts'
 import { type DataType, type EncodedInitials, encodeInitials, type Initials } from './initial.ts'
 
 export { NULL_CODE, SCALAR }
@@ -105,7 +105,7 @@ export const ofKind = (
   one: number,
   wanted: number,
 ): readonly number[] =>
-  indicesWhere(end[one]! - first[one]!, (at) => kind[first[one]! + at] === wanted).map(
+  filterIndices(end[one]! - first[one]!, (at) => kind[first[one]! + at] === wanted).map(
     (at) => first[one]! + at,
   )
 
@@ -136,7 +136,7 @@ class Reading {
     this.names = history.columns.value.transactions
     this.written = type === 'list-append' ? APPEND : WRITE
     this.beginning = encodeInitials(this.names, type, initials)
-    const kindOf = Uint8Array.from(fs, (name) => ownValue(kinds, name) ?? OTHER)
+    const kindOf = Uint8Array.from(fs, (name) => getOwnValue(kinds, name) ?? OTHER)
     this.kind = new Uint8Array(used)
     for (let at = 0; at < used; at++) this.kind[at] = kindOf[f[at]!]!
     this.owner = new Int32Array(used).fill(NONE)
@@ -199,7 +199,7 @@ class Reading {
     const { f, key, value } = this.history.columns
     // // A list of micro-operations is a transaction, whatever the operation's `f` is.
     if (this.history.fs[f[invoked]!] !== 'txn' && value.kind[told] !== TRANSACTION)
-      throw unexpectedOperation(this.history, invoked, '"txn"')
+      throw unexpectedOperationError(this.history, invoked, '"txn"')
     if (key[invoked] !== NONE)
       throw this.error(invoked, 'it has a key: expected keys in the micro-operations alone')
     const number = this.transaction(told)

@@ -3,8 +3,8 @@
  * edge. Independent code verifies each cycle against the transactions before it is reported.
  */
 import type { Anomaly } from '../../core/checker.ts'
-import { cyclicComponents } from '../../shared/components.ts'
-import { bytesOfDigraph, digraph, type Edges, isAcyclic } from '../../shared/graph.ts'
+import { findCyclicComponents } from '../../shared/components.ts'
+import { buildDigraph, countDigraphBytes, type EdgeList, isAcyclic } from '../../shared/graph.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
 import type { Tally } from './anomaly-tally.ts'
@@ -36,19 +36,21 @@ export interface DependencyExplainer {
  */
 export const findCycles = (
   transactions: Transactions,
-  edges: Edges,
+  edges: EdgeList,
   theory: DependencyExplainer,
   tally: Tally,
   meter: Meter,
 ): void => {
   addRealtimeOrder(transactions, edges)
   meter.hold(edges.bytes + transactions.history.length * 4)
-  const graph = digraph(edges)
-  meter.hold(bytesOfDigraph(graph) + graph.size * 32)
+  const graph = buildDigraph(edges)
+  meter.hold(countDigraphBytes(graph) + graph.size * 32)
   // // Real-time order implies process order, so process edges are needed only to classify cycles.
   if (isAcyclic(graph)) return
   addProcessOrder(transactions, edges)
-  const all = cyclicComponents(digraph(edges)).toSorted((a, b) => a.nodes.length - b.nodes.length)
+  const all = findCyclicComponents(buildDigraph(edges)).toSorted(
+    (a, b) => a.nodes.length - b.nodes.length,
+  )
   for (const { nodes, graph: component } of all) {
     meter.poll()
     for (const { type, steps } of classesOf(component(), (one) => tally.wants(one))) {

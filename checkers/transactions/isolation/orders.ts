@@ -5,12 +5,15 @@
  * links to the next helper node and to the transactions invoked between the two, so 3n edges are enough.
  */
 import { FAIL, NONE, OK } from '../../core/history/history.ts'
-import type { Edges } from '../../shared/graph.ts'
+import type { EdgeList } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME } from '../../shared/relations.ts'
 import type { Transactions } from './columns.ts'
 
 /** Links each transaction to the next one of its process, skipping failed ones. O(transactions) */
-export const addProcessOrder = ({ size, process, outcome }: Transactions, edges: Edges): void => {
+export const addProcessOrder = (
+  { size, process, outcome }: Transactions,
+  edges: EdgeList,
+): void => {
   const last = new Map<number, number>()
   for (let one = 0; one < size; one++) {
     if (outcome[one] === FAIL) continue
@@ -23,7 +26,7 @@ export const addProcessOrder = ({ size, process, outcome }: Transactions, edges:
 /** Adds a path from each ok transaction to every transaction invoked after it completed. O(events) */
 export const addRealtimeOrder = (
   { size, history, outcome, invoked, completed }: Transactions,
-  edges: Edges,
+  edges: EdgeList,
 ): void => {
   const endedAt = new Int32Array(history.length).fill(NONE)
   for (let one = 0; one < size; one++) if (outcome[one] === OK) endedAt[completed[one]!] = one

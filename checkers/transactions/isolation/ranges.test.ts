@@ -1,13 +1,13 @@
 /** Edges through helper nodes must reach the same targets as direct edges. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { digraph, Edges } from '../../shared/graph.ts'
+import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
 import { linkAll, Ranges } from './ranges.ts'
 
 /** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
-const reached = (edges: Edges, from: number, transactions: number): readonly number[] => {
-  const { offset, to, relation } = digraph(edges)
+const reached = (edges: EdgeList, from: number, transactions: number): readonly number[] => {
+  const { offset, to, relation } = buildDigraph(edges)
   const found = new Set<number>()
   const follow = (node: number, wanted: number): void => {
     for (let edge = offset[node]!; edge < offset[node + 1]!; edge++) {
@@ -29,7 +29,7 @@ test('linkWithout reaches exactly the targets in the range that are not excluded
       fc.nat(MOST),
       fc.uniqueArray(fc.nat(MOST - 1), { maxLength: 3 }),
       (count, low, without) => {
-        const edges = new Edges(count + 1)
+        const edges = new EdgeList(count + 1)
         const targets = Array.from({ length: count }, (_, at) => count - 1 - at)
         const left = without.filter((place) => place < count).sort((a, b) => a - b)
         new Ranges(edges, targets).linkWithout(count, RW, low, left)
@@ -44,7 +44,7 @@ test('cross links each source to every other target with O(n log n) edges', () =
   const some = fc.uniqueArray(fc.nat(MOST - 1), { maxLength: MOST })
   fc.assert(
     fc.property(some, some, (sources, targets) => {
-      const edges = new Edges(MOST)
+      const edges = new EdgeList(MOST)
       linkAll(edges, sources, targets, RW)
       for (const from of sources)
         expect(reached(edges, from, MOST)).toEqual(

@@ -5,7 +5,7 @@
  * takes O(log n) edges, into a segment tree. For example, with 16 targets the range [4, 12) takes two edges, to the tree
  * nodes for [4, 8) and [8, 12). The chain and the tree are built on first use, in O(n) each.
  */
-import type { Edges } from '../../shared/graph.ts'
+import type { EdgeList } from '../../shared/graph.ts'
 import { PASS } from '../../shared/relations.ts'
 
 /** Ranges up to this size get direct edges. */
@@ -18,7 +18,7 @@ export class Ranges {
   private chain: Int32Array | undefined
 
   constructor(
-    private readonly edges: Edges,
+    private readonly edges: EdgeList,
     private readonly targets: ArrayLike<number>,
   ) {}
 
@@ -79,7 +79,7 @@ export class Ranges {
 
 /** Links every source to every target other than itself. @param targets must not contain duplicates */
 export const linkAll = (
-  edges: Edges,
+  edges: EdgeList,
   sources: readonly number[],
   targets: readonly number[],
   relation: number,

@@ -5,7 +5,7 @@
 import type { Anomaly, Verdict } from '../../core/checker.ts'
 import { History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { pluralize } from '../../shared/format.ts'
-import { weakerThan } from '../../shared/isolation-lattice.ts'
+import { listImpliedLevels } from '../../shared/isolation-lattice.ts'
 import { hasRowOperations } from './scans.ts'
 
 /** The anomalies that the checkers report, without their variants. */
@@ -73,7 +73,9 @@ export const checkTolerating = (
   const broken = `${level} itself does not hold, and the history keeps ${stats.strongest}`
   const snapshots = withoutWriteSkew.get(level)
   const kept = String(stats.strongest).split(', ')
-  const keepsSnapshots = kept.some((one) => one !== 'none' && weakerThan(one).has(snapshots ?? ''))
+  const keepsSnapshots = kept.some(
+    (one) => one !== 'none' && listImpliedLevels(one).has(snapshots ?? ''),
+  )
   if (keepsSnapshots && isTolerated({ type: 'G2-item' }) && !hasRowOperations(history))
     return {
       valid: true,

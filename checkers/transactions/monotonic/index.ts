@@ -14,7 +14,7 @@ import { appendTo } from '../../core/maps.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
 import { type Cycle, findShortCycles } from '../../shared/cycles.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
-import { digraph, Edges } from '../../shared/graph.ts'
+import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PASS } from '../../shared/relations.ts'
 import { accesses } from '../isolation/accesses.ts'
@@ -123,7 +123,7 @@ const backwardsIn = (
 
 /** Orders each reader before the readers of longer lists. One helper node per distinct length keeps the graph linear in size. */
 const growth = (transactions: Transactions, byKey: ReadonlyMap<number, readonly Reading[]>) => {
-  const edges = new Edges(transactions.size)
+  const edges = new EdgeList(transactions.size)
   for (const all of byKey.values()) {
     const sorted = all.toSorted((a, b) => a.length - b.length)
     let behind = edges.node()
@@ -139,7 +139,7 @@ const growth = (transactions: Transactions, byKey: ReadonlyMap<number, readonly 
       edges.add(behind, one, PASS)
     }
   }
-  return digraph(edges)
+  return buildDigraph(edges)
 }
 
 const describeBackwardsRead = (

@@ -8,13 +8,13 @@
 import type { Anomaly, Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { compareNumbers, type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
+import { compareNumbers, type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { rowsOf, unexpectedPlainOperation } from '../isolation/plain.ts'
 
 interface Row {
-  readonly val: Exact
+  readonly val: ExactNumber
   readonly sts: unknown
 }
 
@@ -43,7 +43,7 @@ export const checkRows = (history: History, meter: Meter): Verdict => {
   if (last === undefined) return makeVerdict([], [], {}, 'no read completed')
   const read = last
   const rows = (rowsOf(read) ?? []).flatMap(rowIn).toSorted((a, b) => compareNumbers(a.sts, b.sts))
-  const numbers = new Set<Exact>()
+  const numbers = new Set<ExactNumber>()
   const again = rows.filter(({ val }) => numbers.has(val) || !numbers.add(val))
   const reordered = rows.filter(({ val }, at) => at > 0 && val < rows[at - 1]!.val)
   const lost = adds

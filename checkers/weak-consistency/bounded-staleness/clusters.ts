@@ -6,7 +6,7 @@
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 
 export interface Clusters {
   readonly key: number
@@ -25,7 +25,7 @@ export interface Clusters {
   readonly reader: Int32Array
 }
 
-export const createClusters = (registers: Registers, producer: Int32Array): Clusters[] => {
+export const createClusters = (registers: RegisterColumns, producer: Int32Array): Clusters[] => {
   const byKey = new Map<number, number[]>()
   for (let op = 0; op < registers.size; op++) {
     appendTo(byKey, registers.key[op]!, op)
@@ -35,7 +35,7 @@ export const createClusters = (registers: Registers, producer: Int32Array): Clus
 
 /** Builds the clusters of one key from `ops`, which must be in invocation order. */
 export const createCluster = (
-  registers: Registers,
+  registers: RegisterColumns,
   producer: Int32Array,
   key: number,
   ops: readonly number[],
@@ -68,5 +68,5 @@ export const createCluster = (
 }
 
 /** Whether the operation is a write, or a compare-and-set that changed the value. */
-export const isWrite = ({ observed, installed }: Registers, op: number): boolean =>
+export const isWrite = ({ observed, installed }: RegisterColumns, op: number): boolean =>
   installed[op] !== NONE && installed[op] !== observed[op]

@@ -1,11 +1,11 @@
 /** Describes staleness violations in sentences that a reader can verify against the history. */
 import type { Anomaly } from '../../core/checker.ts'
 import { type Primitive, show } from '../../core/model.ts'
-import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 import { type Clusters, isWrite } from './clusters.ts'
 
 export class StalenessFormatter {
-  constructor(private readonly registers: Registers) {}
+  constructor(private readonly registers: RegisterColumns) {}
 
   /** Describes a read of a value that no operation could have written. @param core positions of the invocations */
   describeThinAirRead(core: readonly number[]): Anomaly {
@@ -86,7 +86,7 @@ export class StalenessFormatter {
   }
 
   private place(op: number): string {
-    const key = keyName(this.registers, this.registers.key[op]!)
+    const key = getKeyName(this.registers, this.registers.key[op]!)
     return key === undefined ? '' : `key ${key}: `
   }
 

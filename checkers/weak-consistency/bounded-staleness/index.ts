@@ -12,7 +12,7 @@ import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { StalenessAnalysis, type StalenessBounds } from './staleness-analysis.ts'
 
 export type { StalenessBounds } from './staleness-analysis.ts'
@@ -26,7 +26,7 @@ export const boundedStaleness = (
   return (history, limits) => {
     if (settings === undefined) return { valid: 'unknown', reason: describeNoRegister(model) }
     return runWithinLimits(`the model ${model.name}`, () =>
-      new StalenessAnalysis(registers(history, settings), bounds, limits).verdict(),
+      new StalenessAnalysis(toRegisterColumns(history, settings), bounds, limits).verdict(),
     )
   }
 }

@@ -2,10 +2,10 @@
 import type { Anomaly, Limits, Stats, Verdict } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { checkLimits, keepingViolations } from '../../shared/limits.ts'
+import { checkLimits, searchKeepingViolations } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { findProducers } from '../../strong-consistency/sequential/blocks.ts'
 import { findThinAirReads } from '../../strong-consistency/sequential/thin-air.ts'
 import { type Clusters, createCluster, createClusters, isWrite } from './clusters.ts'
@@ -36,7 +36,7 @@ export class StalenessAnalysis {
   private readonly formatter: StalenessFormatter
 
   constructor(
-    private readonly registers: Registers,
+    private readonly registers: RegisterColumns,
     private readonly bounds: StalenessBounds,
     private readonly limits: Limits,
   ) {
@@ -90,7 +90,7 @@ export class StalenessAnalysis {
       })
     }
     const { versions = Infinity, milliseconds = Infinity } = this.bounds
-    keepingViolations(
+    searchKeepingViolations(
       () => {
         for (const clusters of createClusters(registers, producer)) measure(clusters)
       },

@@ -8,7 +8,7 @@ import casRegister from '../../models/cas-register.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { Meter, runWithinLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
-import { registers } from '../../shared/registers/registers.ts'
+import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { describeFinding } from './describe-finding.ts'
 import type { Finding, Search } from './finding.ts'
 import { restrict, type Sessions, sessionsOf, withWitnesses } from './sessions.ts'
@@ -19,7 +19,7 @@ export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check
     (name: string, settings: RegisterSettings): Checker =>
     (history, limits) =>
       runWithinLimits(`the model ${name}`, () => {
-        const columns = registers(history, settings)
+        const columns = toRegisterColumns(history, settings)
         const sessions = sessionsOf(columns)
         const meter = new Meter(
           limits,

@@ -1,23 +1,23 @@
 /** Describes a register operation in words. */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 
 /** "process 3". */
-export const describeProcess = ({ process }: Registers, row: number): string =>
+export const describeProcess = ({ process }: RegisterColumns, row: number): string =>
   `process ${process[row]}`
 
 /** "read 7 of key x (12.410 s)". */
-export const describeAction = (registers: Registers, row: number): string =>
+export const describeAction = (registers: RegisterColumns, row: number): string =>
   `${verb(registers, row)}${formatKeySuffix(registers, registers.key[row]!)} (${registers.history.moment(registers.start[row]!)})`
 
 /** " of key x", or the empty string if the history has no keys. */
-export const formatKeySuffix = (registers: Registers, key: number): string => {
-  const name = keyName(registers, key)
+export const formatKeySuffix = (registers: RegisterColumns, key: number): string => {
+  const name = getKeyName(registers, key)
   return name === undefined ? '' : ` of key ${name}`
 }
 
-const verb = (registers: Registers, row: number): string => {
+const verb = (registers: RegisterColumns, row: number): string => {
   const { observed, installed, versions, history, start, differs } = registers
   const value = (version: number): string => show(versions.value(version))
   const seen = observed[row]!

@@ -15,8 +15,8 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
-import { digraph, type Edges } from '../../shared/graph.ts'
-import { keepingViolations, type Meter } from '../../shared/limits.ts'
+import { buildDigraph, type EdgeList } from '../../shared/graph.ts'
+import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { type Finding, type Found, MAX_FINDINGS, mergeFound } from './finding.ts'
@@ -56,7 +56,7 @@ export const checkGuarantee =
         )
       }
     }
-    keepingViolations(search, () => found.total > 0)
+    searchKeepingViolations(search, () => found.total > 0)
     meter.bytes = held
     return found
   }
@@ -83,7 +83,7 @@ const pairsOf = (sessions: Sessions, type: Guarantee): Precedence => {
 
 class Observers {
   private readonly pairs: Precedence
-  private readonly edges: Edges
+  private readonly edges: EdgeList
   /** The last session that each node was visible to. */
   private readonly visibleTo: Int32Array
   /** Whether every pair leads from a lower operation number to a higher one. */
@@ -161,7 +161,7 @@ class Observers {
     const { edges } = this
     const known = edges.length
     for (let at = 0; at < order.length; at++) edges.add(order.from[at]!, order.to[at]!, IMPLIED)
-    const { cycles, total } = findShortCycles(digraph(edges), MAX_FINDINGS)
+    const { cycles, total } = findShortCycles(buildDigraph(edges), MAX_FINDINGS)
     edges.length = known
     const findings = cycles.map((cycle): Finding => {
       const steps = this.stepsAlong([...cycle, cycle[0]!], order)

@@ -4,7 +4,7 @@
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
-import { digraph, Edges } from '../../shared/graph.ts'
+import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { IMPLIED, PROCESS, WR, WW } from '../../shared/relations.ts'
 import type { OrderConstraints } from './implied.ts'
 
@@ -100,8 +100,11 @@ export const withPairs = (
 }
 
 /** Converts a graph and additional constraints to an edge list. O(nodes + pairs) */
-export const edgesOf = ({ previous, first, seen }: Precedence, pairs: OrderConstraints): Edges => {
-  const edges = new Edges(previous.length)
+export const edgesOf = (
+  { previous, first, seen }: Precedence,
+  pairs: OrderConstraints,
+): EdgeList => {
+  const edges = new EdgeList(previous.length)
   for (let node = 0; node < previous.length; node++) {
     if (previous[node] !== NONE) edges.add(previous[node]!, node, PROCESS)
     for (let at = first[node]!; at < first[node + 1]!; at++)
@@ -212,7 +215,10 @@ export const findCycles = (
   most: number,
 ): { readonly cycles: readonly (readonly Step[])[]; readonly total: number } => {
   const { previous } = history
-  const { cycles, total } = findShortCycles(digraph(edgesOf(causalGraph(history), pairs)), most)
+  const { cycles, total } = findShortCycles(
+    buildDigraph(edgesOf(causalGraph(history), pairs)),
+    most,
+  )
   return {
     cycles: cycles.map((cycle) => {
       // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.

@@ -14,7 +14,7 @@
  * Each round costs O(n · sessions), and a few rounds usually suffice.
  */
 import { NONE } from '../../core/history/history.ts'
-import { keepingViolations, type Meter } from '../../shared/limits.ts'
+import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { CausalPast } from './causal-past.ts'
 import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
@@ -98,7 +98,7 @@ const checkEachSession = (
       })
     }
   }
-  keepingViolations(search, () => findings.length > 0)
+  searchKeepingViolations(search, () => findings.length > 0)
   return { findings, total: findings.length }
 }
 

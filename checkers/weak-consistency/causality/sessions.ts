@@ -11,7 +11,7 @@ import { INFO, INVOKE, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import type { UnknownReason } from '../../shared/define-checker.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Registers } from '../../shared/registers/registers.ts'
+import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { formatKeySuffix } from './describe-operation.ts'
 import { groupIntoSessions, INITIAL, type SessionHistory } from './session-history.ts'
 
@@ -25,7 +25,7 @@ const AMBIGUOUS = -4
  * NONE).
  */
 export interface Sessions extends SessionHistory {
-  readonly registers: Registers
+  readonly registers: RegisterColumns
   /** The number of operations. */
   readonly size: number
   /** The number of each operation in `registers`. */
@@ -39,7 +39,7 @@ export const isWrite = ({ firstWrite }: SessionHistory, op: number): boolean =>
   firstWrite[op] !== firstWrite[op + 1]
 
 /** O(n). */
-export const sessionsOf = (registers: Registers): Sessions => {
+export const sessionsOf = (registers: RegisterColumns): Sessions => {
   const sources = sourcesOf(registers)
   const happened = happenedOf(registers, sources)
   const hidden = leaveOut(registers, sources, happened)
@@ -65,7 +65,7 @@ export const restrict = (sessions: Sessions, some: readonly number[]): Sessions 
 
 /** @param kept the old number of each operation @param sources by old numbers */
 const sessionsWith = (
-  registers: Registers,
+  registers: RegisterColumns,
   row: Int32Array,
   kept: Int32Array,
   sources: Int32Array,
@@ -123,7 +123,7 @@ const withoutUnseen = (sessions: Sessions, some: readonly number[]): readonly nu
 }
 
 /** By row: the row that wrote the observed value, or INITIAL, THIN_AIR, AMBIGUOUS or NONE. */
-const sourcesOf = (registers: Registers): Int32Array => {
+const sourcesOf = (registers: RegisterColumns): Int32Array => {
   const { observed, installed, versions, size } = registers
   const uncounted = reinstalled(registers)
   /** The first two writers of each version, and whether there are more; the initial state counts as one. */
@@ -154,10 +154,10 @@ const sourcesOf = (registers: Registers): Int32Array => {
 }
 
 /**
- * The versions written by indeterminate compare-and-sets from a value to itself. `Registers` omits these operations because
+ * The versions written by indeterminate compare-and-sets from a value to itself. `RegisterColumns` omits these operations because
  * they change nothing in a total order, but under weak consistency they count as writes.
  */
-const reinstalled = ({ history, versions }: Registers): number[] => {
+const reinstalled = ({ history, versions }: RegisterColumns): number[] => {
   const { columns, fs, keys, length } = history
   const found: number[] = []
   const cas = fs.indexOf('cas')
@@ -176,7 +176,7 @@ const reinstalled = ({ history, versions }: Registers): number[] => {
 
 /** Removes ambiguous reads from `sources`. Returns the reason why violations may be hidden, if there is one. */
 const leaveOut = (
-  registers: Registers,
+  registers: RegisterColumns,
   sources: Int32Array,
   happened: Uint8Array,
 ): UnknownReason | undefined => {
@@ -190,7 +190,7 @@ const leaveOut = (
   return hidden ?? untold(registers)
 }
 
-const repeated = (registers: Registers, version: number): string => {
+const repeated = (registers: RegisterColumns, version: number): string => {
   const { versions } = registers
   const value = show(versions.value(version)) + formatKeySuffix(registers, versions.key(version))
   return version < versions.keys
@@ -199,7 +199,7 @@ const repeated = (registers: Registers, version: number): string => {
 }
 
 /** A failed compare-and-set that did not return what it saw may have seen one of many values. */
-const untold = (registers: Registers): string | undefined => {
+const untold = (registers: RegisterColumns): string | undefined => {
   for (const [row, version] of registers.differs) {
     const index = registers.history.columns.index[registers.start[row]!]!
     return (
@@ -211,7 +211,7 @@ const untold = (registers: Registers): string | undefined => {
 }
 
 /** Marks the operations that took effect: the completed ones, and the indeterminate ones that a marked operation observed. */
-const happenedOf = ({ size, end }: Registers, sources: Int32Array): Uint8Array => {
+const happenedOf = ({ size, end }: RegisterColumns, sources: Int32Array): Uint8Array => {
   const happened = new Uint8Array(size)
   for (let row = 0; row < size; row++) {
     if (end[row] === NEVER) continue

@@ -8,7 +8,7 @@
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Read, ReplicaReads } from '../../shared/quiescence.ts'
+import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 
 export type Order = 'realtime' | 'session' | 'any'
 
@@ -36,7 +36,7 @@ export interface Contradiction {
 /** States of different cells have different numbers. */
 export abstract class Cells {
   /** All ok reads, in the order of their completions. */
-  abstract readonly reads: readonly Read[]
+  abstract readonly reads: readonly CompletedRead[]
   /** Number of keys, with one more for operations without a key. */
   readonly keys: number
   readonly phantoms: Phantom[] = []

@@ -22,15 +22,15 @@ import { appendTo } from '../../core/maps.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import {
   defineChecker,
+  explainMissingFinalReads,
   makeVerdict,
-  missingFinalReads,
   type UnknownReason,
 } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { roundToThousandths } from '../../shared/quantiles.ts'
 import {
-  explainUnsettled,
+  explainMissingQuiescence,
   findFinalReads,
   findQuiescence,
   listNodes,
@@ -65,7 +65,7 @@ export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOption
       ({ start }) => start > rest && time[start]! >= from,
     )
     const findings = new EventualAnomalies(cells)
-    const open = explainUnsettled(history)
+    const open = explainMissingQuiescence(history)
     const settled = new ReplicaComparison(cells, listNodes(history), findings, meter)
     if (open === undefined)
       for (let key = 0; key < cells.keys; key++) settled.visit(key, sites.get(key))
@@ -119,7 +119,7 @@ class ReplicaComparison {
     const list = (names: readonly string[], why: string): string | undefined =>
       names.length === 0 ? undefined : `${why}: ${abbreviateList(names)}`
     return [
-      missingFinalReads(unread),
+      explainMissingFinalReads(unread),
       list(unsettled, 'concurrent last reads of one replica differ'),
       list(unresolved, 'updates of unknown outcome may have come between reads that differ'),
     ]

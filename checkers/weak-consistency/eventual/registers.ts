@@ -3,17 +3,17 @@ import { type History, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Read, ReplicaReads } from '../../shared/quiescence.ts'
-import { type Registers, registers } from '../../shared/registers/registers.ts'
-import { indicesWhere } from '../../shared/sorting.ts'
+import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
+import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
+import { filterIndices } from '../../shared/sorting.ts'
 import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
 
 const settings = { initial: null, failedCas: 'drop', cas: true } as const
 
 /** The states are the versions of the registers. */
 export class RegisterCells extends Cells {
-  readonly reads: readonly Read[]
-  private readonly all: Registers
+  readonly reads: readonly CompletedRead[]
+  private readonly all: RegisterColumns
   /** The version that each of `reads` returned. */
   private readonly saw: Int32Array
   private states: readonly number[] = []
@@ -21,7 +21,7 @@ export class RegisterCells extends Cells {
   private readonly replaced: ReadonlyMap<number, Replacement>
 
   constructor(history: History, restsFrom: number, order: Order, meter: Meter) {
-    const all = registers(history, settings)
+    const all = toRegisterColumns(history, settings)
     const { start, end, key, observed, installed, versions } = all
     super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
     this.all = all
@@ -33,7 +33,7 @@ export class RegisterCells extends Cells {
     }
     this.replaced = order === 'session' ? findReplaced(all, meter) : new Map()
     const isRead = (op: number): boolean => installed[op] === NONE && observed[op] !== NONE
-    const reading = Int32Array.from(indicesWhere(all.size, isRead))
+    const reading = Int32Array.from(filterIndices(all.size, isRead))
     reading.sort((a, b) => end[a]! - end[b]!)
     this.reads = Array.from(reading, (op) => ({ start: start[op]!, end: end[op]!, key: key[op]! }))
     this.saw = reading.map((op) => observed[op]!)
@@ -123,14 +123,14 @@ export class RegisterCells extends Cells {
   }
 }
 
-/** Two operations of one process, as rows of `Registers`: `knew` read or wrote a version, and `write` overwrote it. */
+/** Two operations of one process, as rows of `RegisterColumns`: `knew` read or wrote a version, and `write` overwrote it. */
 interface Replacement {
   readonly knew: number
   readonly write: number
 }
 
 /** Finds the versions that a process read or wrote and then overwrote with an acknowledged write. O(n). */
-const findReplaced = (all: Registers, meter: Meter): ReadonlyMap<number, Replacement> => {
+const findReplaced = (all: RegisterColumns, meter: Meter): ReadonlyMap<number, Replacement> => {
   const { key, process, end, observed, installed, versions } = all
   const replaced = new Map<number, Replacement>()
   /** By process and key: the next acknowledged write. */

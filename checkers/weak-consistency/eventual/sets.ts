@@ -9,8 +9,8 @@ import { show } from '../../core/model.ts'
 import { toElements } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
-import type { Read, ReplicaReads } from '../../shared/quiescence.ts'
-import type { Versions } from '../../shared/registers/versions.ts'
+import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
+import type { VersionTable } from '../../shared/registers/versions.ts'
 import { readSetHistory } from '../../shared/set-history.ts'
 import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
 
@@ -20,8 +20,8 @@ const present = (cell: number): number => cell * 2 + 1
 const isPresent = (state: number): boolean => state % 2 === 1
 
 export class SetCells extends Cells {
-  readonly reads: readonly Read[]
-  private readonly elements: Versions
+  readonly reads: readonly CompletedRead[]
+  private readonly elements: VersionTable
   private readonly held: Int32Array[]
   private readonly cellsByKey: readonly number[][]
   /** Elements with at least one failed add. */

@@ -2,10 +2,10 @@
  * Replicated data types: the state that follows from a set of updates, whatever the order of their delivery (Shapiro, Preguiça,
  * Baquero, Zawirski: "A comprehensive study of Convergent and Commutative Replicated Data Types", INRIA RR-7506, 2011).
  */
-import { appendTo, ownValue } from '../../core/maps.ts'
+import { appendTo, getOwnValue } from '../../core/maps.ts'
 import { canonical, type Primitive, primitive, show } from '../../core/model.ts'
 import { compareNumbers } from '../../shared/exact-numbers.ts'
-import { fieldsOf } from '../../shared/key-names.ts'
+import { listFieldNames } from '../../shared/key-names.ts'
 
 /** An update with the fields of its invocation and completion. */
 export interface Update {
@@ -158,15 +158,15 @@ type Winners = readonly (readonly [entry: string, winners: readonly Update[]])[]
 const isAllowed = (state: unknown, winners: Winners): boolean => {
   if (typeof state !== 'object' || state === null) return false
   const map = state as Readonly<Record<string, unknown>>
-  const known = new Set(winners.flatMap(([entry]) => fieldsOf(entry)))
+  const known = new Set(winners.flatMap(([entry]) => listFieldNames(entry)))
   return (
     Object.keys(map).every((field) => known.has(field)) &&
     winners.every(([entry, some]) => {
-      const field = fieldsOf(entry).find((name) => Object.hasOwn(map, name))
+      const field = listFieldNames(entry).find((name) => Object.hasOwn(map, name))
       return some.some(({ f, fields }) =>
         f === 'remove' || field === undefined
           ? f === 'remove' && field === undefined
-          : canonical(ownValue(map, field)) === canonical(fields.value),
+          : canonical(getOwnValue(map, field)) === canonical(fields.value),
       )
     })
   )

@@ -21,7 +21,11 @@ import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { canonical } from '../../core/model.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { explainUnsettled, findFinalReads, findQuiescence } from '../../shared/quiescence.ts'
+import {
+  explainMissingQuiescence,
+  findFinalReads,
+  findQuiescence,
+} from '../../shared/quiescence.ts'
 import { AnomalyFormatter } from './anomalies.ts'
 import type { Crdt } from './crdts.ts'
 import { Replicas, type Snapshot } from './replicas.ts'
@@ -41,7 +45,7 @@ export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
     const { wrong, judged } = findWrongStates(replicas, meter, crdt)
     const reversals = findReversals(replicas, meter, crdt)
     const undelivered =
-      explainUnsettled(history) === undefined ? findUndelivered(replicas, meter) : []
+      explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
     const stats: Stats = {
       updates: replicas.updates,
       reads: replicas.snapshots.length,

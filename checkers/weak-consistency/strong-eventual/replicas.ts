@@ -3,11 +3,11 @@
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { canonical, NotInModel, type Primitive, primitive } from '../../core/model.ts'
 import type { Meter } from '../../shared/limits.ts'
-import type { Read } from '../../shared/quiescence.ts'
+import type { CompletedRead } from '../../shared/quiescence.ts'
 import type { Crdt, Update } from './crdts.ts'
 
 /** An ok read of a replica. */
-export interface Snapshot extends Read {
+export interface Snapshot extends CompletedRead {
   readonly state: unknown
   /** The numbers of the updates that the read lists, sorted and distinct; undefined for a version vector. */
   readonly ids: Int32Array | undefined

@@ -1,5 +1,5 @@
 /** Measures how much later than planned this host delivers messages. */
-import type { Lateness } from '../../../checkers/shared/fault-events.ts'
+import type { DeliveryDelay } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds } from '../../clock.ts'
 
 const TICK_NS = milliseconds(20)
@@ -40,7 +40,7 @@ export class LatenessMeter {
   }
 
   /** The lateness since the last call. */
-  take(): Lateness {
+  take(): DeliveryDelay {
     const now = this.clock.now()
     const inPipes = this.stalls / Math.max(1, now - this.begun)
     const inTimers = this.messagesNs / Math.max(1, this.messages)

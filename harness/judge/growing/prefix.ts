@@ -21,7 +21,7 @@ export interface PrefixResult {
   readonly hasEnded?: true
 }
 
-/** @param history ends with `GROWING` */
+/** @param history ends with `RUN_IN_PROGRESS_EVENT` */
 export const judgePrefix = async (
   input: JudgeInput,
   history: History,

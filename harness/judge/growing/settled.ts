@@ -5,7 +5,7 @@
  *
  * The regular checkers run on the prefix, with four precautions:
  * - An open operation counts as indeterminate, which covers every way in which it can complete.
- * - The prefix ends with the marker `GROWING`, so no checker mistakes its last reads for final reads.
+ * - The prefix ends with the marker `RUN_IN_PROGRESS_EVENT`, so no checker mistakes its last reads for final reads.
  * - The table below omits anomalies that a late arrival would resolve: an undelivered message, an unfinished job.
  * - At levels that ignore real time, a later write can explain a read: see `unique-writes.ts`.
  *
@@ -99,7 +99,7 @@ const findRule = (name: string, { model }: Context): Rule | undefined => {
 
 /**
  * Keeps the checkers that can find settled anomalies, and wraps them to report only those. The wrapped checkers never return
- * valid. They expect a history that ends with `GROWING`.
+ * valid. They expect a history that ends with `RUN_IN_PROGRESS_EVENT`.
  */
 export const keepSettled = (
   checkers: Readonly<Record<string, Checker>>,

@@ -1,6 +1,6 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
-import { copyValue, formatValue, isPlain } from '../../../checkers/core/js-values.ts'
+import { copyValue, formatValue, isPlainObject } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../errors.ts'
 import { BLOCKED, shorten } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -212,7 +212,7 @@ export class Execution {
 
 /** Copies plain data, as a real store does. Sharing an object with the caller would hide lost updates. */
 const copyData = (value: unknown): unknown =>
-  typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value))
+  typeof value === 'object' && value !== null && (Array.isArray(value) || isPlainObject(value))
     ? copyValue(value)
     : value
 

@@ -15,23 +15,28 @@
 import type { Model, Part } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { NEVER } from '../../../shared/part.ts'
-import { indicesWhere } from '../../../shared/sorting.ts'
+import { filterIndices } from '../../../shared/sorting.ts'
 import { decidePriorityQueue, findPriorityQueueDeadlines } from './decide-priority-queue.ts'
 import { decideQueue, findQueueDeadlines } from './decide-queue.ts'
 import { decideStack, findStackDeadlines } from './decide-stack.ts'
-import { computeLifetimes, type Lifetimes, NO_OPERATION, type Suspects } from './lifetimes.ts'
+import {
+  computeLifetimes,
+  type ElementLifetimes,
+  NO_OPERATION,
+  type ViolatingElements,
+} from './lifetimes.ts'
 import { SuffixMinTree } from './trees.ts'
 
 /** Checks the limits between steps; `bytes` is the size of the tables. @throws OutOfLimits */
-export type Poll = (bytes: number) => void
+export type LimitCheck = (bytes: number) => void
 
 export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>
 
 interface CollectionAlgorithm {
   /** Undefined if the history is linearizable. */
-  readonly decide: (all: Lifetimes, poll: Poll) => Suspects | undefined
+  readonly decide: (all: ElementLifetimes, poll: LimitCheck) => ViolatingElements | undefined
   /** Finds a set of elements that violates the model. Returns undefined if the history is linearizable. */
-  readonly deadlines: (all: Lifetimes) => Int32Array
+  readonly deadlines: (all: ElementLifetimes) => Int32Array
 }
 
 const algorithms: Readonly<Record<CollectionKind, CollectionAlgorithm>> = {
@@ -50,13 +55,13 @@ export interface OrderedViolation {
   readonly takes: boolean
 }
 
-export type Decision = 'linearizable' | 'undecided' | OrderedViolation
+export type CollectionDecision = 'linearizable' | 'undecided' | OrderedViolation
 
-export const decideOrdered = (
+export const decideOrderedCollection = (
   part: Part<CollectionOp>,
   kind: CollectionKind,
-  poll: Poll,
-): Decision => {
+  poll: LimitCheck,
+): CollectionDecision => {
   const algorithm = algorithms[kind]
   poll(part.ops.length * 80)
   const all = computeLifetimes(part)
@@ -64,7 +69,7 @@ export const decideOrdered = (
   if ('impossible' in all) return { units: [all.impossible], takes: false }
   const strict = algorithm.decide(all, poll)
   if (strict === undefined) return 'linearizable'
-  const unreturned = indicesWhere(all.size, (i) => all.remove[i] === NO_OPERATION)
+  const unreturned = filterIndices(all.size, (i) => all.remove[i] === NO_OPERATION)
   if (all.takes.length === 0 || unreturned.length === 0) return toViolation(all, strict)
   const relaxed = withRemovals(all, unreturned, () => all.takes[0]!)
   const suspects = algorithm.decide(relaxed, poll)
@@ -75,10 +80,10 @@ export const decideOrdered = (
 
 /** Assigns the elements with the earliest deadlines to the earliest removals of unknown outcome. */
 const assignRemovals = (
-  all: Lifetimes,
+  all: ElementLifetimes,
   unreturned: readonly number[],
   algorithm: CollectionAlgorithm,
-): Lifetimes => {
+): ElementLifetimes => {
   const deadlines = algorithm.deadlines(all)
   const empties = new SuffixMinTree(all.span + 1, NEVER)
   all.emptyFrom.forEach((from, d) => {
@@ -93,10 +98,10 @@ const assignRemovals = (
 
 /** Returns a copy in which the removal of each given element begins at rank `from(place)` and may end at any time. */
 const withRemovals = (
-  all: Lifetimes,
+  all: ElementLifetimes,
   elements: readonly number[],
   from: (place: number) => number,
-): Lifetimes => {
+): ElementLifetimes => {
   const removeFrom = all.removeFrom.slice()
   elements.forEach((i, place) => {
     removeFrom[i] = from(place)
@@ -104,7 +109,10 @@ const withRemovals = (
   return { ...all, removeFrom }
 }
 
-const toViolation = (all: Lifetimes, { elements, empties }: Suspects): OrderedViolation => ({
+const toViolation = (
+  all: ElementLifetimes,
+  { elements, empties }: ViolatingElements,
+): OrderedViolation => ({
   units: [
     ...elements
       .toSorted((a, b) => a - b)

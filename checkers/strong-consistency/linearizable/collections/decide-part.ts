@@ -10,15 +10,15 @@ import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { checkLimits } from '../../../shared/limits.ts'
 import { minimize } from '../../../shared/minimize.ts'
 import { restrictPart } from '../../../shared/part.ts'
-import { indicesWhere } from '../../../shared/sorting.ts'
+import { filterIndices } from '../../../shared/sorting.ts'
 import { explainViolation } from '../explain-violation.ts'
 import { minimizeViolation } from '../minimize-violation.ts'
 import { createProblem, createSearch, runSearch } from '../problem.ts'
 import { findPartOrderError } from '../verify-order.ts'
-import { type CollectionKind, decideOrdered } from './decide-ordered.ts'
+import { type CollectionKind, decideOrderedCollection } from './decide-ordered.ts'
 import { describeCollectionViolation } from './describe-violation.ts'
-import { Peeks } from './peeks.ts'
-import { decideElements, type SetDecision } from './set-elements.ts'
+import { PeekHeuristics } from './peeks.ts'
+import { decideSetByElement, type SetDecision } from './set-elements.ts'
 import { decideGrowOnlySet } from './set-reads.ts'
 import { splitByObject } from './split-by-object.ts'
 
@@ -87,19 +87,19 @@ const decideOrderedPart = (
   kind: CollectionKind,
   limits: Limits,
 ): PartDecision<CollectionOp> => {
-  const others = indicesWhere(part.ops.length, (op) => part.ops[op]!.f !== 'peek')
+  const others = filterIndices(part.ops.length, (op) => part.ops[op]!.f !== 'peek')
   if (others.length < part.ops.length) {
     // Peeks do not change the state, so a violation without the peeks is also a violation with them.
     const without = decideOrderedPart(history, restrictPart(part, others), model, kind, limits)
     return 'prove' in without ? without : { left: searchWithPeeks(part, model, kind, limits) }
   }
   const poll = (bytes: number): void => checkLimits(limits, bytes)
-  const decision = decideOrdered(part, kind, poll)
+  const decision = decideOrderedCollection(part, kind, poll)
   if (decision === 'linearizable') return { left: [] }
   if (decision === 'undecided') return { left: [part] }
   const { units, takes } = decision
   const violates = (some: Part<CollectionOp>): boolean => {
-    const answer = decideOrdered(some, kind, poll)
+    const answer = decideOrderedCollection(some, kind, poll)
     if (answer !== 'undecided') return answer !== 'linearizable'
     return (
       some.ops.length <= SHORT_SEARCH_OPERATIONS &&
@@ -107,7 +107,7 @@ const decideOrderedPart = (
     )
   }
   const prove = (): Anomaly => {
-    const unknown = takes ? indicesWhere(part.ops.length, (op) => part.ops[op]!.f === 'take') : []
+    const unknown = takes ? filterIndices(part.ops.length, (op) => part.ops[op]!.f === 'take') : []
     const withUnknown = (some: readonly (readonly number[])[]): Part<CollectionOp> =>
       restrictPart(
         part,
@@ -134,7 +134,7 @@ const searchWithPeeks = (
   kind: CollectionKind,
   limits: Limits,
 ): readonly Part<CollectionOp>[] => {
-  const peeks = new Peeks(part, kind)
+  const peeks = new PeekHeuristics(part, kind)
   if (!peeks.isUnique) return [part]
   const maxConfigurations = SHORT_SEARCH_CONFIGURATIONS + part.ops.length * 64
   const search = <S>(some: Part<CollectionOp>, by: Model<S, CollectionOp>) =>
@@ -158,7 +158,7 @@ const decideSetPart = (
   const hasFullReads = part.ops.some(({ f }) => f === 'read')
   const setDecision: SetDecision<SetOp> = hasFullReads
     ? decideGrowOnlySet(part)
-    : decideElements(part)
+    : decideSetByElement(part)
   if ('undecided' in setDecision) return { left: setDecision.undecided }
   const prove = (): Anomaly => {
     const proof = minimizeBySearch(restrictPart(part, setDecision.impossible), model, limits)

@@ -14,15 +14,15 @@
  * smallest number up. docs/concepts/algorithms.md has the proof.
  */
 import { NEVER } from '../../../shared/part.ts'
-import type { Lifetimes, Suspects } from './lifetimes.ts'
-import { NextFree, SuffixMinTree } from './trees.ts'
+import type { ElementLifetimes, ViolatingElements } from './lifetimes.ts'
+import { FreeIndexFinder, SuffixMinTree } from './trees.ts'
 
 export const decidePriorityQueue = (
-  all: Lifetimes,
+  all: ElementLifetimes,
   poll: (bytes: number) => void,
-): Suspects | undefined => {
+): ViolatingElements | undefined => {
   const { span, insertTo, removeTo, empties, emptyFrom, emptyTo } = all
-  const free = new NextFree(span + 1)
+  const free = new FreeIndexFinder(span + 1)
   const coverer = new Int32Array(span + 1).fill(-1)
   const extractionGaps = new Int32Array(all.size)
   const ascending = sortElements(all)
@@ -61,12 +61,12 @@ export const decidePriorityQueue = (
   return undefined
 }
 
-const sortElements = ({ size, element }: Lifetimes): Int32Array => {
+const sortElements = ({ size, element }: ElementLifetimes): Int32Array => {
   const keys = Float64Array.from(element as readonly number[])
   return Int32Array.from({ length: size }, (_, i) => i).sort((a, b) => keys[a]! - keys[b]!)
 }
 
-const earliestExtraction = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
+const earliestExtraction = ({ insertFrom, removeFrom }: ElementLifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)
 
 /**
@@ -74,14 +74,14 @@ const earliestExtraction = ({ insertFrom, removeFrom }: Lifetimes, i: number): n
  * delayed their extraction.
  */
 const findCoverers = (
-  all: Lifetimes,
+  all: ElementLifetimes,
   coverer: Int32Array,
   extractionGaps: Int32Array,
   from: number,
   to: number,
 ): number[] => {
   const found = new Set<number>()
-  const unseen = new NextFree(all.span + 1)
+  const unseen = new FreeIndexFinder(all.span + 1)
   const collect = (first: number, end: number): void => {
     for (let gap = unseen.from(first); gap < end; gap = unseen.from(gap)) {
       unseen.take(gap)
@@ -94,7 +94,7 @@ const findCoverers = (
 }
 
 /** Returns each number's deadline: it must be gone before a larger number is extracted. NEVER if there is no deadline. */
-export const findPriorityQueueDeadlines = (all: Lifetimes): Int32Array => {
+export const findPriorityQueueDeadlines = (all: ElementLifetimes): Int32Array => {
   const larger = new SuffixMinTree(all.span + 1, NEVER)
   const deadlines = new Int32Array(all.size).fill(NEVER)
   for (const i of sortElements(all).reverse()) {

@@ -13,23 +13,28 @@
  */
 import { binarySearch } from '../../../shared/sorting.ts'
 import { findFalseEmpty } from './false-empty.ts'
-import { certainFrom, certainTo, type Lifetimes, type Suspects } from './lifetimes.ts'
+import {
+  type ElementLifetimes,
+  getPresenceEnd,
+  getPresenceStart,
+  type ViolatingElements,
+} from './lifetimes.ts'
 
-export const decideQueue = (all: Lifetimes): Suspects | undefined =>
+export const decideQueue = (all: ElementLifetimes): ViolatingElements | undefined =>
   findOvertaken(all) ?? findFalseEmpty(all)
 
-const findOvertaken = (all: Lifetimes): Suspects | undefined => {
+const findOvertaken = (all: ElementLifetimes): ViolatingElements | undefined => {
   const { size, span, insertFrom, removeTo } = all
   const insertedAt = new Int32Array(span).fill(-1)
-  for (let i = 0; i < size; i++) insertedAt[certainFrom(all, i)] = i
+  for (let i = 0; i < size; i++) insertedAt[getPresenceStart(all, i)] = i
   // Among the elements certainly inserted before b, `last` is the element whose removal begins last.
   let last = -1
   for (let b = 0, rank = 0; b < size; b++) {
     for (; rank < insertFrom[b]!; rank++) {
       const a = insertedAt[rank]!
-      if (a >= 0 && (last < 0 || certainTo(all, a) > certainTo(all, last))) last = a
+      if (a >= 0 && (last < 0 || getPresenceEnd(all, a) > getPresenceEnd(all, last))) last = a
     }
-    if (last >= 0 && removeTo[b]! < certainTo(all, last))
+    if (last >= 0 && removeTo[b]! < getPresenceEnd(all, last))
       return { elements: [last, b], empties: [] }
   }
   return undefined
@@ -41,7 +46,7 @@ export const findQueueDeadlines = ({
   insertFrom,
   insertTo,
   removeTo,
-}: Lifetimes): Int32Array => {
+}: ElementLifetimes): Int32Array => {
   const after = (rank: number): number =>
     binarySearch(0, size, (element) => insertFrom[element]! > rank)
   const earliest = new Int32Array(size + 1).fill(2 ** 31 - 1)

@@ -15,13 +15,15 @@
  */
 import { NEVER } from '../../../shared/part.ts'
 import { findFalseEmpty } from './false-empty.ts'
-import type { Lifetimes, Suspects } from './lifetimes.ts'
+import type { ElementLifetimes, ViolatingElements } from './lifetimes.ts'
 import { RangeMinTree, SuffixMinTree } from './trees.ts'
 
 const ABSENT = 2 ** 30
 
-export const decideStack = (all: Lifetimes, poll: (bytes: number) => void): Suspects | undefined =>
-  findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
+export const decideStack = (
+  all: ElementLifetimes,
+  poll: (bytes: number) => void,
+): ViolatingElements | undefined => findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
 
 class StackDecision {
   /** Maps the rank at which a push completes to its element. It is -1 if the element is never certainly on the stack. */
@@ -34,7 +36,7 @@ class StackDecision {
   private readonly runs: number[] = []
 
   constructor(
-    private readonly all: Lifetimes,
+    private readonly all: ElementLifetimes,
     private readonly poll: (bytes: number) => void,
   ) {
     const { size, span, insertFrom, insertTo, removeFrom } = all
@@ -54,7 +56,7 @@ class StackDecision {
     this.queueRuns(0, span)
   }
 
-  decide(): Suspects | undefined {
+  decide(): ViolatingElements | undefined {
     const bytes = this.pushStart.bytes * 2 + this.elementAt.byteLength
     for (let steps = 0; this.runs.length > 0; steps++) {
       if (steps % 1024 === 0) this.poll(bytes)
@@ -99,7 +101,7 @@ class StackDecision {
 }
 
 /** Returns each element's deadline: it must be gone before an element below it is popped. NEVER if there is no deadline. */
-export const findStackDeadlines = (all: Lifetimes): Int32Array => {
+export const findStackDeadlines = (all: ElementLifetimes): Int32Array => {
   const { size, span, insertFrom, insertTo, removeFrom, removeTo } = all
   const endsAt = new Int32Array(span).fill(-1)
   for (let i = 0; i < size; i++) if (insertTo[i] !== NEVER) endsAt[insertTo[i]!] = i

@@ -4,10 +4,15 @@
  * is certainly present. Several elements may cover the interval between them: 1 is present when the removal begins, and 2 is
  * inserted before 1 is removed.
  */
-import { certainFrom, certainTo, type Lifetimes, type Suspects } from './lifetimes.ts'
+import {
+  type ElementLifetimes,
+  getPresenceEnd,
+  getPresenceStart,
+  type ViolatingElements,
+} from './lifetimes.ts'
 
 /** Finds the first removal that wrongly reported an empty collection, and the elements that were present while it ran. O(n). */
-export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
+export const findFalseEmpty = (all: ElementLifetimes): ViolatingElements | undefined => {
   if (all.empties.length === 0) return undefined
   const { longest, nextEmpty } = findCoverage(all)
   for (let d = 0; d < all.empties.length; d++) {
@@ -15,7 +20,8 @@ export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
     const to = all.emptyTo[d]!
     if (nextEmpty[from]! < to) continue
     const elements: number[] = []
-    for (let gap = from; gap < to; gap = certainTo(all, longest[gap]!)) elements.push(longest[gap]!)
+    for (let gap = from; gap < to; gap = getPresenceEnd(all, longest[gap]!))
+      elements.push(longest[gap]!)
     return { elements, empties: [d] }
   }
   return undefined
@@ -25,18 +31,19 @@ export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
  * Computes two arrays over the gaps between events. `longest` is the certainly present element that stays longest, or -1.
  * `nextEmpty` is the first gap from here on in which the collection may be empty.
  */
-const findCoverage = (all: Lifetimes): { longest: Int32Array; nextEmpty: Int32Array } => {
+const findCoverage = (all: ElementLifetimes): { longest: Int32Array; nextEmpty: Int32Array } => {
   const { size, span } = all
   const longest = new Int32Array(span + 1).fill(-1)
   for (let i = 0; i < size; i++) {
-    const from = certainFrom(all, i)
-    if (from < certainTo(all, i)) longest[from] = i
+    const from = getPresenceStart(all, i)
+    if (from < getPresenceEnd(all, i)) longest[from] = i
   }
   let best = -1
   for (let gap = 0; gap < span; gap++) {
     const begun = longest[gap]!
-    if (begun >= 0 && (best < 0 || certainTo(all, begun) > certainTo(all, best))) best = begun
-    longest[gap] = best >= 0 && certainTo(all, best) > gap ? best : -1
+    if (begun >= 0 && (best < 0 || getPresenceEnd(all, begun) > getPresenceEnd(all, best)))
+      best = begun
+    longest[gap] = best >= 0 && getPresenceEnd(all, best) > gap ? best : -1
   }
   const nextEmpty = new Int32Array(span + 1)
   nextEmpty[span] = span

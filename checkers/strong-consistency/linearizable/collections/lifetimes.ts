@@ -6,16 +6,16 @@
  * operation takes effect in a gap between its invocation and its completion. An insertion of unknown outcome counts only if
  * its element was removed.
  */
-import { numberFor } from '../../../core/maps.ts'
+import { internKey } from '../../../core/maps.ts'
 import type { Part, Primitive } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { NEVER } from '../../../shared/part.ts'
 
-/** Marks an element that no operation removed, in `Lifetimes.remove`. */
+/** Marks an element that no operation removed, in `ElementLifetimes.remove`. */
 export const NO_OPERATION = -1
 
 /** When each element of a collection was inserted and removed. Times are ranks: events numbered in order. */
-export interface Lifetimes {
+export interface ElementLifetimes {
   /** Number of elements. Elements are numbered in the order in which their insertions were invoked. */
   readonly size: number
   /** The number of events, which is also the number of gaps after events. */
@@ -39,20 +39,22 @@ export interface Lifetimes {
 }
 
 /** A set of elements and empty removals that together violate the model. */
-export interface Suspects {
-  /** Element numbers in `Lifetimes`. */
+export interface ViolatingElements {
+  /** Element numbers in `ElementLifetimes`. */
   readonly elements: readonly number[]
-  /** Indices into `Lifetimes.empties`. */
+  /** Indices into `ElementLifetimes.empties`. */
   readonly empties: readonly number[]
 }
 
 /** Operations that are a violation in any kind of collection: an element was removed twice, or before it was inserted. */
-export interface Impossible {
+export interface ImpossibleRemoval {
   readonly impossible: readonly number[]
 }
 
 /** Pairs each element's insertion with its removal. Returns undefined if an element was inserted twice. O(n). */
-export const computeLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible | undefined => {
+export const computeLifetimes = (
+  part: Part<CollectionOp>,
+): ElementLifetimes | ImpossibleRemoval | undefined => {
   const pairs = pairOperations(part)
   if (pairs === undefined) return undefined
   const { insertOf, removeOf, twice } = pairs
@@ -85,7 +87,7 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
   for (let number = 0; number < elementOf.length; number++) {
     const op = part.ops[number]!
     if (!('value' in op)) continue
-    const name = numberFor(names, op.value)
+    const name = internKey(names, op.value)
     if (name === insertOf.length) {
       insertOf.push(NO_OPERATION)
       removeOf.push(NO_OPERATION)
@@ -103,7 +105,10 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
   return { insertOf, removeOf, elementOf, twice }
 }
 
-const fillColumns = (part: Part<CollectionOp>, { removeOf, elementOf }: Pairs): Lifetimes => {
+const fillColumns = (
+  part: Part<CollectionOp>,
+  { removeOf, elementOf }: Pairs,
+): ElementLifetimes => {
   const { from, to, span } = rankEvents(part)
   const element: Primitive[] = []
   const empties: number[] = []
@@ -163,9 +168,9 @@ export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
 /**
  * Returns the rank from which element `i` is certainly in the collection: the first completion of its insertion or removal.
  */
-export const certainFrom = ({ insertTo, removeTo }: Lifetimes, i: number): number =>
+export const getPresenceStart = ({ insertTo, removeTo }: ElementLifetimes, i: number): number =>
   Math.min(insertTo[i]!, removeTo[i]!)
 
 /** Returns the rank until which element `i` is certainly in the collection: the last invocation of its insertion or removal. */
-export const certainTo = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
+export const getPresenceEnd = ({ insertFrom, removeFrom }: ElementLifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)

@@ -6,7 +6,7 @@
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
 import { NEVER } from '../../../shared/part.ts'
-import { indicesWhere } from '../../../shared/sorting.ts'
+import { filterIndices } from '../../../shared/sorting.ts'
 import type { CollectionKind } from './decide-ordered.ts'
 import { rankEvents } from './lifetimes.ts'
 import { SuffixMinTree } from './trees.ts'
@@ -23,7 +23,7 @@ interface Element {
 }
 
 /** Heuristics that speed up the search for a queue, stack or priority queue with peeks. */
-export class Peeks {
+export class PeekHeuristics {
   private readonly from: Int32Array
   private readonly to: Int32Array
   private readonly span: number
@@ -41,7 +41,7 @@ export class Peeks {
     this.from = from
     this.to = to
     this.span = span
-    this.takes = indicesWhere(ops.length, (number) => ops[number]!.f === 'take')
+    this.takes = filterIndices(ops.length, (number) => ops[number]!.f === 'take')
     const until = from[this.takes[0] ?? -1] ?? span
     ops.forEach((op, insert) => {
       if (op.f === 'insert')

@@ -11,7 +11,7 @@
  *
  * Cost: O(n).
  */
-import { numberFor } from '../../../core/maps.ts'
+import { internKey } from '../../../core/maps.ts'
 import type { Part, Primitive } from '../../../core/model.ts'
 import type { SetOp } from '../../../models/set.ts'
 import { NEVER, splitByGroup } from '../../../shared/part.ts'
@@ -25,12 +25,12 @@ const NO_OPERATION = -1
 /** Marks an element in the `add` column as left to the general search. */
 const UNDECIDED = -2
 
-export const decideElements = (part: Part<SetOp>): SetDecision<SetOp> => {
+export const decideSetByElement = (part: Part<SetOp>): SetDecision<SetOp> => {
   const group = new Int32Array(part.ops.length)
   const numbers = new Map<Primitive, number>()
   part.ops.forEach((op, number) => {
     const { value } = op as Exclude<SetOp, { f: 'read' }>
-    const element = numberFor(numbers, value)
+    const element = internKey(numbers, value)
     group[number] = element
   })
   const all = new SetElements(part, group, numbers.size)

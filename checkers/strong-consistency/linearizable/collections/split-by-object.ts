@@ -3,7 +3,7 @@
  * The elements of a set are independent unless a read returns the whole set; registers are independent unless a
  * transaction accesses both.
  */
-import { findRoot, numberFor } from '../../../core/maps.ts'
+import { findRoot, internKey } from '../../../core/maps.ts'
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import { splitByGroup } from '../../../shared/part.ts'
 
@@ -44,7 +44,7 @@ class ObjectUnionFind {
   }
 
   private number(name: Primitive | symbol): number {
-    const number = numberFor(this.numbers, name)
+    const number = internKey(this.numbers, name)
     if (number === this.parent.length) this.parent.push(number)
     return number
   }

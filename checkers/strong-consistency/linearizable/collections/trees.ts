@@ -55,7 +55,7 @@ export class RangeMinTree {
 }
 
 /** Finds the next free index in 0 … size (Tarjan's union-find). All start free, and `size` always stays free. */
-export class NextFree {
+export class FreeIndexFinder {
   private readonly next: Int32Array
 
   constructor(size: number) {

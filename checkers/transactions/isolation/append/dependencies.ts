@@ -8,7 +8,7 @@
  * -wr-> T3 and T3 -rw-> T2. Only the reads of ok transactions count.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
-import { Edges } from '../../../shared/graph.ts'
+import { EdgeList } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { linkAll } from '../ranges.ts'
@@ -22,10 +22,10 @@ import {
 } from './versions.ts'
 
 /** O(micro-operations + elements) @throws OutOfLimits */
-export const dependenciesOf = (versions: Versions, meter: Meter): Edges => {
+export const dependenciesOf = (versions: Versions, meter: Meter): EdgeList => {
   const { transactions, writers, begin, following, end, ambiguous, item } = versions
   const { keys, key, owner, outcome } = transactions
-  const edges = new Edges(transactions.size)
+  const edges = new EdgeList(transactions.size)
   // // For each key with unread appends: their writers, and the readers that saw every other append.
   const unread = new Map<number, { readonly by: Set<number>; readonly readers: Set<number> }>()
   eachAppend(transactions, (append, writer) => {

@@ -7,7 +7,7 @@
  * An "item" is an index into `lists.items`. A "spine" is a stored list that reads are prefixes of (`core/history/lists.ts`).
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
-import type { Lists } from '../../../core/history/lists.ts'
+import type { SharedPrefixLists } from '../../../core/history/lists.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { type Chains, chainsOf } from '../chains.ts'
 import { APPEND, READ, SCALAR, type Transactions } from '../columns.ts'
@@ -82,7 +82,7 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
 }
 
 const inCommon = (
-  { items, start, length }: Lists,
+  { items, start, length }: SharedPrefixLists,
   spine: number,
   begin: number,
   end: number,

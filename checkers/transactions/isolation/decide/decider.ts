@@ -1,5 +1,5 @@
 /** Decides levels one at a time, and remembers what each search implies for the other levels. */
-import { violatedLevels, weakerThan } from '../../../shared/isolation-lattice.ts'
+import { findViolatedLevels, listImpliedLevels } from '../../../shared/isolation-lattice.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import type { Tally } from '../anomaly-tally.ts'
 import { anomalyType, explain, type Refutation } from './explain.ts'
@@ -56,7 +56,7 @@ export class Decider {
     for (const [other, one] of levels) {
       const isKept = one.view === found.view && one.given <= found.given
       if (isKept && (!found.allowsPhantoms || this.normalize(one).allowsPhantoms))
-        for (const weaker of weakerThan(other)) this.proven.add(weaker)
+        for (const weaker of listImpliedLevels(other)) this.proven.add(weaker)
     }
   }
 
@@ -65,10 +65,13 @@ export class Decider {
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: Tally): void {
-    const strength = ({ level }: Refutation): number => -violatedLevels([anomalyType(level)]).size
+    const strength = ({ level }: Refutation): number =>
+      -findViolatedLevels([anomalyType(level)]).size
     for (const refutation of this.unreported.toSorted((a, b) => strength(a) - strength(b))) {
-      const broken = violatedLevels([...known, ...tally.found.keys()])
-      if ([...violatedLevels([anomalyType(refutation.level)])].every((name) => broken.has(name)))
+      const broken = findViolatedLevels([...known, ...tally.found.keys()])
+      if (
+        [...findViolatedLevels([anomalyType(refutation.level)])].every((name) => broken.has(name))
+      )
         continue
       const { type, ...anomaly } = explain(this.problem, refutation, this.meter)
       tally.add(type, () => anomaly)
@@ -91,7 +94,7 @@ export class Decider {
     // // These views have no session or real-time variant, so this refutes only an assumption of the search.
     if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
     this.unreported.push({ level, core })
-    this.refuted = new Set([...this.refuted, ...violatedLevels([anomalyType(level)])])
+    this.refuted = new Set([...this.refuted, ...findViolatedLevels([anomalyType(level)])])
   }
 
   /** Replays the order. Views in which a transaction does not read from one snapshot cannot be replayed, and pass unchecked. */

@@ -5,8 +5,8 @@
  * Failed transactions are left out. A transaction of unknown outcome has no reads and never completes, so it can always
  * commit last, which is equivalent to not committing.
  */
-import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
-import { appendTo, numberFor } from '../../../core/maps.ts'
+import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
+import { appendTo, internKey } from '../../../core/maps.ts'
 import { type Level, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
 
 /** The completion time of a transaction of unknown outcome, and the rank of a version that no list read shows. */
@@ -87,15 +87,15 @@ export const FEW_CANDIDATES = 4
 export class ReadColumns {
   readonly candidates: (readonly number[])[] = []
   private readonly first: Int32Array
-  private readonly key: Ints
-  private readonly source: Ints
-  private readonly at: Ints
+  private readonly key: IntList
+  private readonly source: IntList
+  private readonly at: IntList
 
   constructor(transactions: number, expectedReads = 0) {
     this.first = new Int32Array(transactions + 1)
-    this.key = new Ints(new Int32Array(expectedReads))
-    this.source = new Ints(new Int32Array(expectedReads))
-    this.at = new Ints(new Int32Array(expectedReads))
+    this.key = new IntList(new Int32Array(expectedReads))
+    this.source = new IntList(new Int32Array(expectedReads))
+    this.at = new IntList(new Int32Array(expectedReads))
   }
 
   get length(): number {
@@ -118,7 +118,7 @@ export class ReadColumns {
   }
 
   finish(): Pick<Footprints, 'firstRead' | 'readKey' | 'source' | 'readAt' | 'candidates'> {
-    const used = ({ items, length }: Ints): Int32Array => items.subarray(0, length)
+    const used = ({ items, length }: IntList): Int32Array => items.subarray(0, length)
     return {
       firstRead: this.first,
       readKey: used(this.key),
@@ -150,9 +150,9 @@ export const restrict = (
 ): Part => {
   const written = members.flatMap((one) => rangeOf(all.firstVersion, one))
   const keys = new Map<number, number>()
-  for (const version of written) numberFor(keys, all.key[version]!)
+  for (const version of written) internKey(keys, all.key[version]!)
   for (const one of members)
-    for (const read of rangeOf(all.firstRead, one)) numberFor(keys, all.readKey[read]!)
+    for (const read of rangeOf(all.firstRead, one)) internKey(keys, all.readKey[read]!)
   const versions = [...keys.keys(), ...written]
   const renumbered = new Map(versions.map((version, at) => [version, at]))
   const numbers = new Map(members.map((one, at) => [one, at]))

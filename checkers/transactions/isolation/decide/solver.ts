@@ -11,7 +11,7 @@
  *
  * A literal is `2 · variable`, or `2 · variable + 1` for its negation. The negation of "a < b" is "b < a".
  */
-import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
+import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
 import type { Budget } from './budget.ts'
 import type { RequiredOrder } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
@@ -34,11 +34,11 @@ const BYTES_A_CLAUSE = 200
 
 export class Solver {
   /** By literal: the source of its edge, or NONE if it is not an edge. The target is the entry of its negation. */
-  private readonly earlier = new Ints()
+  private readonly earlier = new IntList()
   /** By literal: 1 if it is true. */
-  private readonly truth = new Ints()
+  private readonly truth = new IntList()
   /** By variable: its decision level, and the clause that forced its value. */
-  private readonly depth = new Ints()
+  private readonly depth = new IntList()
   private readonly reasons: (Clause | undefined)[] = []
   /** The variable of each pair of moments. */
   private readonly variables = new Map<number, number>()

@@ -3,7 +3,7 @@
  * then a's writer (ww) and a's readers (rw) precede b's writer.
  */
 import { NONE } from '../../../core/history/history.ts'
-import { Edges } from '../../../shared/graph.ts'
+import { EdgeList } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
@@ -13,11 +13,11 @@ import { readsOf } from './shown-versions.ts'
 import { writerOf } from './versions.ts'
 
 /** O(n log n) @throws OutOfLimits */
-export const dependenciesOf = (order: Order, meter: Meter): Edges => {
+export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   const { versions, shown, pairs } = order
   const { transactions, version } = versions
   const { kind, owner } = transactions
-  const edges = new Edges(transactions.size)
+  const edges = new EdgeList(transactions.size)
   for (let at = 0; at < version.length; at++) {
     if (version[at] === NONE || kind[at] !== READ) continue
     const writer = writerOf(versions, version[at]!)
@@ -61,7 +61,7 @@ export const dependenciesOf = (order: Order, meter: Meter): Edges => {
 }
 
 /** Adds ww and rw edges from the writer and readers of each version to the writers of the versions after it in real time. */
-const addTime = ({ versions, shown, zones, timed }: Order, edges: Edges): void => {
+const addTime = ({ versions, shown, zones, timed }: Order, edges: EdgeList): void => {
   if (zones === undefined) return
   const { owner, keys } = versions.transactions
   const found = zones.found((one) => writerOf(versions, one) !== NONE)

@@ -9,8 +9,8 @@
  * `sequential-keys` gives both 1 < 2 and 2 < 1.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
-import { cyclicComponents } from '../../../shared/components.ts'
-import { digraph, Edges } from '../../../shared/graph.ts'
+import { findCyclicComponents } from '../../../shared/components.ts'
+import { buildDigraph, EdgeList } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { Ranges } from '../ranges.ts'
 import { indexVersions, type VersionIndex } from './shown-versions.ts'
@@ -130,7 +130,7 @@ const tangled = (
 ): readonly Omit<Contradiction, 'sources'>[] => {
   if (claims.length === 0) return []
   const { all, start, place } = shown
-  const edges = new Edges(all.length)
+  const edges = new EdgeList(all.length)
   for (let key = 0; key + 1 < start.length; key++) {
     const initial = start[key]!
     if (start[key + 1]! === initial || all[initial]! < versions.transactions.owner.length) continue
@@ -149,7 +149,7 @@ const tangled = (
       )
     }
   }
-  const found = cyclicComponents(digraph(edges)).map(({ nodes }) => {
+  const found = findCyclicComponents(buildDigraph(edges)).map(({ nodes }) => {
     const members = [...nodes].filter((node) => node < all.length).map((node) => all[node]!)
     const key = keyOfVersion(versions, members[0]!)
     return { key, versions: members.sort((a, b) => a - b) }
