@@ -22,20 +22,20 @@ import {
   unexpectedPlainOperation,
 } from './isolation/plain.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
-interface Reverse {
+interface CausalReverse {
   readonly reader: number
-  /** Keys. The write of `missed` was acknowledged before the write of `seen` was invoked. */
+  /** Two keys: the reader saw the write of key `seen`, but not the write of key `missed`, which had completed earlier. */
   readonly seen: number
   readonly missed: number
 }
 
 /**
- * Converts plain reads and writes to transactions. Each read also gets a nil read of the earliest acknowledged row that it
- * missed: if any missed row proves a causal reverse, that row does.
+ * Converts plain reads and writes to transactions. A plain read lists only the rows that it saw, so this adds a read of nil
+ * for one missing row: the row whose write was acknowledged first. One row is enough to prove a causal reverse.
  */
-const withMissed = (history: History, meter: Meter): History => {
+const convertWithMissedRows = (history: History, meter: Meter): History => {
   const written = [...history.operations()]
     .filter(({ invoke, outcome }) => invoke.f === 'write' && outcome === 'ok')
     .toSorted((a, b) => a.completion!.index - b.completion!.index)
@@ -55,24 +55,25 @@ const withMissed = (history: History, meter: Meter): History => {
 }
 
 /**
- * Compares only the last invoked write that was seen with the first acknowledged write that was missed. If any pair proves a
- * causal reverse, this pair does.
+ * Finds a causal reverse in the reads of one transaction. It is enough to compare two writes: the newest write that the
+ * reader saw (by invocation) and the oldest write that it missed (by completion).
  */
-const reverseIn = (
+const findCausalReverse = (
   transactions: Transactions,
   writer: ReadonlyMap<number, number>,
   { one, reads }: Accesses,
-): Reverse | undefined => {
+): CausalReverse | undefined => {
   const { value, outcome, completed } = transactions
   let seen: number | undefined
   let missed: number | undefined
   for (const [key, at] of reads) {
-    const by = writer.get(key)
-    if (by === undefined || by === one) continue
+    const writtenBy = writer.get(key)
+    if (writtenBy === undefined || writtenBy === one) continue
     if (value[at] !== NULL_CODE) {
-      if (seen === undefined || by > writer.get(seen)!) seen = key
-    } else if (outcome[by] === OK)
-      if (missed === undefined || completed[by]! < completed[writer.get(missed)!]!) missed = key
+      if (seen === undefined || writtenBy > writer.get(seen)!) seen = key
+    } else if (outcome[writtenBy] === OK)
+      if (missed === undefined || completed[writtenBy]! < completed[writer.get(missed)!]!)
+        missed = key
   }
   if (seen === undefined || missed === undefined) return undefined
   return precedes(transactions, writer.get(missed)!, writer.get(seen)!)
@@ -83,7 +84,7 @@ const reverseIn = (
 const describeReverse = (
   transactions: Transactions,
   writer: ReadonlyMap<number, number>,
-  { reader, seen, missed }: Reverse,
+  { reader, seen, missed }: CausalReverse,
 ): Anomaly => {
   const { history, completed, invoked } = transactions
   const [late, early] = [writer.get(seen)!, writer.get(missed)!]
@@ -98,20 +99,21 @@ const describeReverse = (
 }
 
 export const causalReverse = definePerKeyChecker('causal-reverse', (history, meter) => {
-  const told = isPlain(history) ? withMissed(history, meter) : history
-  const transactions = transactionsOf(told, 'rw-register')
-  const { writer, doubt } = writtenOnce(transactions)
-  const found: Reverse[] = []
+  const converted = isPlain(history) ? convertWithMissedRows(history, meter) : history
+  const transactions = transactionsOf(converted, 'rw-register')
+  const { writer, unknownReason } = writtenOnce(transactions)
+  const found: CausalReverse[] = []
   for (const access of accesses(transactions)) {
     meter.step()
-    const reverse = doubt === undefined ? reverseIn(transactions, writer, access) : undefined
+    const reverse =
+      unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
     if (reverse !== undefined) found.push(reverse)
   }
   const stats = { transactions: transactions.size, 'causal-reverse': found.length }
   const shown = found
-    .slice(0, most)
+    .slice(0, MAX_REPORTED)
     .map((reverse) => describeReverse(transactions, writer, reverse))
-  return makeVerdict(shown, [doubt], stats, vacuousReason(transactions))
+  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
 })
 
 export default {

@@ -20,16 +20,16 @@ import {
 import { asTransactions, isPlain, rowsOf, unexpectedPlainOperation } from './isolation/plain.ts'
 import { Writers } from './isolation/writers.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
 /** A read of one row, and the transaction that wrote the value (NONE if unknown). */
-interface Seen {
+interface RowRead {
   readonly at: number
   readonly writer: number
 }
 
 /** Converts plain operations to transactions: a write sets every row, and a read returns the value of every row. */
-const withRows = (history: History): History => {
+const convertToRowTransactions = (history: History): History => {
   let rows = 1
   for (const operation of history.operations())
     if (operation.invoke.f === 'read') rows = Math.max(rows, rowsOf(operation)?.length ?? 0)
@@ -43,7 +43,7 @@ const withRows = (history: History): History => {
 }
 
 /** Maps a read to the transaction that wrote its value, or to NONE if there is no unique writer. */
-const writerOf = (
+const makeWriterLookup = (
   { key, value, owner }: Transactions,
   writers: Writers,
 ): ((at: number) => number) => {
@@ -54,74 +54,87 @@ const writerOf = (
   }
 }
 
-/** The first two rows that came from different writers although each writer set both rows. The initial state sets every row. */
-const differing = (
+/**
+ * Finds two rows whose values came from different writers, although both writers wrote both rows. The initial state counts
+ * as a writer of every row.
+ */
+const findInconsistentPair = (
   { key, value }: Transactions,
   wrote: readonly Accesses['writes'][],
-  seen: readonly Seen[],
-): readonly [Seen, Seen] | undefined => {
-  const setsBoth = (one: Seen, other: Seen): boolean =>
+  seen: readonly RowRead[],
+): readonly [RowRead, RowRead] | undefined => {
+  const setsBoth = (one: RowRead, other: RowRead): boolean =>
     one.writer === NONE ? value[one.at] === NULL_CODE : wrote[one.writer]!.has(key[other.at]!)
-  for (const [place, one] of seen.entries()) {
+  for (const [index, one] of seen.entries()) {
     const other = seen
-      .slice(place + 1)
+      .slice(index + 1)
       .find((next) => next.writer !== one.writer && setsBoth(one, next) && setsBoth(next, one))
     if (other !== undefined) return [one, other]
   }
   return undefined
 }
 
-const row = (transactions: Transactions, at: number): string =>
+const formatRow = (transactions: Transactions, at: number): string =>
   `${formatKey(transactions, transactions.key[at]!)} = ${formatRead(transactions, at)}`
 
-const dirtyRead = (transactions: Transactions, one: number, { at, writer }: Seen): Anomaly => ({
+const describeDirtyRead = (
+  transactions: Transactions,
+  reader: number,
+  { at, writer }: RowRead,
+): Anomaly => ({
   type: 'dirty-read',
-  summary: `${operation(transactions, one)} read ${row(transactions, at)}, which ${operation(transactions, writer)} wrote, and that failed`,
-  ops: indexesOf(transactions, [one, writer]),
+  summary:
+    `${operation(transactions, reader)} read ${formatRow(transactions, at)}, ` +
+    `which ${operation(transactions, writer)} wrote, and that failed`,
+  ops: indexesOf(transactions, [reader, writer]),
 })
 
-const mixedRead = (
+const describeInconsistentRead = (
   transactions: Transactions,
-  one: number,
-  [first, other]: readonly [Seen, Seen],
+  reader: number,
+  [first, other]: readonly [RowRead, RowRead],
 ): Anomaly => {
   const setters = [first.writer, other.writer].filter((writer) => writer !== NONE)
   const names = setters.map((writer) => operation(transactions, writer)).join(' and ')
   return {
     type: 'inconsistent-read',
     summary:
-      `${operation(transactions, one)} read ${row(transactions, first.at)} and ${row(transactions, other.at)}: ` +
+      `${operation(transactions, reader)} read ${formatRow(transactions, first.at)} and ${formatRow(transactions, other.at)}: ` +
       `${names} set both rows${setters.length === 1 ? '' : ', each'}`,
-    ops: indexesOf(transactions, [one, ...setters]),
+    ops: indexesOf(transactions, [reader, ...setters]),
   }
 }
 
 export const dirtyReads = definePerKeyChecker('dirty-read', (history, meter) => {
-  const told = isPlain(history) ? withRows(history) : history
-  const transactions = transactionsOf(told, 'rw-register')
+  const converted = isPlain(history) ? convertToRowTransactions(history) : history
+  const transactions = transactionsOf(converted, 'rw-register')
   const writers = new Writers(transactions)
-  const writer = writerOf(transactions, writers)
+  const writer = makeWriterLookup(transactions, writers)
   const dirty: (() => Anomaly)[] = []
   const mixed: (() => Anomaly)[] = []
   const wrote = [...accesses(transactions)].map(({ writes }) => writes)
   for (const access of accesses(transactions)) {
     meter.step()
-    const seen = [...access.reads.values()].map((at): Seen => ({ at, writer: writer(at) }))
+    const seen = [...access.reads.values()].map((at): RowRead => ({ at, writer: writer(at) }))
     const aborted = seen.find(
       (one) => one.writer !== NONE && transactions.outcome[one.writer] === FAIL,
     )
-    if (aborted !== undefined) dirty.push(() => dirtyRead(transactions, access.one, aborted))
-    const pair = differing(transactions, wrote, seen)
-    if (pair !== undefined) mixed.push(() => mixedRead(transactions, access.one, pair))
+    if (aborted !== undefined)
+      dirty.push(() => describeDirtyRead(transactions, access.one, aborted))
+    const pair = findInconsistentPair(transactions, wrote, seen)
+    if (pair !== undefined)
+      mixed.push(() => describeInconsistentRead(transactions, access.one, pair))
   }
   const stats = {
     transactions: transactions.size,
     'dirty-read': dirty.length,
     'inconsistent-read': mixed.length,
   }
-  const shown = [...dirty.slice(0, most), ...mixed.slice(0, most)].map((one) => one())
-  const doubt = describeDuplicateWrites(transactions, writers, 'write')
-  return makeVerdict(shown, [doubt], stats, vacuousReason(transactions))
+  const shown = [...dirty.slice(0, MAX_REPORTED), ...mixed.slice(0, MAX_REPORTED)].map((one) =>
+    one(),
+  )
+  const unknownReason = describeDuplicateWrites(transactions, writers, 'write')
+  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
 })
 
 export default {

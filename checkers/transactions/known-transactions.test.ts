@@ -17,17 +17,17 @@ const lists = historiesOf('list-append').oneByOne
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 2000)
 
-const of = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
+const anomalyTypes = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
 
 /** A committed transaction with its reads and the keys that it wrote. */
-interface Done {
+interface CommittedTransaction {
   readonly start: number
   readonly end: number
   readonly reads: ReadonlyMap<string, unknown>
   readonly writes: readonly string[]
 }
 
-const done = (one: History): readonly Done[] =>
+const committedTransactions = (one: History): readonly CommittedTransaction[] =>
   [...one.operations()].flatMap(({ invoke, completion, outcome }) => {
     if (outcome !== 'ok') return []
     const steps = completion!.value as readonly (readonly [string, string, unknown])[]
@@ -47,10 +47,14 @@ const pairs = <T>(all: readonly T[]): readonly (readonly [T, T])[] =>
   all.flatMap((one) => all.flatMap((other) => (one === other ? [] : [[one, other] as const])))
 
 /** Asserts on random histories that the checker reports `type` if and only if the definition holds. */
-const agrees = (checker: Checker, type: string, definition: (all: readonly Done[]) => boolean) =>
+const expectAgreement = (
+  checker: Checker,
+  type: string,
+  definition: (all: readonly CommittedTransaction[]) => boolean,
+) =>
   fc.assert(
     fc.property(writtenOnceHistories, (one) => {
-      expect(of(checker, one).includes(type)).toBe(definition(done(one)))
+      expect(anomalyTypes(checker, one).includes(type)).toBe(definition(committedTransactions(one)))
     }),
     { numRuns },
   )
@@ -72,7 +76,9 @@ describe('long-fork', () => {
   })
 
   test('accepts reads that see the writes in the same order, and reads of different keys', () => {
-    expect(of(longFork, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz'))).toEqual([])
+    expect(
+      anomalyTypes(longFork, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz')),
+    ).toEqual([])
   })
 
   test('ignores reads of a single key', () => {
@@ -86,15 +92,16 @@ describe('long-fork', () => {
     })
   })
 
-  test('agrees with the definition', () => {
-    const only = (all: readonly Done[]) =>
+  test('reports a fork in a random history if and only if a pairwise comparison of reads finds one', () => {
+    const multiKeyReads = (all: readonly CommittedTransaction[]) =>
       all.filter(({ reads, writes }) => writes.length === 0 && reads.size > 1)
-    const sees = ({ reads }: Done, key: string): boolean => reads.get(key) !== null
-    agrees(longFork, 'long-fork', (all) =>
-      pairs(only(all)).some(([one, other]) => {
+    const sees = ({ reads }: CommittedTransaction, key: string): boolean => reads.get(key) !== null
+    expectAgreement(longFork, 'long-fork', (all) =>
+      pairs(multiKeyReads(all)).some(([one, other]) => {
         const keys = [...one.reads.keys()]
         if (keys.join() !== [...other.reads.keys()].join()) return false
-        const ahead = (a: Done, b: Done) => keys.some((key) => sees(a, key) && !sees(b, key))
+        const ahead = (a: CommittedTransaction, b: CommittedTransaction) =>
+          keys.some((key) => sees(a, key) && !sees(b, key))
         return ahead(one, other) && ahead(other, one)
       }),
     )
@@ -117,15 +124,16 @@ describe('write-skew', () => {
     })
   })
 
-  test('accepts the pair if one sees the other or fails', () => {
-    expect(of(writeSkew, history('rx ry wx1', 'rx1 ry wy1'))).toEqual([])
-    expect(of(writeSkew, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
+  test('accepts two transactions if one sees the write of the other, or fails', () => {
+    expect(anomalyTypes(writeSkew, history('rx ry wx1', 'rx1 ry wy1'))).toEqual([])
+    expect(anomalyTypes(writeSkew, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
   })
 
-  test('agrees with the definition', () => {
-    agrees(writeSkew, 'write-skew', (all) =>
+  test('reports write skew in a random history if and only if a pairwise comparison finds it', () => {
+    expectAgreement(writeSkew, 'write-skew', (all) =>
       pairs(all).some(([one, other]) => {
-        const misses = (a: Done, b: Done) => b.writes.some((key) => a.reads.get(key) === null)
+        const misses = (a: CommittedTransaction, b: CommittedTransaction) =>
+          b.writes.some((key) => a.reads.get(key) === null)
         return misses(one, other) && misses(other, one)
       }),
     )
@@ -151,47 +159,49 @@ describe('dirty-read', () => {
         },
       ],
     })
-    expect(of(dirtyReads, history('wx1 wy1', 'rx1 ry'))).toEqual(['inconsistent-read'])
+    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'rx1 ry'))).toEqual(['inconsistent-read'])
   })
 
   test('accepts different values in rows that were not written together', () => {
-    expect(of(dirtyReads, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
-    expect(of(dirtyReads, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1'))).toEqual([])
+    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
+    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1'))).toEqual(
+      [],
+    )
   })
 
   test("ignores a transaction's reads of its own writes", () => {
-    expect(of(dirtyReads, history('wx1 wy1', 'wx2 rx2 ry1 wy2'))).toEqual([])
+    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2 rx2 ry1 wy2'))).toEqual([])
   })
 
   test('finds an inconsistent pair among unrelated rows', () => {
     const one = history('wx1 wy1', 'wx2 wy2', 'wz3', 'rz3 rx1 ry2')
-    expect(of(dirtyReads, one)).toEqual(['inconsistent-read'])
+    expect(anomalyTypes(dirtyReads, one)).toEqual(['inconsistent-read'])
   })
 
   test('is unknown if a value is written twice', () => {
     expect(dirtyReads(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write 1 to x: expected every value of a key once',
     })
-    expect(of(dirtyReads, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])
+    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])
   })
 
-  test('agrees with the definition on rows that are all set together', () => {
-    const act = fc.record({
+  test('reports exactly the dirty and inconsistent reads in random histories where each write sets all rows', () => {
+    const round = fc.record({
       fails: fc.nat(4),
       shown: fc.array(fc.nat(3), { minLength: 2, maxLength: 2 }),
     })
     fc.assert(
-      fc.property(fc.array(act, { minLength: 1, maxLength: 5 }), (acts) => {
-        const writes = acts.map(({ fails }, at) =>
+      fc.property(fc.array(round, { minLength: 1, maxLength: 5 }), (rounds) => {
+        const writes = rounds.map(({ fails }, at) =>
           fails === 0 ? fail(`wx${at + 1} wy${at + 1}`) : `wx${at + 1} wy${at + 1}`,
         )
         const text = (value: number): string =>
-          value === 0 || value > acts.length ? '' : String(value)
-        const reads = acts.map(({ shown: [x, y] }) => `rx${text(x!)} ry${text(y!)}`)
-        const shown = acts.map((one) => one.shown.map(text))
-        const found = of(dirtyReads, history(...writes, ...reads))
+          value === 0 || value > rounds.length ? '' : String(value)
+        const reads = rounds.map(({ shown: [x, y] }) => `rx${text(x!)} ry${text(y!)}`)
+        const shown = rounds.map((one) => one.shown.map(text))
+        const found = anomalyTypes(dirtyReads, history(...writes, ...reads))
         expect(found.includes('inconsistent-read')).toBe(shown.some(([x, y]) => x !== y))
-        const failed = acts.flatMap(({ fails }, at) => (fails === 0 ? [String(at + 1)] : []))
+        const failed = rounds.flatMap(({ fails }, at) => (fails === 0 ? [String(at + 1)] : []))
         expect(found.includes('dirty-read')).toBe(shown.flat().some((one) => failed.includes(one)))
       }),
       { numRuns: numRuns / 4 },
@@ -214,13 +224,13 @@ describe('causal-reverse', () => {
     })
   })
 
-  test('does not order writes that overlap or have an unknown outcome', () => {
-    expect(of(causalReverse, concurrently('wx1', 'wy1', 'rx ry1'))).toEqual([])
-    expect(of(causalReverse, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
+  test('accepts a missed write if it overlapped the write that was seen, or has an unknown outcome', () => {
+    expect(anomalyTypes(causalReverse, concurrently('wx1', 'wy1', 'rx ry1'))).toEqual([])
+    expect(anomalyTypes(causalReverse, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
   })
 
-  test('agrees with the definition', () => {
-    agrees(causalReverse, 'causal-reverse', (all) =>
+  test('reports a causal reverse in a random history if and only if brute force finds one', () => {
+    expectAgreement(causalReverse, 'causal-reverse', (all) =>
       all.some((reader) =>
         pairs(all).some(
           ([early, late]) =>
@@ -248,7 +258,7 @@ describe('monotonic', () => {
     })
   })
 
-  test('reports two reads that are each ahead of the other on one key', () => {
+  test('reports a cycle if one read has the longer x and another has the longer y', () => {
     const one = lists('ax1', 'ay1', 'rx1 ry', 'rx ry1')
     expect(monotonic(one, unlimited)).toMatchObject({
       anomalies: [{ type: 'cyclic-reads', ops: [4, 6], edges: [{}, {}] }],
@@ -262,10 +272,10 @@ describe('monotonic', () => {
   })
 
   test('accepts a stale read by a different process', () => {
-    expect(of(monotonic, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
+    expect(anomalyTypes(monotonic, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
   })
 
-  test('agrees with the definition', () => {
+  test('reports the same anomaly types as a pairwise comparison of random reads', () => {
     const read = fc.record({
       process: fc.nat(1),
       lengths: fc.array(fc.nat(2), { minLength: 3, maxLength: 3 }),
@@ -277,11 +287,12 @@ describe('monotonic', () => {
           const [x, y, z] = lengths.map(list)
           return by(process, `rx${x} ry${y} rz${z}`)
         })
-        const found = of(monotonic, lists(...text))
+        const found = anomalyTypes(monotonic, lists(...text))
         const shorter = (a: readonly number[], b: readonly number[]) =>
           a.some((one, at) => one < b[at]!)
         const all = reads.map(({ lengths }) => lengths)
-        // // All reads cover the same keys, so any cycle contains two reads that are each ahead of the other.
+        // All reads cover the same keys, so it is enough to look for cycles of two reads, where each read has one longer
+        // list.
         const cyclic = pairs(all).some(([a, b]) => shorter(a, b) && shorter(b, a))
         expect(found.includes('cyclic-reads')).toBe(cyclic)
         const back = reads.some(({ process, lengths }, at) =>

@@ -1,4 +1,4 @@
-/** `list-append` on literal histories, each with all its anomalies and the weakest levels that do not hold. */
+/** Tests `list-append` on hand-written histories. Each case lists all expected anomalies and the weakest violated levels. */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -15,7 +15,7 @@ interface Case {
   readonly name: string
   readonly history: History
   readonly level?: string
-  /** All anomalies, and the weakest levels that do not hold. */
+  /** The expected anomalies. The next field lists the weakest levels that are violated. */
   readonly types: readonly string[]
   readonly not: string
 }
@@ -23,185 +23,185 @@ interface Case {
 /** From Elle's list_append_test.clj, unless noted otherwise. */
 const cases: readonly Case[] = [
   {
-    name: 'G0: a pure write cycle',
+    name: 'a cycle of ww edges is G0',
     history: concurrent('ax1ay1', 'ax2ay2', 'rx12ry21'),
     types: ['G0'],
     not: 'read-uncommitted',
   },
   {
-    name: 'G1a: a read of a failed append',
+    name: 'a read of a failed append is G1a',
     history: concurrent(fail('ax1'), 'rx1'),
     types: ['G1a'],
     not: 'read-committed',
   },
   {
-    name: 'G1b: a read of an intermediate state',
+    name: 'a read of an intermediate state is G1b',
     history: concurrent('ax1ax2', 'rx1'),
     types: ['G-single-item', 'G1b'],
     not: 'read-committed',
   },
   {
-    name: 'G1b is no read of the own intermediate state',
+    name: 'a transaction may read its own intermediate state',
     history: concurrent('ax1rx1ax2'),
     types: [],
     not: 'none',
   },
   {
-    name: 'G1c: circular information flow',
+    name: 'a cycle of ww and wr edges is G1c',
     history: concurrent('ax1ry1', 'ax2ay1', 'rx12ry1'),
     types: ['G1c'],
     not: 'read-committed',
   },
   {
-    name: 'G-single: read skew',
+    name: 'read skew is G-single-item',
     history: concurrent('ax1ay1', 'ax2ry', 'rx12'),
     types: ['G-single-item'],
     not: 'consistent-view, repeatable-read',
   },
   {
-    name: 'G2-item: write skew',
+    name: 'write skew is G2-item',
     history: concurrent('ax1ry', 'ay1rx'),
     types: ['G2-item'],
     not: 'repeatable-read',
   },
   {
-    name: 'a strong snapshot isolation violation: a stale read after its update',
+    name: 'a read that misses a completed append violates strong snapshot isolation',
     history: oneByOne('ax1', 'ax2', 'rx1', 'rx12'),
     types: ['G-single-item-realtime'],
     not: 'strong-snapshot-isolation',
   },
   {
-    name: 'a strong session snapshot isolation violation: a stale read after the own update',
+    name: 'a read that misses an earlier append of its process is G-single-item-process',
     history: oneByOne(by(0, 'ax1'), by(1, 'ax2'), by(1, 'rx1'), by(2, 'rx12')),
     types: ['G-single-item-process'],
     not: 'strong-session-read-atomic',
   },
   {
     // github.com/jepsen-io/elle/issues/17
-    name: 'G-nonadjacent-process: two anti-dependencies and process order',
+    name: 'a cycle with two separated anti-dependencies and a process edge is G-nonadjacent-item-process',
     history: oneByOne(by(0, 'rxrz1'), by(1, 'ax1'), by(1, 'rz'), by(2, 'az1')),
     level: 'strong-session-snapshot-isolation',
     types: ['G-nonadjacent-item-process'],
     not: 'strong-session-snapshot-isolation, strong-read-committed',
   },
   {
-    name: 'contradictory orders',
+    name: 'two reads where neither is a prefix of the other are an incompatible order',
     history: concurrent('ax1ry1', 'ax2', 'ax3ay1', 'rx13', 'rx123'),
     types: ['G1c', 'incompatible-order'],
     not: 'read-committed',
   },
   {
-    name: 'dirty update, direct',
+    name: 'a committed append directly after a failed one is a dirty update',
     history: concurrent(fail('ax1'), 'ax2', 'rx12'),
     types: ['G1a', 'dirty-update'],
     not: 'read-committed',
   },
   {
-    name: 'dirty update behind an unknown one',
+    name: 'a dirty update is found even if an indeterminate append lies in between',
     history: concurrent(fail('ax1'), info('ax2'), 'ax3', 'rx123'),
     types: ['G1a', 'dirty-update'],
     not: 'read-committed',
   },
   {
-    name: 'no dirty update: a failed append that nobody saw',
+    name: 'a failed append that no read saw causes no dirty update',
     history: concurrent(fail('ax1'), 'ax2', 'rx2'),
     types: [],
     not: 'none',
   },
   {
-    name: 'duplicate elements',
+    name: 'a list with an element twice is reported as duplicate-elements',
     history: concurrent('ax1', 'ax2', 'rx121'),
     types: ['duplicate-elements'],
     not: 'read-uncommitted',
   },
   {
-    name: 'internal: a read without the own append before it at its end',
+    name: 'a read that does not end with the last append of its transaction is an internal anomaly',
     history: concurrent('ax3rx1234', 'ax1', 'ax2', 'ax4'),
     types: ['G1c', 'internal'],
     not: 'read-committed',
   },
   {
-    name: 'internal: a read that does not see the own append',
+    name: 'a second read that misses an append of its own transaction is an internal anomaly',
     history: concurrent('rx12ax3rx12', 'ax1ax2'),
     types: ['internal'],
     not: 'read-atomic',
   },
   {
-    name: 'internal: FaunaDB, a read of nothing after an append',
+    name: 'reading an empty list after appending to it is an internal anomaly (seen in FaunaDB)',
     history: concurrent('ax6rx'),
     types: ['internal'],
     not: 'read-atomic',
   },
   {
-    name: 'internal: reads that agree',
+    name: 'reads that reflect the appends of their own transaction are valid',
     history: concurrent('ry56ax3rx123ax4rx1234', 'ax1ax2ay5ay6'),
     types: [],
     not: 'none',
   },
   {
-    name: 'future read',
+    name: 'a read of an element that its transaction appends later is a future read',
     history: concurrent('rx1ax1'),
     types: ['future-read'],
     not: 'read-committed',
   },
   {
-    name: 'an unread append comes behind all that was read',
+    name: 'an append that no read saw is ordered after all appends that were read',
     history: concurrent('ax1ay1', 'ax2ay2', 'ax3ay3', 'rx12', 'ry2'),
     types: ['G-single-item', 'G0'],
     not: 'read-uncommitted',
   },
   {
-    name: 'G-nonadjacent: a long fork',
+    name: 'a long fork is G-nonadjacent-item',
     history: concurrent('ax1', 'rx1ry', 'ay1', 'ry1rx'),
     types: ['G-nonadjacent-item'],
     not: 'prefix, repeatable-read',
   },
   {
-    name: 'lost update',
+    name: 'two transactions that read the same list and append to it are a lost update',
     history: concurrent('ax0', 'rx0ax1', 'rx0ax2'),
     types: ['G2-item', 'lost-update'],
     not: 'cursor-stability, update-atomic',
   },
   {
-    name: 'no lost update: two appends of one transaction',
+    name: 'two appends by one transaction are not a lost update',
     history: oneByOne('rxax1ax2', 'rx12'),
     types: [],
     not: 'none',
   },
   {
     // github.com/jepsen-io/elle/issues/21
-    name: 'G1c-process',
+    name: 'a cycle of wr and process edges is G1c-process',
     history: oneByOne(by(1, 'rx1ay1'), by(2, 'ry1'), by(2, 'ax1')),
     types: ['G1c-process'],
     not: 'strong-session-read-committed',
   },
   {
-    name: 'G-nonadjacent with other edges',
+    name: 'a cycle that alternates wr and rw edges over four keys is G-nonadjacent-item',
     history: concurrent('ax1at1', 'rx1ry', 'ay1az2', 'rz2rt'),
     types: ['G-nonadjacent-item'],
     not: 'prefix, repeatable-read',
   },
   {
-    name: 'what a transaction of unknown outcome read counts for nothing',
+    name: 'the reads of a transaction of unknown outcome are ignored',
     history: concurrent(info('ax2ry'), 'ax1ay1', 'rx12ry1'),
     types: [],
     not: 'none',
   },
   {
-    name: 'serializable (figure 3 of Adya, Liskov and O’Neil 2000)',
+    name: 'the serializable history in figure 3 of Adya, Liskov and O’Neil 2000 is valid',
     history: concurrent('az1ax1ay1', 'rx1ay2', 'ry12az3', 'rz13'),
     types: [],
     not: 'none',
   },
   {
-    name: 'snapshot isolation without G-single (Elle’s si-without-g-single.edn)',
+    name: 'Elle’s si-without-g-single.edn has G2-item but no G-single',
     history: oneByOne('ax2', 'ay1rx', 'rzryax5', 'az2rx2'),
     level: 'serializable',
     types: ['G2-item'],
     not: 'repeatable-read, strong-snapshot-isolation',
   },
   {
-    name: 'the example of Elle’s paper: Tidb retried a transaction (paper-example.edn)',
+    name: 'the TiDB history from the Elle paper (paper-example.edn) is G-single-item',
     history: oneByOne(
       'ax1ax3ax4ay2ay3ay4ay5az1az2',
       'ay8rx134',
@@ -213,44 +213,44 @@ const cases: readonly Case[] = [
     not: 'consistent-view, repeatable-read',
   },
   {
-    name: 'appends of one transaction the other way round, or the second one alone (Elle finds neither)',
+    name: 'a list with the appends of a transaction reversed, or only the second, is cyclic-versions (Elle misses both)',
     history: concurrent('ax1ax2ay1ay2', 'rx21', 'ry2'),
     types: ['G-single-item', 'G1b', 'cyclic-versions', 'cyclic-versions'],
     not: 'read-uncommitted',
   },
   {
-    name: 'a read of what nobody wrote',
+    name: 'a read of an element that was never appended is a garbage read',
     history: concurrent('rx1'),
     types: ['garbage-read'],
     not: 'read-committed',
   },
   {
-    name: 'a read of what nobody wrote, twice',
+    name: 'a garbage element that occurs twice is also reported as a duplicate',
     history: concurrent('rx99'),
     types: ['duplicate-elements', 'garbage-read'],
     not: 'read-uncommitted',
   },
   {
-    name: 'a read of what is appended later, and then fails',
+    name: 'a read of an append that starts later and fails is G1a',
     history: oneByOne('rx1', fail('ax1')),
     types: ['G1a'],
     not: 'read-committed',
   },
   {
-    name: 'one dirty update, however many appends come behind it',
+    name: 'several appends after one failed append count as one dirty update',
     history: concurrent(fail('ax1'), 'ax2', 'ax3', 'rx123'),
     types: ['G1a', 'dirty-update'],
     not: 'read-committed',
   },
   {
-    name: 'no lost update: one transaction read the version between two appends of its own',
+    name: 'appending after a read of an intermediate state is G1b, not a lost update',
     history: concurrent('rxax1rx1ax2', 'rx1ax3'),
     types: ['G-single-item', 'G1b'],
     not: 'read-committed',
   },
 ]
 
-describe('literal histories', () => {
+describe('hand-written histories', () => {
   test.each(cases)('$name', ({ history, level, types, not }) => {
     const found = judge(history, level)
     expect(found.types).toEqual(types)

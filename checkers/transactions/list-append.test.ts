@@ -53,8 +53,9 @@ describe('an anomaly report', () => {
 })
 
 /**
- * Elle's `unfindable-g-single`, on which Elle's search times out: one long cycle with one anti-dependency, among many cycles
- * with two. It is a ring of appends whose last transaction misses an append of the first.
+ * Elle's search times out on this history (`unfindable-g-single`). It has one long cycle with a single anti-dependency,
+ * hidden among many cycles with two. The long cycle is a chain of appends whose last transaction misses an append of the
+ * first.
  */
 test('finds a long G-single cycle among many cycles with two anti-dependencies', () => {
   const [length, noise] = [150, 10]
@@ -67,14 +68,14 @@ test('finds a long G-single cycle among many cycles with two anti-dependencies',
   const branches = upTo(length - 1)
     .slice(1)
     .flatMap((at) =>
-      upTo(noise - 1).map((place) => {
-        if (place === noise - 3)
+      upTo(noise - 1).map((index) => {
+        if (index === noise - 3)
           return [
             ['r', `${at}`, upTo(noise - 2)],
             ['r', `anti ${at}`, null],
           ]
-        if (place === noise - 2) return [append(`anti ${at}`, 0), ['r', 'ring', null]]
-        return [append(`${at}`, place + 1)]
+        if (index === noise - 2) return [append(`anti ${at}`, 0), ['r', 'ring', null]]
+        return [append(`${at}`, index + 1)]
       }),
     )
   const all = [...ring, [['r', 'ring', upTo(length)]], ...branches]
@@ -93,8 +94,10 @@ test('finds a long G-single cycle among many cycles with two anti-dependencies',
   expect(cycle.type).toBe('G-single-item')
   expect(cycle.edges).toHaveLength(length)
   expect(cycle.edges!.filter(({ relation }) => relation === 'rw')).toHaveLength(1)
-  const told = [...cycle.summary.matchAll(/T(\d+) is operation/g)].map(([, name]) => Number(name))
-  expect(told).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, length - 2, length - 1, length])
+  const namedInSummary = [...cycle.summary.matchAll(/T(\d+) is operation/g)].map(([, name]) =>
+    Number(name),
+  )
+  expect(namedInSummary).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, length - 2, length - 1, length])
   expect(cycle.summary).toMatch(
     /T8 < T9, because .*; … 139 more …; T148 < T149, .*T150 < T1, because/,
   )
@@ -111,14 +114,14 @@ test('an anomaly found before a timeout is still reported', () => {
   const verdicts = Array.from({ length: 100 }, (_, polls) => after(polls))
   expect(verdicts[0]).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })
   expect(judge(history).verdict.stats).not.toHaveProperty('undecided')
-  const cut = verdicts.filter(({ stats }) => stats !== undefined)
-  for (const { valid, stats } of cut)
+  const verdictsWithStats = verdicts.filter(({ stats }) => stats !== undefined)
+  for (const { valid, stats } of verdictsWithStats)
     expect(valid).toBe(stats!.G1c === undefined ? 'unknown' : false)
-  expect(new Set(cut.map(({ valid }) => valid))).toEqual(new Set([false, 'unknown']))
+  expect(new Set(verdictsWithStats.map(({ valid }) => valid))).toEqual(new Set([false, 'unknown']))
 })
 
 describe('incomplete or ambiguous histories', () => {
-  test('an empty history is vacuous', () => {
+  test('an empty history gets an unknown verdict with the code vacuous', () => {
     const stats = { transactions: 0 }
     expect(judge(concurrent()).verdict).toMatchObject({ valid: 'unknown', code: 'vacuous', stats })
   })
@@ -161,7 +164,7 @@ describe('incomplete or ambiguous histories', () => {
   })
 })
 
-describe('unread appends to the same key', () => {
+describe('two appends to one key that no read saw', () => {
   const skew = concurrent('ryay1ax2', 'rxay3')
 
   test('conflict under snapshot isolation, where one writer must see the other', () => {
@@ -171,7 +174,7 @@ describe('unread appends to the same key', () => {
     expect(judge(concurrent('ryay1', 'rxax3'), 'snapshot-isolation').types).toEqual([])
   })
 
-  test('conflict in a long history as well', () => {
+  test('still conflict under snapshot isolation among 400 other transactions', () => {
     const others = Array.from({ length: 400 }, (_, at) => `az${at + 1}`)
     const { verdict, types } = judge(
       concurrent('ryay1ax2', 'rxay3', ...others),

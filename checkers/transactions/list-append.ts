@@ -20,14 +20,14 @@ const find: Search['find'] = (transactions, tally, meter) => {
   findInternal(versions, tally)
   findLostUpdates(versions, tally)
   findDirtyUpdates(versions, tally)
-  const theory = {
+  const explainer = {
     reason: reasonOf.bind(undefined, versions),
     proves: provesAppend.bind(undefined, transactions),
   }
-  findCycles(transactions, dependenciesOf(versions, meter), theory, tally, meter)
+  findCycles(transactions, dependenciesOf(versions, meter), explainer, tally, meter)
 }
 
-/** The checker for an isolation level from `shared/isolation-lattice.ts`. */
+/** Creates a list-append checker for an isolation level, named as in `shared/isolation-lattice.ts`. */
 export const listAppend = (level: string, choice: IsolationOptions = {}): Checker =>
   isolation('list-append', { find, knowsVersions: true }, level, choice)
 

@@ -15,7 +15,7 @@ import { accesses, writtenOnce } from './isolation/accesses.ts'
 import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
 import { formatKey, indexesOf, operation } from './isolation/describe.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
 /** A read-only transaction. `seen` holds the keys that it read as non-nil. */
 interface Read {
@@ -24,7 +24,7 @@ interface Read {
   readonly seen: ReadonlySet<number>
 }
 
-const readsByKeys = (
+const groupReadsByKeys = (
   transactions: Transactions,
   meter: Meter,
 ): ReadonlyMap<string, readonly Read[]> => {
@@ -42,11 +42,14 @@ const readsByKeys = (
 
 type Fork = readonly [one: Read, other: Read]
 
-/** Sorts the reads by size and returns each adjacent pair in which the second misses a write that the first saw. */
-const forksOf = (reads: readonly Read[]): readonly Fork[] => {
+/**
+ * Finds long forks among reads of the same keys. After sorting by the number of writes seen, each read must see every write
+ * that the previous read saw.
+ */
+const findForks = (reads: readonly Read[]): readonly Fork[] => {
   const bySize = reads.toSorted((a, b) => a.seen.size - b.seen.size)
-  return bySize.slice(1).flatMap((other, place): readonly Fork[] => {
-    const one = bySize[place]!
+  return bySize.slice(1).flatMap((other, index): readonly Fork[] => {
+    const one = bySize[index]!
     return [...one.seen].every((key) => other.seen.has(key)) ? [] : [[one, other]]
   })
 }
@@ -56,9 +59,9 @@ const describeFork = (
   writer: ReadonlyMap<number, number>,
   [one, other]: Fork,
 ): Anomaly => {
-  const ahead = (a: Read, b: Read): number =>
+  const keySeenOnlyBy = (a: Read, b: Read): number =>
     a.keys.find((key) => a.seen.has(key) && !b.seen.has(key))!
-  const keys = [ahead(one, other), ahead(other, one)]
+  const keys = [keySeenOnlyBy(one, other), keySeenOnlyBy(other, one)]
   const [first, second] = keys.map((key) => formatKey(transactions, key))
   const wrote = keys.flatMap((key) => writer.get(key) ?? [])
   return {
@@ -72,16 +75,18 @@ const describeFork = (
 
 export const longFork = defineChecker('long-fork', (history, meter) => {
   const transactions = transactionsOf(history, 'rw-register')
-  const { writer, doubt } = writtenOnce(transactions)
-  const groups = readsByKeys(transactions, meter)
-  const forks = doubt === undefined ? [...groups.values()].flatMap(forksOf) : []
-  const anomalies = forks.slice(0, most).map((fork) => describeFork(transactions, writer, fork))
+  const { writer, unknownReason } = writtenOnce(transactions)
+  const groups = groupReadsByKeys(transactions, meter)
+  const forks = unknownReason === undefined ? [...groups.values()].flatMap(findForks) : []
+  const anomalies = forks
+    .slice(0, MAX_REPORTED)
+    .map((fork) => describeFork(transactions, writer, fork))
   const sizes = [...groups.values()].map((group) => group.length)
   const stats = { reads: sizes.reduce((sum, size) => sum + size, 0), forks: forks.length }
   const compared = sizes.some((size) => size > 1)
   return makeVerdict(
     anomalies,
-    [doubt],
+    [unknownReason],
     stats,
     compared ? undefined : 'no two reads of the same keys completed',
   )

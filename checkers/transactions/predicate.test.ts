@@ -10,8 +10,10 @@ const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
 describe('predicate', () => {
   test('reports two successful inserts for one key as G2', () => {
     const history = lines(
-      ...['0 invoke insert@1 {"table":"a","row":2}', '1 invoke insert@1 {"table":"b","row":3}'],
-      ...['0 ok insert@1 {"table":"a","row":2}', '1 ok insert@1 {"table":"b","row":3}'],
+      '0 invoke insert@1 {"table":"a","row":2}',
+      '1 invoke insert@1 {"table":"b","row":3}',
+      '0 ok insert@1 {"table":"a","row":2}',
+      '1 ok insert@1 {"table":"b","row":3}',
     )
     expect(predicate(history, unlimited)).toMatchObject({
       anomalies: [
@@ -71,14 +73,16 @@ describe('predicate', () => {
 
   test('counts but does not report anomalies that the level allows', () => {
     const skew = lines(
-      ...['0 invoke insert@1 {"table":"a","row":2}', '1 invoke insert@1 {"table":"b","row":3}'],
-      ...['0 ok insert@1 {"table":"a","row":2}', '1 ok insert@1 {"table":"b","row":3}'],
+      '0 invoke insert@1 {"table":"a","row":2}',
+      '1 invoke insert@1 {"table":"b","row":3}',
+      '0 ok insert@1 {"table":"a","row":2}',
+      '1 ok insert@1 {"table":"b","row":3}',
     )
     const phantom = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
     const at = (level: string) => [skew, phantom].map((one) => predicateAt(level)(one, unlimited))
-    const [allowed, told] = at('snapshot-isolation')
+    const [allowed, forbidden] = at('snapshot-isolation')
     expect(allowed).toMatchObject({ valid: true, stats: { G2: 1 } })
-    expect(typesOf(told!)).toEqual(['phantom'])
+    expect(typesOf(forbidden!)).toEqual(['phantom'])
     expect(at('read-committed').map(({ valid }) => valid)).toEqual([true, true])
     expect(at('strict-serializable').map(({ valid }) => valid)).toEqual([false, false])
   })
@@ -92,8 +96,8 @@ describe('predicate', () => {
     })
   })
 
-  test('agrees with the definition', () => {
-    const act = fc.record({
+  test('reports G2 and phantoms in random histories if and only if a direct check finds them', () => {
+    const step = fc.record({
       key: fc.nat(1),
       f: fc.constantFrom('insert', 'scan'),
       type: fc.constantFrom('ok', 'ok', 'fail', 'info'),
@@ -101,14 +105,14 @@ describe('predicate', () => {
       second: fc.subarray([1, 2]),
     })
     fc.assert(
-      fc.property(fc.array(act, { maxLength: 6 }), (acts) => {
+      fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
         const history = lines(
-          ...acts.flatMap(({ key, f, type, first, second }, process) => [
+          ...steps.flatMap(({ key, f, type, first, second }, process) => [
             `${process} invoke ${f}@${key}`,
             `${process} ${type} ${f}@${key} ${JSON.stringify(f === 'scan' ? [first, second] : null)}`,
           ]),
         )
-        const ok = acts.filter(({ type }) => type === 'ok')
+        const ok = steps.filter(({ type }) => type === 'ok')
         const found = typesOf(predicate(history, unlimited))
         const inserted = (key: number) => ok.filter((one) => one.f === 'insert' && one.key === key)
         expect(found.includes('G2')).toBe([0, 1].some((key) => inserted(key).length > 1))

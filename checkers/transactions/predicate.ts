@@ -5,7 +5,7 @@
  * - `phantom`: the two reads of a scan differ. ANSI repeatable read allows this; snapshot isolation does not.
  * - `G1a`: a scan returned the row of a failed insert. Read committed forbids this.
  *
- * G2 and phantoms are only counted if the level allows them. O(operations · rows).
+ * If the level allows G2 or phantoms, they are counted in the statistics but not reported. O(operations · rows).
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
@@ -15,7 +15,7 @@ import { defineChecker, makeVerdict, unexpectedOperationError } from '../shared/
 import { pluralize } from '../shared/format.ts'
 import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
 const describeSkew = (history: History, key: Key, positions: readonly number[]): Anomaly => {
   const ops = positions.slice(0, 2).map((position) => history.columns.index[position]!)
@@ -29,7 +29,11 @@ const describeSkew = (history: History, key: Key, positions: readonly number[]):
   }
 }
 
-const phantomsIn = (history: History, position: number, completion: number): readonly Anomaly[] => {
+const findPhantoms = (
+  history: History,
+  position: number,
+  completion: number,
+): readonly Anomaly[] => {
   const { value, index, process } = history.columns
   const found = value.at(completion)
   if (!isScan(found))
@@ -55,7 +59,10 @@ const phantomsIn = (history: History, position: number, completion: number): rea
 const isScan = (value: unknown): value is readonly [readonly unknown[], readonly unknown[]] =>
   Array.isArray(value) && value.length === 2 && value.every(Array.isArray)
 
-/** Scans that found a row although every insert of it failed. Expects that `phantomsIn` has accepted the scans. */
+/**
+ * Finds scans that returned a row whose inserts all failed (G1a). Call `findPhantoms` first, because it validates the scan
+ * results.
+ */
 const findAbortedReads = (history: History): readonly Anomaly[] => {
   const operations = [...history.operations()]
   const nameRow = (key: unknown, row: unknown): string => JSON.stringify([key, row])
@@ -97,27 +104,27 @@ export const predicateAt = (level: string): Checker =>
         throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
       const completion = partner[position]!
       if (completion === NONE || type[completion] !== OK) continue
-      const own = history.keys[key[position]!]!
+      const rowKey = history.keys[key[position]!]!
       if (name === 'insert') {
-        appendTo(inserts, own, position)
+        appendTo(inserts, rowKey, position)
       } else {
         scans++
-        phantoms.push(...phantomsIn(history, position, completion))
+        phantoms.push(...findPhantoms(history, position, completion))
       }
     }
     const skews = [...inserts].filter(([, positions]) => positions.length > 1)
     const shown = skews
-      .slice(0, most)
-      .map(([own, positions]) => describeSkew(history, own, positions))
+      .slice(0, MAX_REPORTED)
+      .map(([rowKey, positions]) => describeSkew(history, rowKey, positions))
     const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
-    // // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
-    const told = [
+    // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
+    const anomalies = [
       ...(isForbiddenAtLevel(level, 'G2') ? shown : []),
-      ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, most) : []),
-      ...(isForbiddenAtLevel(level, 'G1a') ? findAbortedReads(history).slice(0, most) : []),
+      ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, MAX_REPORTED) : []),
+      ...(isForbiddenAtLevel(level, 'G1a') ? findAbortedReads(history).slice(0, MAX_REPORTED) : []),
     ]
     const done = inserts.size + scans
-    return makeVerdict(told, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
+    return makeVerdict(anomalies, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
   })
 
 export const predicate = predicateAt('serializable')

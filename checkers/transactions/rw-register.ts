@@ -15,7 +15,7 @@ import { provesWrite } from './isolation/register/proof.ts'
 import { findWrongReads } from './isolation/register/reads.ts'
 import { codeOfVersion, type Versions, versionsOf } from './isolation/register/versions.ts'
 
-const findWith =
+const makeSearch =
   (chosen: readonly Source[]): Search['find'] =>
   (transactions, tally, meter) => {
     const versions = versionsOf(transactions, meter)
@@ -23,27 +23,27 @@ const findWith =
     const order = orderOf(versions, chosen, meter)
     for (const contradiction of order.contradictions)
       addContradiction(versions, contradiction, tally)
-    const theory = {
+    const explainer = {
       reason: reasonOf.bind(undefined, order),
       proves: provesWrite.bind(undefined, transactions, chosen),
     }
-    findCycles(transactions, dependenciesOf(order, meter), theory, tally, meter)
+    findCycles(transactions, dependenciesOf(order, meter), explainer, tally, meter)
   }
 
 const addContradiction = (
   versions: Versions,
-  { key, versions: circle, sources: claimed }: Contradiction,
+  { key, versions: cycle, sources: sourceNames }: Contradiction,
   tally: Tally,
 ): void =>
   tally.add('cyclic-versions', () => {
     const { transactions, version } = versions
-    const values = circle.map((one) => formatValue(transactions, codeOfVersion(versions, one)))
-    const members = new Set(circle)
+    const values = cycle.map((one) => formatValue(transactions, codeOfVersion(versions, one)))
+    const members = new Set(cycle)
     const shown = Array.from(transactions.owner.keys()).filter((at) => members.has(version[at]!))
     return {
       summary:
         `the values ${values.join(', ')} of ${formatKey(transactions, key)} each come before all the others, ` +
-        `by ${claimed.join(', ')}`,
+        `by ${sourceNames.join(', ')}`,
       ops: indexesOf(
         transactions,
         shown.map((at) => transactions.owner[at]!),
@@ -52,7 +52,7 @@ const addContradiction = (
   })
 
 /**
- * The checker for an isolation level.
+ * Creates an rw-register checker for an isolation level.
  * @param chosen the sources from which to infer the version order
  * @param choice the initial values and the tolerated anomalies
  */
@@ -63,7 +63,7 @@ export const rwRegister = (
 ): Checker =>
   isolation(
     'rw-register',
-    { find: findWith(chosen), knowsVersions: chosen.length > 0 },
+    { find: makeSearch(chosen), knowsVersions: chosen.length > 0 },
     level,
     choice,
   )

@@ -13,29 +13,32 @@ import { type Accesses, accesses, vacuousReason, writtenOnce } from './isolation
 import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
 import { formatKey, indexesOf, operation } from './isolation/describe.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
 interface Skew {
   readonly one: Accesses
   readonly other: Accesses
-  /** Keys: `one` wrote `written`, which `other` missed, and `other` wrote `read`, which `one` missed. */
+  /**
+   * The two keys of the skew. Transaction `one` wrote key `written` and read key `read` as nil; transaction `other` did the
+   * reverse.
+   */
   readonly written: number
   readonly read: number
 }
 
-const skewsIn = (
+const findSkews = (
   { value }: Transactions,
   writer: ReadonlyMap<number, number>,
   all: readonly Accesses[],
 ): readonly Skew[] => {
-  const unseen = ({ reads }: Accesses, key: number): boolean =>
+  const readsNil = ({ reads }: Accesses, key: number): boolean =>
     reads.has(key) && value[reads.get(key)!] === NULL_CODE
   const skews: Skew[] = []
   for (const one of all)
     for (const read of one.reads.keys()) {
       const other = all[writer.get(read) ?? one.one]!
-      if (other.one <= one.one || !unseen(one, read)) continue
-      const written = [...one.writes.keys()].find((key) => unseen(other, key))
+      if (other.one <= one.one || !readsNil(one, read)) continue
+      const written = [...one.writes.keys()].find((key) => readsNil(other, key))
       if (written !== undefined) skews.push({ one, other, written, read })
     }
   return skews
@@ -63,13 +66,13 @@ const describeSkew = (transactions: Transactions, { one, other, written, read }:
 
 export const writeSkew = defineChecker('write-skew', (history, meter) => {
   const transactions = transactionsOf(history, 'rw-register')
-  const { writer, doubt } = writtenOnce(transactions)
+  const { writer, unknownReason } = writtenOnce(transactions)
   const all = [...accesses(transactions)]
   meter.poll()
-  const skews = doubt === undefined ? skewsIn(transactions, writer, all) : []
-  const pairs = { transactions: transactions.size, 'write-skew': skews.length }
-  const shown = skews.slice(0, most).map((skew) => describeSkew(transactions, skew))
-  return makeVerdict(shown, [doubt], pairs, vacuousReason(transactions))
+  const skews = unknownReason === undefined ? findSkews(transactions, writer, all) : []
+  const stats = { transactions: transactions.size, 'write-skew': skews.length }
+  const shown = skews.slice(0, MAX_REPORTED).map((skew) => describeSkew(transactions, skew))
+  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
 })
 
 export default {

@@ -31,7 +31,7 @@ describe('with unique values, each level matches its definition and gives minima
             const verdict = plugin.check(history, unlimited)
             expect(verdict.valid).toBe(truth)
             if (verdict.valid !== false) return
-            for (const anomaly of verdict.anomalies) expectSmallest(history, anomaly, holds)
+            for (const anomaly of verdict.anomalies) expectMinimalProof(history, anomaly, holds)
           }),
           { numRuns: runs, seed },
         )
@@ -40,11 +40,11 @@ describe('with unique values, each level matches its definition and gives minima
 })
 
 /**
- * Asserts that the proof violates the level by itself and that no operation can be dropped. Writes that another operation of
- * the proof read from are exempt, since dropping them would create a thin-air read. A compare-and-set whose source is not in
- * the proof counts only as a write.
+ * Asserts that the proof violates the level by itself, and that dropping any operation removes the violation. A write is
+ * exempt if another operation in the proof read it, since dropping it would create a thin-air read. A compare-and-set counts
+ * as a plain write if the value that it read is not written in the proof.
  */
-const expectSmallest = (
+const expectMinimalProof = (
   history: History,
   { ops, type, summary }: Anomaly,
   holds: (history: History) => boolean,
@@ -52,9 +52,9 @@ const expectSmallest = (
   expect(summary).not.toContain('undefined')
   const proof = restrictToOperations(history, ops)
   expect(holds(proof)).toBe(false)
-  const judged = type === 'thin-air-read' ? proof : asWrites(proof)
+  const judged = type === 'thin-air-read' ? proof : convertOrphanCasToWrites(proof)
   expect(holds(judged)).toBe(false)
-  const values = valuesOf(judged)
+  const values = listAccesses(judged)
   for (const { index, left } of values) {
     if (
       values.some(
@@ -68,7 +68,7 @@ const expectSmallest = (
 }
 
 /** The key and value that each operation read and wrote. */
-const valuesOf = (history: History) =>
+const listAccesses = (history: History) =>
   [...history.operations()].map(({ invoke: { f, key, value, index }, completion }) => {
     const [from, to] = f === 'cas' ? (value as number[]) : []
     const saw = (completion?.value as number[] | undefined)?.[2]
@@ -79,9 +79,9 @@ const valuesOf = (history: History) =>
       : { index, seen: `${key} ${from}`, left: `${key} ${to}` }
   })
 
-const asWrites = (history: History): History => {
-  const values = valuesOf(history)
-  const bare = new Set(
+const convertOrphanCasToWrites = (history: History): History => {
+  const values = listAccesses(history)
+  const orphans = new Set(
     values
       .filter(
         ({ seen, left }) => seen !== undefined && left !== undefined && !seen.endsWith('null'),
@@ -95,7 +95,9 @@ const asWrites = (history: History): History => {
     [...history].map((event, position) => {
       const partner = history.columns.partner[position]!
       const begin = event.type === 'invoke' ? event.index : history.columns.index[partner]!
-      return bare.has(begin) ? { ...event, f: 'write', value: (event.value as number[])[1] } : event
+      return orphans.has(begin)
+        ? { ...event, f: 'write', value: (event.value as number[])[1] }
+        : event
     }),
   )
 }
@@ -141,7 +143,8 @@ describe('implications between levels', () => {
         fc.property(
           weakHistories({ operations: 12, unique: true, indeterminate: 1 }),
           (history) => {
-            // In consistent prefix a compare-and-set is one of the writes, not a read of its session.
+            // Skip histories with a compare-and-set. Consistent prefix treats it as a write only, while monotonic writes
+            // also treats it as a read.
             const changes = [...history].some(({ f, type }) => f === 'cas' && type !== 'fail')
             if (name === 'consistent-prefix' && changes) return
             if (judge(name as LevelName, history) !== true) return

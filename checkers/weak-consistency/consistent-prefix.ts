@@ -1,8 +1,8 @@
 /**
- * Consistent prefix (Terry, "Replicated data consistency explained through baseball", 2013) with monotonic reads: there is
- * one order of all writes of all keys that keeps the program order of each session's writes. A read sees a prefix of it, and
- * later reads of a session see the same or a longer prefix. A session need not see its own writes. A successful
- * compare-and-set is a write that compares with what precedes it in the order; a failed one is a read.
+ * Consistent prefix with monotonic reads (Terry, "Replicated data consistency explained through baseball", 2013). All writes
+ * to all keys have one order, which respects each session's program order. Every read sees a prefix of that order, and later
+ * reads of a session see the same or a longer prefix. A session need not see its own writes. A successful compare-and-set
+ * counts as a write and compares against the previous write in the order. A failed one counts as a read.
  *
  * This equals sequential consistency once each session's reads are moved to a separate process, so the checker rewrites the
  * history that way and runs the sequential checker.
@@ -25,17 +25,17 @@ const against = (model: Model): Checker | string =>
 const consistentPrefix =
   (model: Model, settings: RegisterSettings): Checker =>
   (history, limits) => {
-    const verdict = sequential(model)(readersApart(history), limits)
+    const verdict = sequential(model)(splitReadersFromWriters(history), limits)
     if (verdict.valid !== false) return verdict
     const [first, ...rest] = verdict.anomalies
-    const told = (anomaly: Anomaly): Anomaly => describeAnomaly(history, settings, anomaly)
-    return { ...verdict, anomalies: [told(first), ...rest.map(told)] }
+    const restate = (anomaly: Anomaly): Anomaly => describeAnomaly(history, settings, anomaly)
+    return { ...verdict, anomalies: [restate(first), ...rest.map(restate)] }
   }
 
 /** Splits each process in two: one for its writes, and one for its reads and failed compare-and-sets. */
-const readersApart = (history: History): History => {
+const splitReadersFromWriters = (history: History): History => {
   const { columns, length, fs } = history
-  const apart = new HistoryBuilder()
+  const builder = new HistoryBuilder()
   const numbers = new Map<number, number>()
   for (let position = 0; position < length; position++) {
     const event = history.event(position)
@@ -48,9 +48,9 @@ const readersApart = (history: History): History => {
     // Renumber first: doubling a large process ID could overflow its column.
     const number = numbers.get(event.process) ?? numbers.size
     numbers.set(event.process, number)
-    apart.add({ ...event, process: number * 2 + (reads ? 1 : 0) })
+    builder.add({ ...event, process: number * 2 + (reads ? 1 : 0) })
   }
-  return apart.build()
+  return builder.build()
 }
 
 /** Restates a proof in terms of the original history and its process IDs. */
@@ -60,26 +60,26 @@ const describeAnomaly = (
   anomaly: Anomaly,
 ): Anomaly => {
   const all = toRegisterColumns(history, settings)
-  const { rows, invented } = proofRows(all, new Set(anomaly.ops))
+  const { rows, invented } = collectProofOperations(all, new Set(anomaly.ops))
   const ops = rows.map((row) => history.columns.index[all.start[row]!]!)
-  const deeds = rows
+  const actions = rows
     .map((row) => `${describeProcess(all, row)} ${describeAction(all, row)}`)
     .join('; ')
   if (invented || anomaly.type === 'thin-air-read') {
-    const summary = `${deeds}: a value that nothing can have left there before`
+    const summary = `${actions}: a value that nothing can have left there before`
     return { type: 'thin-air-read', summary, ops }
   }
   const summary =
     'no one order of the writes has prefixes, growing for every process, that explain all reads: ' +
-    deeds
+    actions
   return { type: 'consistent-prefix', summary, ops }
 }
 
 /**
- * The operations of a proof, plus the reads that show that its indeterminate operations took effect. `invented` is true if
- * the proof contains a thin-air read.
+ * Lists the operations of a proof, and adds reads that show that its indeterminate operations took effect. `invented` is
+ * true if the proof contains a thin-air read.
  */
-const proofRows = (
+const collectProofOperations = (
   all: RegisterColumns,
   named: ReadonlySet<number>,
 ): { readonly rows: readonly number[]; readonly invented: boolean } => {

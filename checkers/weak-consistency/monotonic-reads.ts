@@ -1,7 +1,7 @@
 /**
- * Monotonic reads (Terry et al. 1994): the reads of a session never go back. In each session, and for each key, once a read
- * has returned a new value, no later read may return an earlier one or the initial value. Sessions may see writes in
- * different orders, unlike in Viotti and Vukolić (2016); causal convergence has one order for all.
+ * Monotonic reads (Terry et al. 1994): a session never sees a key go back in time. Once a session has read a new value of a
+ * key, it must not read an earlier value or the initial value again. Different sessions may see writes in different orders,
+ * unlike in Viotti and Vukolić (2016). To require one order for all sessions, use causal convergence.
  *
  * Decided exactly in O(n) if each value of a key is written once.
  */

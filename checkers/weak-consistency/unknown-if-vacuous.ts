@@ -1,4 +1,7 @@
-/** Without successful reads every order of the writes is legal, so the verdict is unknown instead of valid. */
+/**
+ * Guards against vacuous passes. A history without successful reads satisfies every consistency level, so it is reported as
+ * unknown rather than valid.
+ */
 import type { Checker } from '../core/checker.ts'
 import { type History, INFO, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import type { Model } from '../core/model.ts'
@@ -9,25 +12,33 @@ import { getRecordedOperation, readOperation } from '../shared/part.ts'
 export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
-    if (verdict.valid !== true || asks(history, model)) return verdict
+    if (verdict.valid !== true || observesState(history, model)) return verdict
     const reason = explainNoSuccess(history) ?? 'no operation completed that shows what was there'
     return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
   }, check)
 
 /** Whether some operation's result could have revealed a violation. Stops at the first such operation. */
-const asks = (history: History, model: Model): boolean => {
+const observesState = (history: History, model: Model): boolean => {
   const { type, process, partner } = history.columns
   for (let position = 0; position < history.length; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS) continue
     if (partner[position] === NONE || type[partner[position]!] === INFO) continue
     const op = readOperation(history, model, position)
-    if (op !== undefined && mayBeWrong(history, model, position, op)) return true
+    if (op !== undefined && constrainsState(history, model, position, op)) return true
   }
   return false
 }
 
-/** Whether a completed operation constrains the state, either through its result or because it is not legal in every state. */
-const mayBeWrong = (history: History, model: Model, position: number, op: unknown): boolean => {
+/**
+ * Whether a completed operation could reveal a violation. It can if it returns information about the state, or if it is
+ * legal only in some states.
+ */
+const constrainsState = (
+  history: History,
+  model: Model,
+  position: number,
+  op: unknown,
+): boolean => {
   if (model.pure(op)) return true
   const silent = {
     ...getRecordedOperation(history, position),

@@ -6,27 +6,33 @@ import { formatKey, operation } from './describe.ts'
 export interface Accesses {
   /** The transaction's number. */
   readonly one: number
-  /** By key: the first read, unless the transaction wrote the key before it. Empty unless the transaction is ok. */
+  /**
+   * Maps each key to the transaction's first read of it. Reads that follow the transaction's own write are left out. Empty
+   * unless the transaction committed.
+   */
   readonly reads: ReadonlyMap<number, number>
   /** The micro-operation that last wrote each key. */
   readonly writes: ReadonlyMap<number, number>
 }
 
-/** All transactions in the order of their invocations. */
+/** Yields the read set and write set of every transaction, in invocation order. */
 export function* accesses(transactions: Transactions): Iterable<Accesses> {
   const { size, first, end, kind, key, outcome } = transactions
-  for (let one = 0; one < size; one++) {
+  for (let txn = 0; txn < size; txn++) {
     const reads = new Map<number, number>()
     const writes = new Map<number, number>()
-    for (let at = first[one]!; at < end[one]!; at++)
+    for (let at = first[txn]!; at < end[txn]!; at++)
       if (kind[at] !== READ) writes.set(key[at]!, at)
-      else if (outcome[one] === OK && !writes.has(key[at]!) && !reads.has(key[at]!))
+      else if (outcome[txn] === OK && !writes.has(key[at]!) && !reads.has(key[at]!))
         reads.set(key[at]!, at)
-    yield { one, reads, writes }
+    yield { one: txn, reads, writes }
   }
 }
 
-/** The reason why the check is vacuous, if no ok transaction has a read. O(micro-operations) */
+/**
+ * Returns 'no read completed' if no committed transaction has a read, because the check then proves nothing.
+ * O(micro-operations)
+ */
 export const vacuousReason = ({
   size,
   first,
@@ -34,33 +40,33 @@ export const vacuousReason = ({
   kind,
   outcome,
 }: Transactions): string | undefined => {
-  for (let one = 0; one < size; one++)
-    if (outcome[one] === OK && kind.subarray(first[one], end[one]).includes(READ)) return undefined
+  for (let txn = 0; txn < size; txn++)
+    if (outcome[txn] === OK && kind.subarray(first[txn], end[txn]).includes(READ)) return undefined
   return 'no read completed'
 }
 
 /** The writer of each key, for histories that write every key at most once. */
 export interface SingleWriters {
-  /** The transaction that wrote each key, if it did not fail. */
+  /** Maps each key to the transaction that wrote it. Failed transactions are left out. */
   readonly writer: ReadonlyMap<number, number>
   /** Set if several transactions wrote one key, which makes the verdict unknown. */
-  readonly doubt: string | undefined
+  readonly unknownReason: string | undefined
 }
 
-/** O(micro-operations) */
+/** Finds the writer of each key, and notes any key that has two writers. O(micro-operations) */
 export const writtenOnce = (transactions: Transactions): SingleWriters => {
   const writer = new Map<number, number>()
-  let doubt: string | undefined
-  for (const { one, writes } of accesses(transactions)) {
-    if (transactions.outcome[one] === FAIL) continue
+  let unknownReason: string | undefined
+  for (const { one: txn, writes } of accesses(transactions)) {
+    if (transactions.outcome[txn] === FAIL) continue
     for (const key of writes.keys()) {
       const other = writer.get(key)
       if (other !== undefined)
-        doubt ??=
-          `${operation(transactions, other)} and ${operation(transactions, one)} both write ` +
+        unknownReason ??=
+          `${operation(transactions, other)} and ${operation(transactions, txn)} both write ` +
           `${formatKey(transactions, key)}: expected every key once at most`
-      writer.set(key, one)
+      writer.set(key, txn)
     }
   }
-  return { writer, doubt }
+  return { writer, unknownReason }
 }

@@ -46,19 +46,22 @@ const levels: Readonly<Record<string, readonly [Kind, RequiredOrder]>> = {
 }
 const names = Object.keys(levels)
 
-/** The levels that do not hold. */
-const broken = ({ stats = {} }: Verdict): ReadonlySet<string> =>
+/** The levels that the verdict reports as violated. */
+const listViolatedLevels = ({ stats = {} }: Verdict): ReadonlySet<string> =>
   new Set(`${stats.not}, ${stats.alsoNot}`.split(', '))
 
 type Step = readonly [f: string, key: string, value: unknown]
 
-/** Rewrites the history for keys with initial values. Most reads are adjusted to match, and a few are left wrong. */
-const begunWith = (history: History, initial: Initial): History =>
+/**
+ * Rewrites the history as if its keys had started with the values in `initial`. One read in 19 is left unchanged, to create
+ * violations.
+ */
+const withInitialValues = (history: History, initial: Initial): History =>
   History.from(
     [...history].map(({ process, type, f, value }, at): EventInput => {
-      const seen = (value as readonly Step[]).map(([kind, key, read], place): Step => {
+      const seen = (value as readonly Step[]).map(([kind, key, read], index): Step => {
         const begin = initial[key]
-        if (type !== 'ok' || kind !== 'r' || begin === undefined || (at + place) % 19 === 0)
+        if (type !== 'ok' || kind !== 'r' || begin === undefined || (at + index) % 19 === 0)
           return [kind, key, read]
         return [
           kind,
@@ -82,33 +85,33 @@ describe.each(types)('%s', (type) => {
         transactionalHistories(type, 5),
         initials,
         fc.constantFrom(...names),
-        (drawn, initial, asked) => {
-          const history = begunWith(drawn, initial)
-          const verdict = checkers[type](asked, initial)(history, unlimited)
-          const found = broken(verdict)
+        (generated, initial, requested) => {
+          const history = withInitialValues(generated, initial)
+          const verdict = checkers[type](requested, initial)(history, unlimited)
+          const found = listViolatedLevels(verdict)
           const differs = Object.entries(levels).filter(
             ([, [kind, given]], at) =>
-              // // The definitions are slow, so each history is compared on a third of the levels.
+              // The brute-force oracle is slow, so each history is compared on only a third of the levels.
               (at + history.length) % 3 === 0 &&
               found.has(names[at]!) === satisfiesLevel(history, { kind, given }, initial),
           )
           expect(differs).toEqual([])
-          // // Without reads, every level holds, but the verdict is vacuous.
+          // Without reads, every level holds, but the verdict is vacuous.
           const isVacuous = verdict.valid === 'unknown' && verdict.code === 'vacuous'
-          expect(isVacuous || verdict.valid).toBe(!found.has(asked))
+          expect(isVacuous || verdict.valid).toBe(!found.has(requested))
         },
       ),
       { numRuns, seed },
     )
   })
 
-  test('the operations of an anomaly violate the level on their own', () => {
+  test('the operations that an anomaly lists still violate the level when all others are removed', () => {
     fc.assert(
       fc.property(transactionalHistories(type, 6), fc.constantFrom(...names), (history, level) => {
         const verdict = checkers[type](level)(history, unlimited)
         if (verdict.valid !== false) return
         for (const { type: name, ops } of verdict.anomalies) {
-          // // Skip anomalies that need no cycle, such as garbage and aborted reads.
+          // Skip anomalies that need no cycle, such as garbage and aborted reads.
           if (!/^(G0|G1c|G2|G-|observed|fractured|causality|long)/.test(name)) continue
           const [kind, given] = levels[level]!
           expect(satisfiesLevel(restrictToOperations(history, ops), { kind, given })).toBe(false)

@@ -1,17 +1,17 @@
 /** Counts all anomalies by type, and keeps a description of the first few of each type. */
 import type { Anomaly } from '../../core/checker.ts'
 
-const SHOWN = 10
+const DEFAULT_MAX_DESCRIBED = 10
 
 export class Tally {
   readonly anomalies: Anomaly[] = []
   private readonly counts = new Map<string, number>()
 
-  /** @param shown how many anomalies of each type it describes */
-  constructor(private readonly shown = SHOWN) {}
+  /** @param shown how many anomalies of each type get a description; the rest are only counted */
+  constructor(private readonly shown = DEFAULT_MAX_DESCRIBED) {}
 
-  add(type: string, tell: () => Omit<Anomaly, 'type'>): void {
-    if (this.wants(type)) this.anomalies.push({ type, ...tell() })
+  add(type: string, describe: () => Omit<Anomaly, 'type'>): void {
+    if (this.wants(type)) this.anomalies.push({ type, ...describe() })
     this.counts.set(type, this.of(type) + 1)
   }
 

@@ -1,4 +1,4 @@
-/** A few transactions must get the same verdict alone as in a long history of unrelated transactions. */
+/** Tests that a violation among a few transactions is still found when they are part of a long history. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../core/checker.ts'
@@ -18,7 +18,7 @@ const checkers: Readonly<Record<DataType, (level: string) => Checker>> = {
 }
 
 /** Appends 1,100 transactions on another key to the history. The first of them also writes `keys`. */
-const amongOthers = (history: History, type: DataType, keys: readonly string[] = []) => {
+const withManyTransactions = (history: History, type: DataType, keys: readonly string[] = []) => {
   const f = type === 'list-append' ? 'append' : 'w'
   const others = Array.from({ length: 1100 }, (_, at): EventInput[] => {
     const shared = at === 0 ? keys.map((key) => [f, key, 999]) : []
@@ -28,7 +28,7 @@ const amongOthers = (history: History, type: DataType, keys: readonly string[] =
       { ...call, type: 'ok' },
     ]
   })
-  const own = [...history].map(
+  const original = [...history].map(
     ({ process, type: kind, f: name, value }): EventInput => ({
       process,
       type: kind,
@@ -36,28 +36,30 @@ const amongOthers = (history: History, type: DataType, keys: readonly string[] =
       value,
     }),
   )
-  return History.from([...own, ...others.flat()])
+  return History.from([...original, ...others.flat()])
 }
 
 const kinds: readonly (readonly [string, readonly string[]])[] = [
-  ['on other keys', []],
-  ['with a key in common', ['x', 'y', 'z']],
+  ['that use other keys', []],
+  ['when one of them writes the same keys', ['x', 'y', 'z']],
 ]
 
 describe.each(Object.keys(checkers) as DataType[])('%s', (type) => {
-  const broken = (history: History, level: string): string =>
+  const weakestViolatedLevels = (history: History, level: string): string =>
     String(checkers[type](level)(history, unlimited).stats?.not)
 
-  test('violates the same levels when transactions on other keys are added', () => {
-    // // Violations of weaker levels are found at any history length, so they are not interesting here.
+  test('a history violates the same levels after 1,100 transactions on other keys  are appended', () => {
+    // Keep only histories that violate a strong level. Violations of weaker levels are found at any history length.
     const subtle = transactionalHistories(type, 5).filter((history) =>
       /^(consistent-view|repeatable-read|prefix|snapshot|serializable)/.test(
-        broken(history, 'serializable'),
+        weakestViolatedLevels(history, 'serializable'),
       ),
     )
     fc.assert(
       fc.property(subtle, fc.constantFrom('serializable', 'causal'), (history, level) => {
-        expect(broken(amongOthers(history, type), level)).toBe(broken(history, level))
+        expect(weakestViolatedLevels(withManyTransactions(history, type), level)).toBe(
+          weakestViolatedLevels(history, level),
+        )
       }),
       { numRuns },
     )
@@ -68,6 +70,8 @@ test.each(kinds)('a G-single is found among many other transactions %s', (_, key
   const history = historiesOf('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(
-      summarizeVerdict(rwRegister(level)(amongOthers(history, 'rw-register', keys), unlimited)),
+      summarizeVerdict(
+        rwRegister(level)(withManyTransactions(history, 'rw-register', keys), unlimited),
+      ),
     ).toMatchObject({ types: ['G-single-item'], not: 'consistent-view, repeatable-read' })
 })

@@ -3,30 +3,30 @@ import { NONE } from '../../core/history/typed-arrays.ts'
 import { READ, type Transactions } from './columns.ts'
 
 export interface Chains {
-  /** By micro-operation: the previous one of the same transaction and key, or NONE. */
+  /** For each micro-operation: the previous micro-operation on the same key in the same transaction, or NONE. */
   readonly previous: Int32Array
-  /** 1 for a write that is not the last one of its transaction to its key. */
+  /** 1 for a write if its transaction writes the same key again later. */
   readonly intermediate: Uint8Array
 }
 
-/** O(micro-operations + keys) */
+/** Links the micro-operations of each transaction by key. O(micro-operations + keys) */
 export const chainsOf = ({ size, first, end, kind, key, owner, keys }: Transactions): Chains => {
   const previous = new Int32Array(owner.length).fill(NONE)
   const intermediate = new Uint8Array(owner.length)
   const last = new Int32Array(keys).fill(NONE)
   const lastWrite = new Int32Array(keys).fill(NONE)
-  for (let one = 0; one < size; one++) {
-    const from = first[one]!
-    for (let at = from; at < end[one]!; at++) {
-      const place = key[at]!
-      // // An entry left by another transaction is outside this transaction's range, so the arrays need no reset.
-      const before = last[place]!
+  for (let txn = 0; txn < size; txn++) {
+    const from = first[txn]!
+    for (let at = from; at < end[txn]!; at++) {
+      const keyNumber = key[at]!
+      // The range check ignores entries left by other transactions, so `last` and `lastWrite` need no reset.
+      const before = last[keyNumber]!
       if (before >= from && before < at) previous[at] = before
-      last[place] = at
+      last[keyNumber] = at
       if (kind[at] === READ) continue
-      const write = lastWrite[place]!
+      const write = lastWrite[keyNumber]!
       if (write >= from && write < at) intermediate[write] = 1
-      lastWrite[place] = at
+      lastWrite[keyNumber] = at
     }
   }
   return { previous, intermediate }

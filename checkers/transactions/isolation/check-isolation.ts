@@ -37,32 +37,38 @@ import { Writers } from './writers.ts'
 export interface Search {
   /** Adds the anomalies to the tally. @throws OutOfLimits */
   readonly find: (transactions: Transactions, tally: Tally, meter: Meter) => void
-  /** Whether it infers a version order. If so, it runs even if the requested level can be proven without it. */
+  /**
+   * Whether the search infers a version order. Such a search always runs, even if the commit-order search has already proven
+   * the requested level.
+   */
   readonly knowsVersions: boolean
 }
 
-/** The levels that the search for wrong reads and cycles decides, if values are unique. */
+/** The levels that hold if the search for invalid reads and cycles finds nothing, provided that written values are unique. */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 
-/** The budget beyond linear time that all levels other than the requested one share. About a second. */
+/**
+ * The step budget, about a second's worth, for deciding the levels that the user did not request. Linear-time work is not
+ * counted.
+ */
 const SPARE_STEPS = 60_000_000
 
-/** The checker of a data type at a level of the lattice. */
+/** Creates the checker for one data type (list-append or rw-register) at one isolation level. */
 export const isolation = (
   type: DataType,
   search: Search,
   level: string,
   choice: IsolationOptions,
 ): Checker =>
-  defineChecker(type, (whole, meter) => {
-    const check = (history: History, placesHistory: boolean): Verdict => {
+  defineChecker(type, (fullHistory, meter) => {
+    const check = (history: History, decidesAllLevels: boolean): Verdict => {
       meter.bytes = 0
-      return new Check(history, type, level, choice, meter).run(search, placesHistory)
+      return new IsolationCheck(history, type, level, choice, meter).run(search, decidesAllLevels)
     }
     const { tolerate } = choice
     return tolerate === undefined
-      ? check(whole, true)
-      : checkTolerating(whole, level, tolerate, check)
+      ? check(fullHistory, true)
+      : checkTolerating(fullHistory, level, tolerate, check)
   })
 
 /** Builds the `isolation` field of a plug-in. @param sources the supported sources of version order */
@@ -81,33 +87,36 @@ export const isolationAt = <S extends string>(
   },
 })
 
-class Check {
+class IsolationCheck {
   private readonly transactions: Transactions
   private readonly scans: readonly Scan[]
-  /** The anomalies of the three searches, most precise first. Only the first tally that violates the level is reported. */
+  /**
+   * One tally for each search, the most precise search first. The verdict shows the first tally that has a violation of the
+   * requested level.
+   */
   private readonly cycles: Tally
   private readonly weak = new Tally()
   private readonly orders = new Tally()
-  /** The levels for which searches 2 and 3 ran to completion. */
+  /** The levels for which the cycle search or the weak-level search ran to completion. */
   private readonly searched = new Set<string>()
   private decider: Decider | undefined
-  /** Why searches 2 and 3 may miss anomalies. */
+  /** Why the cycle search and the weak-level search may miss anomalies, e.g. because a value was written twice. */
   private blindSpot: UnknownReason | undefined
   /** Set if a time or memory limit ended the check. */
-  private ended: string | undefined
-  private hasJudgedReads = false
-  /** The user chose sources of version order, but they cannot be applied to every read. */
+  private limitMessage: string | undefined
+  private hasCheckedReads = false
+  /** Set if the user chose sources of version order, but duplicate writes or predicate reads keep us from applying them. */
   private lacksVersions = false
   private spareSteps = SPARE_STEPS
 
   constructor(
     history: History,
     private readonly type: DataType,
-    private readonly asked: string,
+    private readonly requested: string,
     choice: IsolationOptions,
     private readonly meter: Meter,
   ) {
-    // // With `tolerate`, describe every anomaly: those left out would cost another round of checking.
+    // With `tolerate`, describe every anomaly. Each round removes only the described anomalies, so a cap would add rounds.
     this.cycles = new Tally(choice.tolerate && Number.POSITIVE_INFINITY)
     const rows =
       type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
@@ -122,22 +131,22 @@ class Check {
     meter.bytes += bytesOf(this.transactions)
   }
 
-  /** @param placesHistory whether to decide the other levels as well */
-  run(search: Search, placesHistory: boolean): Verdict {
+  /** @param decidesAllLevels whether to decide the other isolation levels as well as the requested one */
+  run(search: Search, decidesAllLevels: boolean): Verdict {
     try {
-      // // Scans are expensive to prepare, so look for invalid reads and cycles first.
+      // Preparing predicate reads for the commit-order search is expensive, so look for invalid reads and cycles first.
       if (this.scans.length > 0) this.findCycles(search)
       this.prepare()
       const { hasRealTime } = this.transactions.history
       const strongest = hasRealTime ? 'strict-serializable' : 'strong-session-serializable'
-      if (this.provesQuickly(strongest)) this.hasJudgedReads = true
+      if (this.provesQuickly(strongest)) this.hasCheckedReads = true
       else {
-        this.decideAsked(search)
-        if (placesHistory) this.decideOthers()
+        this.decideRequested(search)
+        if (decidesAllLevels) this.decideOthers()
       }
     } catch (error) {
       if (!(error instanceof OutOfLimits)) throw error
-      this.ended = error.message
+      this.limitMessage = error.message
     }
     this.decider?.report(this.types(), this.orders)
     return this.conclude()
@@ -158,7 +167,7 @@ class Check {
     this.decider = new Decider(readProblem(transactions, type, scans, writers, meter), meter)
   }
 
-  /** Whether a search of linear time finds an order that explains every read. */
+  /** Whether the commit-order search proves the level within its linear-time budget. */
   private provesQuickly(level: string): boolean {
     const { decider } = this
     decider?.decide(level, 'linear')
@@ -171,32 +180,33 @@ class Check {
     this.meter.bytes = held
   }
 
-  private decideAsked(search: Search): void {
-    const { asked } = this
-    const isReplayed = listImpliedLevels(asked).has('snapshot-isolation')
-    if (search.knowsVersions || !isReplayed || !this.provesQuickly(asked)) {
+  private decideRequested(search: Search): void {
+    const { requested } = this
+    const isReplayed = listImpliedLevels(requested).has('snapshot-isolation')
+    if (search.knowsVersions || !isReplayed || !this.provesQuickly(requested)) {
       if (this.scans.length === 0) this.findCycles(search)
       this.addSearched(CYCLE_LEVELS)
       this.lacksVersions = search.knowsVersions && this.blindSpot !== undefined
     }
-    this.hasJudgedReads = true
-    if (weakLevels.has(asked)) this.searchWeak()
-    this.decide(asked)
+    this.hasCheckedReads = true
+    if (weakLevels.has(requested)) this.searchWeak()
+    this.decide(requested)
   }
 
   private decideOthers(): void {
-    // // For registers, start without session or real-time order: that search also decides the variants that have one.
+    // For registers, decide the plain levels (e.g. serializable) first. That search also decides their strong-session and
+    // strict variants.
     const first = [...levels].filter(
       ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
     )
     for (const [name, { given }] of [...first, ...levels])
       if (given !== REAL_TIME || this.transactions.history.hasRealTime) this.decide(name)
-    if (!weakLevels.has(this.asked)) this.searchWeak()
+    if (!weakLevels.has(this.requested)) this.searchWeak()
   }
 
   private searchWeak(): void {
     if (this.decider?.proven.has('causal')) return
-    this.addSearched(findWeak(this.transactions, this.type, this.asked, this.weak, this.meter))
+    this.addSearched(findWeak(this.transactions, this.type, this.requested, this.weak, this.meter))
   }
 
   private addSearched(names: readonly string[]): void {
@@ -206,12 +216,13 @@ class Check {
   }
 
   private decide(name: string): void {
-    const { decider, asked } = this
-    const broken = findViolatedLevels(this.types())
-    if (decider === undefined || this.searched.has(name) || broken.has(name)) return
+    const { decider, requested } = this
+    const violated = findViolatedLevels(this.types())
+    if (decider === undefined || this.searched.has(name) || violated.has(name)) return
     const before = decider.steps
-    decider.decide(name, name === asked ? Number.POSITIVE_INFINITY : this.spareSteps)
-    if (name !== asked) this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
+    decider.decide(name, name === requested ? Number.POSITIVE_INFINITY : this.spareSteps)
+    if (name !== requested)
+      this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
   }
 
   private types(): readonly string[] {
@@ -220,38 +231,38 @@ class Check {
 
   private isProven(name: string): boolean {
     return (
-      this.hasJudgedReads && (this.searched.has(name) || this.decider?.proven.has(name) === true)
+      this.hasCheckedReads && (this.searched.has(name) || this.decider?.proven.has(name) === true)
     )
   }
 
   private conclude(): Verdict {
-    const { transactions, asked } = this
+    const { transactions, requested } = this
     const tallies = [this.cycles, this.weak, this.orders]
     const found = new Map(tallies.toReversed().flatMap((tally) => [...tally.found]))
     const { not, alsoNot, strongest, undecided } = classifyLevels(found.keys(), (name) =>
       this.isProven(name),
     )
-    const words = (names: readonly string[]): string => names.join(', ') || 'none'
+    const formatLevels = (names: readonly string[]): string => names.join(', ') || 'none'
     const stats = {
       transactions: transactions.size,
       ...Object.fromEntries(found),
-      not: words(not),
-      alsoNot: words(alsoNot),
-      strongest: words(strongest),
-      ...(undecided.length === 0 ? {} : { undecided: words(undecided) }),
+      not: formatLevels(not),
+      alsoNot: formatLevels(alsoNot),
+      strongest: formatLevels(strongest),
+      ...(undecided.length === 0 ? {} : { undecided: formatLevels(undecided) }),
     }
-    const against = tallies
-      .map(({ anomalies }) => anomalies.filter(({ type }) => isForbiddenAtLevel(asked, type)))
+    const violations = tallies
+      .map(({ anomalies }) => anomalies.filter(({ type }) => isForbiddenAtLevel(requested, type)))
       .find((anomalies) => anomalies.length > 0)
-    const doubt =
-      this.isProven(asked) && !this.lacksVersions ? undefined : this.describeDoubt(asked)
+    const unknownReason =
+      this.isProven(requested) && !this.lacksVersions ? undefined : this.describeDoubt(requested)
     const vacuous = this.scans.length === 0 ? vacuousReason(transactions) : undefined
-    return makeVerdict(against ?? [], [doubt], stats, vacuous)
+    return makeVerdict(violations ?? [], [unknownReason], stats, vacuous)
   }
 
   private describeDoubt(level: string): UnknownReason {
-    const { ended, blindSpot, decider } = this
-    if (ended !== undefined) return ended
+    const { limitMessage, blindSpot, decider } = this
+    if (limitMessage !== undefined) return limitMessage
     if (unsearchedLevels.has(level))
       return `${unsearchedLevels.get(level)}, which breaks ${level}, is not searched for, and every stronger level is broken`
     if (this.cycles.of('internal') > 0 && levels.has(level))

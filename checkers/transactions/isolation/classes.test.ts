@@ -23,13 +23,12 @@ const edges = fc
     }),
     { maxLength: 12, selector: ({ from, to, relation }) => `${from} ${to} ${relation}` },
   )
-  // // Process and real-time edges always point forwards.
+  // Process and real-time edges always point forwards.
   .map((all) =>
     all.filter(({ from, to, relation }) => (relation >= PROCESS ? from < to : from !== to)),
   )
 
-/** All simple cycles. */
-const cyclesOf = (all: readonly Edge[]): readonly (readonly Edge[])[] => {
+const listSimpleCycles = (all: readonly Edge[]): readonly (readonly Edge[])[] => {
   const found: (readonly Edge[])[] = []
   const follow = (path: readonly Edge[]): void => {
     const { to } = path.at(-1)!
@@ -45,7 +44,7 @@ const cyclesOf = (all: readonly Edge[]): readonly (readonly Edge[])[] => {
   return found
 }
 
-const classOf = (cycle: readonly Edge[]): string => {
+const classifyCycle = (cycle: readonly Edge[]): string => {
   const relations = cycle.map(({ relation }) => relation)
   const has = (relation: number): boolean => relations.includes(relation)
   const suffix = has(REALTIME) ? '-realtime' : has(PROCESS) ? '-process' : ''
@@ -57,10 +56,10 @@ const classOf = (cycle: readonly Edge[]): string => {
 
 const orders = ['', '-process', '-realtime']
 /**
- * The classes that suppress each class if they use the same extra orders or fewer. A class also suppresses its own variants
- * with more orders.
+ * For each cycle class: the worse classes that suppress it. For example, G1c is not reported if there is a G0. A class is
+ * also suppressed by its own variant with fewer orders: G0 suppresses G0-realtime.
  */
-const implying: Readonly<Record<string, readonly string[]>> = {
+const suppressedBy: Readonly<Record<string, readonly string[]>> = {
   G0: [],
   G1c: ['G0'],
   'G-single-item': [],
@@ -68,38 +67,40 @@ const implying: Readonly<Record<string, readonly string[]>> = {
   'G2-item': ['G-single-item', 'G-nonadjacent-item'],
 }
 
-/** The shortest length of each class that no other one implies. */
-const expected = (all: readonly Edge[]): ReadonlyMap<string, number> => {
+/** Maps each cycle class that should be reported to the length of its shortest cycle. */
+const expectedClasses = (all: readonly Edge[]): ReadonlyMap<string, number> => {
   const lengths = new Map<string, number>()
-  for (const cycle of cyclesOf(all)) {
-    const type = classOf(cycle)
+  for (const cycle of listSimpleCycles(all)) {
+    const type = classifyCycle(cycle)
     lengths.set(type, Math.min(cycle.length, lengths.get(type) ?? NODES))
   }
   const kept = [...lengths].filter(([type]) => {
     const order = orders.findLastIndex((suffix) => type.endsWith(suffix))
     const base = type.slice(0, type.length - orders[order]!.length)
     const fewer = orders.slice(0, order).map((suffix) => base + suffix)
-    const others = implying[base]!.flatMap((one) => orders.slice(0, order + 1).map((o) => one + o))
+    const others = suppressedBy[base]!.flatMap((one) =>
+      orders.slice(0, order + 1).map((o) => one + o),
+    )
     return ![...fewer, ...others].some((one) => lengths.has(one))
   })
   return new Map(kept)
 }
 
-test('finds every cycle class that is not suppressed, each with its shortest cycle', () => {
+test('the cycle classes of a random graph and their shortest cycles match brute force', () => {
   fc.assert(
     fc.property(edges, (all) => {
       const list = new EdgeList(NODES)
       for (const { from, to, relation } of all) list.add(from, to, relation)
       const graph = buildDigraph(list)
-      for (const { nodes: own, graph: component } of findCyclicComponents(graph)) {
-        const inside = all.filter(({ from, to }) => own.includes(from) && own.includes(to))
+      for (const { nodes: members, graph: component } of findCyclicComponents(graph)) {
+        const inside = all.filter(({ from, to }) => members.includes(from) && members.includes(to))
         const found = classesOf(component(), () => true)
-        const wanted = expected(inside)
+        const wanted = expectedClasses(inside)
         for (const { type, steps } of found) {
           expect(steps.map(({ to }) => to)).toEqual(
             [...steps.slice(1), steps[0]!].map(({ from }) => from),
           )
-          expect(classOf(steps)).toBe(type)
+          expect(classifyCycle(steps)).toBe(type)
           expect(steps).toHaveLength(wanted.get(type)!)
         }
         expect(found.map(({ type }) => type).sort()).toEqual([...wanted.keys()].sort())

@@ -27,7 +27,7 @@ export interface Cycle {
   readonly steps: readonly Step[]
 }
 
-/** The extra orders that a class may use, and the suffix that each adds to its name. */
+/** A cycle may use dependency edges only, process edges too, or real-time edges too. Each case adds a suffix to the class name. */
 const orders = [
   { suffix: '', order: 0, newest: 0 },
   { suffix: '-process', order: PROCESS, newest: PROCESS },
@@ -35,24 +35,24 @@ const orders = [
 ]
 
 /** How many edges to visit in search of a shorter cycle once a cycle is known. */
-const BUDGET = 400_000
+const MAX_EDGE_VISITS = 400_000
 
 /**
  * The cycle classes of a component, worst first. O(nodes + edges), plus the searches for cycles.
  * @param wanted whether to find an example of a class
  */
 export const classesOf = (graph: Digraph, wanted: (type: string) => boolean): readonly Cycle[] =>
-  new Classes(graph, wanted).all()
+  new CycleClassifier(graph, wanted).findAll()
 
-class Classes {
+class CycleClassifier {
   private readonly cycles: Cycle[] = []
   private readonly paths: Paths
-  /** The classes found so far, with the current extra orders or fewer. */
-  private writes = false
-  private dependencies = false
-  private single = false
-  private nonadjacent = false
-  private adjacent = false
+  /** Which classes (G0, G1c, G-single, G-nonadjacent, G2) have been found so far. */
+  private hasG0 = false
+  private hasG1c = false
+  private hasGSingle = false
+  private hasGNonadjacent = false
+  private hasG2 = false
 
   constructor(
     private readonly graph: Digraph,
@@ -61,58 +61,71 @@ class Classes {
     this.paths = new Paths(graph)
   }
 
-  all(): readonly Cycle[] {
+  findAll(): readonly Cycle[] {
     const kinds = this.graph.relation.reduce((all, one) => all | one, 0)
     for (const { suffix, order, newest } of orders) {
       if ((kinds & newest) !== newest) continue
-      this.ofDependencies(suffix, order)
-      if (!this.single) this.ofAntiDependencies(suffix, order)
+      this.findDependencyCycles(suffix, order)
+      if (!this.hasGSingle) this.findAntiDependencyCycles(suffix, order)
     }
     return this.cycles
   }
 
-  private ofDependencies(suffix: string, order: number): void {
-    if (this.writes) return
+  private findDependencyCycles(suffix: string, order: number): void {
+    if (this.hasG0) return
     const writes = findComponents(this.graph, WW | order | PASS)
     if (isCyclic(writes)) {
-      this.writes = true
-      this.show(`G0${suffix}`, this.within(writes, WW), WW | order)
+      this.hasG0 = true
+      this.addCycle(`G0${suffix}`, this.edgesWithinComponents(writes, WW), WW | order)
       return
     }
-    if (this.dependencies) return
-    const reads = this.within(findComponents(this.graph, WW | WR | order | PASS), WR)
+    if (this.hasG1c) return
+    const reads = this.edgesWithinComponents(findComponents(this.graph, WW | WR | order | PASS), WR)
     if (reads.length === 0) return
-    this.dependencies = true
-    this.show(`G1c${suffix}`, reads, WW | WR | order)
+    this.hasG1c = true
+    this.addCycle(`G1c${suffix}`, reads, WW | WR | order)
   }
 
-  private ofAntiDependencies(suffix: string, order: number): void {
+  private findAntiDependencyCycles(suffix: string, order: number): void {
     const relations = WW | WR | RW | order
-    const every = this.within(findComponents(this.graph, relations | PASS), RW)
+    const every = this.edgesWithinComponents(findComponents(this.graph, relations | PASS), RW)
     if (every.length === 0) return
-    const apart = this.apart(relations)
-    if (apart.length > 0) {
-      const along = findComponents(this.graph, WW | WR | order | PASS)
-      const pairs = apart.map((edge) => [this.beginning(edge), this.graph.to[edge]!] as const)
-      const closing = findClosingEdges(this.graph, along, WW | WR | order | PASS, pairs, BUDGET)
+    const nonadjacentEdges = this.findNonadjacentEdges(relations)
+    if (nonadjacentEdges.length > 0) {
+      const dependencyComponents = findComponents(this.graph, WW | WR | order | PASS)
+      const pairs = nonadjacentEdges.map(
+        (edge) => [this.sourceNode(edge), this.graph.to[edge]!] as const,
+      )
+      const closing = findClosingEdges(
+        this.graph,
+        dependencyComponents,
+        WW | WR | order | PASS,
+        pairs,
+        MAX_EDGE_VISITS,
+      )
       if (closing.length > 0) {
-        this.single = true
-        const edges = closing.map((place) => apart[place]!)
-        this.show(`G-single-item${suffix}`, edges, relations, { single: true })
+        this.hasGSingle = true
+        const edges = closing.map((index) => nonadjacentEdges[index]!)
+        this.addCycle(`G-single-item${suffix}`, edges, relations, { single: true })
         return
       }
-      if (!this.nonadjacent && this.simple(apart, relations, along)) {
-        this.nonadjacent = true
-        this.show(`G-nonadjacent-item${suffix}`, apart, relations, { adjacent: false })
+      if (
+        !this.hasGNonadjacent &&
+        this.hasSimpleCycle(nonadjacentEdges, relations, dependencyComponents)
+      ) {
+        this.hasGNonadjacent = true
+        this.addCycle(`G-nonadjacent-item${suffix}`, nonadjacentEdges, relations, {
+          adjacent: false,
+        })
       }
     }
-    if (this.adjacent || this.nonadjacent) return
-    this.adjacent = true
-    this.show(`G2-item${suffix}`, every, relations)
+    if (this.hasG2 || this.hasGNonadjacent) return
+    this.hasG2 = true
+    this.addCycle(`G2-item${suffix}`, every, relations)
   }
 
   /** The edges of a relation whose two ends are in the same component. */
-  private within({ of }: Components, relation: number): readonly number[] {
+  private edgesWithinComponents({ of }: Components, relation: number): readonly number[] {
     const { size, offset, to, relation: relations } = this.graph
     const found: number[] = []
     for (let node = 0; node < size; node++)
@@ -122,10 +135,10 @@ class Classes {
   }
 
   /**
-   * The rw edges on closed walks without adjacent rw edges. Each node is split in two: an rw edge leads to the second copy,
-   * which has no outgoing rw edges.
+   * Finds the rw edges that lie on a closed walk with no two rw edges in a row. To forbid two in a row, each node is split
+   * into two copies: rw edges lead to the second copy, which has no outgoing rw edges.
    */
-  private apart(relations: number): readonly number[] {
+  private findNonadjacentEdges(relations: number): readonly number[] {
     const { size, offset, to, relation } = this.graph
     const edges = new EdgeList(size * 2)
     for (let node = 0; node < size; node++)
@@ -148,42 +161,46 @@ class Classes {
   }
 
   /**
-   * Whether such a closed walk is a simple cycle. One always is if the graph has no cycle without rw edges; otherwise the
-   * walk may pass through that cycle, which is a worse anomaly.
+   * Whether one of the rw edges lies on a simple G-nonadjacent cycle, not just on a closed walk. The two can differ only if
+   * the graph also has a cycle without rw edges (G0 or G1c), which the walk may pass through.
    */
-  private simple(edges: readonly number[], relations: number, along: Components): boolean {
-    if (!isCyclic(along)) return true
-    const steps = this.shortest(edges, { relations: relations | PASS, adjacent: false })
+  private hasSimpleCycle(
+    edges: readonly number[],
+    relations: number,
+    dependencyComponents: Components,
+  ): boolean {
+    if (!isCyclic(dependencyComponents)) return true
+    const steps = this.findShortestCycle(edges, { relations: relations | PASS, adjacent: false })
     return steps !== undefined && isSimple(steps)
   }
 
-  private show(
+  private addCycle(
     type: string,
     edges: readonly number[],
     relations: number,
     rules: Partial<Rules> = {},
   ): void {
     const all = { relations: relations | PASS, adjacent: true, ...rules }
-    const steps = this.wanted(type) ? this.shortest(edges, all)! : []
+    const steps = this.wanted(type) ? this.findShortestCycle(edges, all)! : []
     this.cycles.push({ type, steps })
   }
 
   /** The shortest cycle through any of the edges that can be found within the budget. */
-  private shortest(edges: readonly number[], rules: Rules): readonly Step[] | undefined {
+  private findShortestCycle(edges: readonly number[], rules: Rules): readonly Step[] | undefined {
     const { paths } = this
-    const least = rules.adjacent ? 2 : 4
-    const until = paths.looks + BUDGET
+    const minLength = rules.adjacent ? 2 : 4
+    const until = paths.visits + MAX_EDGE_VISITS
     let best: readonly Step[] | undefined
     for (const edge of edges) {
       const below = best?.length ?? Number.POSITIVE_INFINITY
-      best = paths.cycle(this.beginning(edge), edge, rules, below) ?? best
-      if (best !== undefined && (best.length === least || paths.looks > until)) break
+      best = paths.cycle(this.sourceNode(edge), edge, rules, below) ?? best
+      if (best !== undefined && (best.length === minLength || paths.visits > until)) break
     }
     return best
   }
 
   /** The source node of an edge. */
-  private beginning(edge: number): number {
+  private sourceNode(edge: number): number {
     const { offset, size } = this.graph
     return binarySearch(0, size, (node) => offset[node + 1]! > edge)
   }

@@ -8,43 +8,43 @@
 import type { Components } from '../../shared/components.ts'
 import type { Digraph } from '../../shared/graph.ts'
 
-const AT_ONCE = 32
+const BATCH_SIZE = 32
 
 /**
  * The indexes in `edges` of the edges that close a cycle. If the budget runs out, it returns only some of them.
  * @param along the strongly connected components of the graph restricted to `relations`
- * @param most how many edges to visit once a closing edge is known
+ * @param maxVisits how many more edges to visit once a closing edge is known
  */
 export const findClosingEdges = (
   graph: Digraph,
   along: Components,
   relations: number,
   edges: readonly (readonly [from: number, to: number])[],
-  most: number,
+  maxVisits: number,
 ): readonly number[] => {
   const { of } = along
   const closing: number[] = []
   const open: number[] = []
-  edges.forEach(([from, to], place) => {
-    if (of[from] === of[to]) closing.push(place)
-    else if (of[to]! > of[from]!) open.push(place)
+  edges.forEach(([from, to], index) => {
+    if (of[from] === of[to]) closing.push(index)
+    else if (of[to]! > of[from]!) open.push(index)
   })
-  const span = (place: number): number => of[edges[place]![1]]! - of[edges[place]![0]]!
+  const span = (index: number): number => of[edges[index]![1]]! - of[edges[index]![0]]!
   open.sort((a, b) => span(a) - span(b))
   const marks = new Int32Array(along.count)
-  let looks = 0
-  for (let at = 0; at < open.length; at += AT_ONCE) {
-    if (closing.length > 0 && looks > most) return closing
-    const batch = open.slice(at, at + AT_ONCE)
-    looks += spread(
+  let visits = 0
+  for (let at = 0; at < open.length; at += BATCH_SIZE) {
+    if (closing.length > 0 && visits > maxVisits) return closing
+    const batch = open.slice(at, at + BATCH_SIZE)
+    visits += propagateBits(
       graph,
       along,
       relations,
-      batch.map((place) => edges[place]!),
+      batch.map((index) => edges[index]!),
       marks,
     )
-    batch.forEach((place, bit) => {
-      if ((marks[of[edges[place]![0]]!]! & (1 << bit)) !== 0) closing.push(place)
+    batch.forEach((index, bit) => {
+      if ((marks[of[edges[index]![0]]!]! & (1 << bit)) !== 0) closing.push(index)
     })
     marks.fill(0)
   }
@@ -52,7 +52,7 @@ export const findClosingEdges = (
 }
 
 /** Sets bit i on the components reachable from the target of edge i. @returns the number of edges visited */
-const spread = (
+const propagateBits = (
   { offset, to, relation }: Digraph,
   { of, nodes, start }: Components,
   relations: number,
@@ -66,17 +66,17 @@ const spread = (
     highest = Math.max(highest, of[end]!)
     lowest = Math.min(lowest, of[from]!)
   })
-  let looks = 0
+  let visits = 0
   for (let component = highest; component > lowest; component--) {
     const mark = marks[component]!
     if (mark === 0) continue
     for (let at = start[component]!; at < start[component + 1]!; at++) {
       const node = nodes[at]!
       const end = offset[node + 1]!
-      looks += end - offset[node]!
+      visits += end - offset[node]!
       for (let edge = offset[node]!; edge < end; edge++)
         if ((relation[edge]! & relations) !== 0) marks[of[to[edge]!]!]! |= mark
     }
   }
-  return looks
+  return visits
 }

@@ -23,7 +23,7 @@ const txn = (type: EventInput['type'], process: number, value: unknown): EventIn
 const columnsOf = (type: DataType, ...events: EventInput[]) =>
   transactionsOf(History.from(events), type)
 
-describe('columns', () => {
+describe('the columns of a history', () => {
   const columns = columnsOf(
     'list-append',
     txn('invoke', 0, [
@@ -54,7 +54,7 @@ describe('columns', () => {
     expect(indexOf(columns, 2)).toBe(3)
   })
 
-  test('hold the micro-operations of the completion', () => {
+  test('hold the micro-operations of a committed transaction, with the values that it read', () => {
     const [at, next] = [columns.first[0]!, columns.first[0]! + 1]
     expect([columns.kind[at], columns.value[at], columns.length[at]]).toEqual([APPEND, 1, SCALAR])
     expect(keyOf(columns, columns.key[at]!)).toBe('x')
@@ -64,13 +64,13 @@ describe('columns', () => {
     expect(valueFor(columns, columns.value[columns.first[1]!]!)).toBe('two')
   })
 
-  test('keep reads of one key as prefixes of one list', () => {
+  test('store the reads [7] and [7, 8] as two prefixes of one list', () => {
     const [long, short] = [columns.first[0]! + 1, columns.first[2]!]
     expect(columns.value[short]).toBe(columns.value[long])
     expect(columns.length[short]).toBe(1)
   })
 
-  test('let Writers find the write of each value', () => {
+  test('can be indexed to find the write of each value', () => {
     const writers = new Writers(columns)
     const [x, two] = [columns.key[columns.first[0]!]!, columns.value[columns.first[1]!]!]
     expect(writers.of(x, 1)).toBe(columns.first[0])
@@ -119,7 +119,7 @@ describe('an operation that is not a transaction of the data type is rejected wi
       'value [["append","y",1]]: expected that of its invocation, [["append","x",1]]',
     ],
   ]
-  test.each(refused)('%s %#', (type, events, message) => {
+  test.each(refused)('%s rejects malformed transaction %#', (type, events, message) => {
     expect(() => columnsOf(type, ...events)).toThrow(message)
   })
 })

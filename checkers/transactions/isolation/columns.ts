@@ -1,7 +1,9 @@
 /**
- * The transactions of a history as columns: one row per transaction, in invocation order, and one per micro-operation. Each
- * transaction owns a range of micro-operations. They come from its completion if it is ok, and otherwise from its
- * invocation, where reads have no values.
+ * Stores the transactions of a history in typed arrays, for speed. Some arrays have one entry per transaction, in invocation
+ * order; the others have one entry per micro-operation (a read, write or append).
+ *
+ * A committed transaction's micro-operations come from its completion event. For any other outcome they come from the
+ * invocation, so the reads have no values.
  */
 
 import { NULL_CODE } from '../../core/history/elements.ts'
@@ -53,11 +55,14 @@ export interface Transactions {
 
   /** READ, APPEND or WRITE. */
   readonly kind: Uint8Array
-  /** A number below `keys`. */
+  /** The key of each micro-operation, as a number from 0 to `keys` - 1. */
   readonly key: Int32Array
-  /** The code of the value written or read (NULL_CODE for null). For a list read, its spine: see `core/history/lists.ts`. */
+  /**
+   * The value that each micro-operation wrote or read, as an integer code (NULL_CODE for null). For a list read, it is the
+   * number of a stored list that starts with the elements read: see `core/history/lists.ts`.
+   */
   readonly value: Int32Array
-  /** The length of a list, or SCALAR. */
+  /** The length of the list that a micro-operation read, or SCALAR if its value is not a list. */
   readonly length: Int32Array
   /** The transaction of each micro-operation, or NONE. */
   readonly owner: Int32Array
@@ -65,22 +70,23 @@ export interface Transactions {
   readonly keys: number
   /** Maps the numbers back to key names, values and list elements. */
   readonly names: MicroOperations
-  /** The initial state of each key: as the user gave it, and encoded. */
+  /** The initial value of each key as the user gave it. The next field holds the same values as integer codes. */
   readonly initials: Initials
-  readonly beginning: EncodedInitials
+  readonly encodedInitials: EncodedInitials
 }
 
 /**
- * The transactions of a history. O(micro-operations)
+ * Converts a history to columns of transactions. O(micro-operations)
  * @param deletes whether a transaction may write null or the initial value to a register
- * @throws NotInModel for an operation that is no transaction of the data type
+ * @throws NotInModel if an operation is not a transaction of the data type
  */
 export const transactionsOf = (
   history: History,
   type: DataType,
   initials: Initials = {},
   { deletes = false } = {},
-): Transactions => new Reading(history, type, initials, deletes && type === 'rw-register').read()
+): Transactions =>
+  new TransactionParser(history, type, initials, deletes && type === 'rw-register').read()
 
 /** The name of a key in the original history. */
 export const keyOf = ({ names }: Transactions, key: number): Key => names.keys[key]!
@@ -90,16 +96,17 @@ export const valueFor = ({ names }: Transactions, code: number): unknown =>
   names.elements.value(code)
 
 /** The initial elements of a list. */
-export const initialElements = ({ beginning }: Transactions, key: number): Int32Array =>
-  (beginning.elements.size === 0 ? undefined : beginning.elements.get(key)) ?? NOTHING
+export const initialElements = ({ encodedInitials }: Transactions, key: number): Int32Array =>
+  (encodedInitials.elements.size === 0 ? undefined : encodedInitials.elements.get(key)) ??
+  NO_ELEMENTS
 
-const NOTHING = new Int32Array(0)
+const NO_ELEMENTS = new Int32Array(0)
 
 /** The element codes of a list read. A read of nil counts as the empty list. */
 export const readCodes = ({ length, value, names }: Transactions, read: number): Int32Array =>
-  length[read] === SCALAR ? NOTHING : names.lists.codes(value[read]!, length[read]!)
+  length[read] === SCALAR ? NO_ELEMENTS : names.lists.codes(value[read]!, length[read]!)
 
-/** The micro-operations of a kind in a transaction. */
+/** The micro-operations of transaction `one` that have the wanted kind (READ, APPEND or WRITE). */
 export const ofKind = (
   { first, end, kind }: Transactions,
   one: number,
@@ -116,13 +123,13 @@ export const indexOf = ({ history, invoked }: Transactions, transaction: number)
 /** The memory that the columns use in addition to the history's. */
 export const bytesOf = ({ size, owner }: Transactions): number => size * 21 + owner.length * 5
 
-class Reading {
+class TransactionParser {
   private readonly names: MicroOperations
   private readonly kind: Uint8Array
   private readonly owner: Int32Array
   private readonly written: number
-  private readonly beginning: EncodedInitials
-  /** As in `MicroOperations`, except that a list used as a single value has a scalar code. */
+  private readonly encodedInitials: EncodedInitials
+  /** The columns of the same names in `MicroOperations`. They are copied if `encodeListsAsScalars` has to change them. */
   private value: Int32Array
   private length: Int32Array
 
@@ -135,18 +142,18 @@ class Reading {
     const { f, used, fs } = history.columns.value.transactions
     this.names = history.columns.value.transactions
     this.written = type === 'list-append' ? APPEND : WRITE
-    this.beginning = encodeInitials(this.names, type, initials)
+    this.encodedInitials = encodeInitials(this.names, type, initials)
     const kindOf = Uint8Array.from(fs, (name) => getOwnValue(kinds, name) ?? OTHER)
     this.kind = new Uint8Array(used)
     for (let at = 0; at < used; at++) this.kind[at] = kindOf[f[at]!]!
     this.owner = new Int32Array(used).fill(NONE)
     this.value = this.names.value
     this.length = this.names.length
-    this.codeWholeLists(type)
+    this.encodeListsAsScalars(type)
   }
 
   /** Assigns a scalar code to each list that is used as a single value: an appended element or a register's value. */
-  private codeWholeLists(type: DataType): void {
+  private encodeListsAsScalars(type: DataType): void {
     const { used, lists, elements, value, length } = this.names
     for (let at = 0; at < used; at++) {
       if (length[at] === SCALAR || (type === 'list-append' && this.kind[at] === READ)) continue
@@ -181,37 +188,37 @@ class Reading {
       columns.completed[transaction] = completion
       columns.process[transaction] = process[at]!
       columns.outcome[transaction] = outcome
-      this.place(columns, transaction, at, outcome === OK ? completion : at)
+      this.addTransaction(columns, transaction, at, outcome === OK ? completion : at)
       transaction++
     }
     const { key, keys } = names
-    const { initials, beginning } = this
-    const own = { kind, key, value, length, owner, keys: keys.length, names }
-    return { history, size, ...columns, ...own, initials, beginning }
+    const { initials, encodedInitials } = this
+    const microColumns = { kind, key, value, length, owner, keys: keys.length, names }
+    return { history, size, ...columns, ...microColumns, initials, encodedInitials }
   }
 
-  private place(
+  private addTransaction(
     columns: { readonly first: Int32Array; readonly end: Int32Array },
     transaction: number,
     invoked: number,
-    told: number,
+    valueEvent: number,
   ): void {
     const { f, key, value } = this.history.columns
-    // // A list of micro-operations is a transaction, whatever the operation's `f` is.
-    if (this.history.fs[f[invoked]!] !== 'txn' && value.kind[told] !== TRANSACTION)
+    // A list of micro-operations is a transaction, whatever the operation's `f` is.
+    if (this.history.fs[f[invoked]!] !== 'txn' && value.kind[valueEvent] !== TRANSACTION)
       throw unexpectedOperationError(this.history, invoked, '"txn"')
     if (key[invoked] !== NONE)
       throw this.error(invoked, 'it has a key: expected keys in the micro-operations alone')
-    const number = this.transaction(told)
+    const number = this.transaction(valueEvent)
     const first = number === NONE ? 0 : this.names.first(number)
     const end = number === NONE ? 0 : this.names.end(number)
     columns.first[transaction] = first
     columns.end[transaction] = end
     for (let at = first; at < end; at++) {
       this.owner[at] = transaction
-      this.check(at, told, told !== invoked)
+      this.checkMicroOperation(at, valueEvent, valueEvent !== invoked)
     }
-    if (told !== invoked) this.compare(invoked, told, first, end)
+    if (valueEvent !== invoked) this.checkMatchesInvocation(invoked, valueEvent, first, end)
   }
 
   /** The transaction's number in the value column, or NONE if it has no micro-operations. */
@@ -222,36 +229,36 @@ class Reading {
     if (Array.isArray(found) && found.length === 0) return NONE
     throw this.error(
       position,
-      `value ${brief(found)}: expected micro-operations [f, key, value], a key being a text or a number`,
+      `value ${formatTruncated(found)}: expected micro-operations [f, key, value], a key being a text or a number`,
     )
   }
 
-  /** @param done whether the transaction is ok, so that its reads have values */
-  private check(at: number, position: number, done: boolean): void {
+  /** @param isCommitted whether the transaction is ok, so that its reads have values */
+  private checkMicroOperation(at: number, position: number, isCommitted: boolean): void {
     const kind = this.kind[at]!
     const { length, value, deletes } = this
     const lists = this.written === APPEND
-    const fine =
+    const isWellFormed =
       kind === READ
-        ? !done ||
+        ? !isCommitted ||
           (lists ? length[at] !== SCALAR || value[at] === NULL_CODE : length[at] === SCALAR)
         : kind === this.written && length[at] === SCALAR && (deletes || value[at] !== NULL_CODE)
-    if (fine && (kind === READ || deletes || !this.began(at))) return
-    if (fine)
+    if (isWellFormed && (kind === READ || deletes || !this.repeatsInitialValue(at))) return
+    if (isWellFormed)
       throw this.error(
         position,
-        `micro-operation ${brief(this.names.microOperation(at))}: expected another value than the key began with`,
+        `micro-operation ${formatTruncated(this.names.microOperation(at))}: expected another value than the key began with`,
       )
     const expected = lists
       ? '["append", key, value] or ["r", key, list or null]'
       : '["w", key, value] or ["r", key, value or null]'
-    const found = brief(this.names.microOperation(at))
+    const found = formatTruncated(this.names.microOperation(at))
     throw this.error(position, `micro-operation ${found}: expected ${expected}`)
   }
 
   /** Whether a write repeats the key's initial value or one of its initial elements, which makes reads ambiguous. */
-  private began(at: number): boolean {
-    const { initial, elements } = this.beginning
+  private repeatsInitialValue(at: number): boolean {
+    const { initial, elements } = this.encodedInitials
     const { value } = this
     const { key } = this.names
     return this.written === WRITE
@@ -260,15 +267,20 @@ class Reading {
   }
 
   /** Checks that the completion has the same micro-operations as the invocation, apart from the values read. */
-  private compare(invoked: number, completed: number, first: number, end: number): void {
+  private checkMatchesInvocation(
+    invoked: number,
+    completed: number,
+    first: number,
+    end: number,
+  ): void {
     const { value } = this.history.columns
     if (value.kind[invoked] !== TRANSACTION) return
     const { value: code } = this
     const { key } = this.names
-    const asked = this.names.first(value.code[invoked]!)
+    const invokedFirst = this.names.first(value.code[invoked]!)
     let same = end - first === this.names.count(value.code[invoked]!)
     for (let at = first; same && at < end; at++) {
-      const other = asked + at - first
+      const other = invokedFirst + at - first
       same =
         this.kind[at] === this.kind[other] &&
         key[at] === key[other] &&
@@ -277,7 +289,7 @@ class Reading {
     if (!same)
       throw this.error(
         completed,
-        `value ${brief(value.at(completed))}: expected that of its invocation, ${brief(value.at(invoked))}`,
+        `value ${formatTruncated(value.at(completed))}: expected that of its invocation, ${formatTruncated(value.at(invoked))}`,
       )
   }
 
@@ -286,7 +298,7 @@ class Reading {
   }
 }
 
-const brief = (value: unknown): string => {
+const formatTruncated = (value: unknown): string => {
   const text = JSON.stringify(value) ?? 'nothing'
   return text.length <= 60 ? text : `${text.slice(0, 57)}…`
 }

@@ -26,7 +26,7 @@ export interface Reason {
 /** Explains and verifies the dependencies of one data type. Process and real-time edges are common to all types. */
 export interface DependencyExplainer {
   readonly reason: (step: Step) => Reason | undefined
-  /** Whether the transactions alone, with the witnesses, prove the dependency. */
+  /** Whether the dependency can be verified directly from its two transactions and the witness transactions. */
   readonly proves: (step: Step, witnesses: readonly number[]) => boolean
 }
 
@@ -37,7 +37,7 @@ export interface DependencyExplainer {
 export const findCycles = (
   transactions: Transactions,
   edges: EdgeList,
-  theory: DependencyExplainer,
+  explainer: DependencyExplainer,
   tally: Tally,
   meter: Meter,
 ): void => {
@@ -45,7 +45,8 @@ export const findCycles = (
   meter.hold(edges.bytes + transactions.history.length * 4)
   const graph = buildDigraph(edges)
   meter.hold(countDigraphBytes(graph) + graph.size * 32)
-  // // Real-time order implies process order, so process edges are needed only to classify cycles.
+  // Real-time order includes process order, so process edges cannot add a cycle. They are added below only to classify
+  // cycles.
   if (isAcyclic(graph)) return
   addProcessOrder(transactions, edges)
   const all = findCyclicComponents(buildDigraph(edges)).toSorted(
@@ -58,7 +59,7 @@ export const findCycles = (
         type,
         steps: steps.map((step) => ({ ...step, from: nodes[step.from]!, to: nodes[step.to]! })),
       }
-      tally.add(type, () => describeCycle(transactions, cycle, theory))
+      tally.add(type, () => describeCycle(transactions, cycle, explainer))
     }
   }
 }
@@ -66,39 +67,39 @@ export const findCycles = (
 const describeCycle = (
   transactions: Transactions,
   { type, steps }: Cycle,
-  theory: DependencyExplainer,
+  explainer: DependencyExplainer,
 ): Omit<Anomaly, 'type'> => {
   const reasons = steps.map((step): Reason => {
     const { from, to, relation } = step
-    if (relation === PROCESS || relation === REALTIME) return inOrder(transactions, step)
-    const reason = theory.reason(step)
+    if (relation === PROCESS || relation === REALTIME) return explainOrderEdge(transactions, step)
+    const reason = explainer.reason(step)
     if (reason !== undefined) return reason
     throw new Error(`no reason for relation ${relation} from ${from} to ${to}`)
   })
   const witnesses = reasons.flatMap((reason) => reason.witnesses)
-  verifyCycle(transactions, type, steps, (step) => theory.proves(step, witnesses))
-  const names = new Map(steps.map(({ from }, place) => [from, `T${place + 1}`]))
+  verifyCycle(transactions, type, steps, (step) => explainer.proves(step, witnesses))
+  const names = new Map(steps.map(({ from }, index) => [from, `T${index + 1}`]))
   const name = (one: number): string => names.get(one)!
-  const whys = steps.map(({ from, to }, place) => reasons[place]!.why(name(from), name(to)))
+  const whys = steps.map(({ from, to }, index) => reasons[index]!.why(name(from), name(to)))
   const lines = steps.map(
-    ({ from, to }, place) => `${name(from)} < ${name(to)}, because ${whys[place]}`,
+    ({ from, to }, index) => `${name(from)} < ${name(to)}, because ${whys[index]}`,
   )
-  const called = [...names].map(
+  const legend = [...names].map(
     ([one, short]) => `${short} is operation ${indexOf(transactions, one)}`,
   )
   return {
-    summary: `${elideMiddle(lines, 0).join('; ')}: a contradiction (${elideMiddle(called, 1).join(', ')})`,
+    summary: `${elideMiddle(lines, 0).join('; ')}: a contradiction (${elideMiddle(legend, 1).join(', ')})`,
     ops: indexesOf(transactions, [...names.keys(), ...witnesses]),
-    edges: steps.map(({ from, to, relation }, place) => ({
+    edges: steps.map(({ from, to, relation }, index) => ({
       from: indexOf(transactions, from),
       to: indexOf(transactions, to),
       relation: relationName(relation),
-      why: whys[place]!,
+      why: whys[index]!,
     })),
   }
 }
 
-const inOrder = (
+const explainOrderEdge = (
   { process, history, completed, invoked }: Transactions,
   { from, to, relation }: Step,
 ): Reason => ({

@@ -4,9 +4,9 @@ import { indexOf, keyOf, NULL_CODE, SCALAR, type Transactions, valueFor } from '
 import type { Writers } from './writers.ts'
 
 /** How many trailing elements of a list are shown. */
-const SHOWN = 8
+const MAX_SHOWN_ELEMENTS = 8
 
-/** "operation 12". */
+/** Names a transaction by the index of its invocation, e.g. "operation 12". */
 export const operation = (transactions: Transactions, transaction: number): string =>
   `operation ${indexOf(transactions, transaction)}`
 
@@ -19,26 +19,26 @@ export const formatValue = (transactions: Transactions, code: number): string =>
 
 /** Formats a list of codes, and omits the start of a long list: "[1 2 3]", "[… 7 8]". */
 export const formatList = (transactions: Transactions, codes: ArrayLike<number>): string => {
-  const from = Math.max(0, codes.length - SHOWN)
-  const words = Array.from(codes)
+  const from = Math.max(0, codes.length - MAX_SHOWN_ELEMENTS)
+  const elements = Array.from(codes)
     .slice(from)
     .map((code) => formatValue(transactions, code))
-  return `[${from > 0 ? '… ' : ''}${words.join(' ')}]`
+  return `[${from > 0 ? '… ' : ''}${elements.join(' ')}]`
 }
 
-/** What a micro-operation read. */
+/** Formats the value or list that a read returned. */
 export const formatRead = (transactions: Transactions, read: number): string => {
   const { length, value, names } = transactions
   if (length[read] === SCALAR) return formatValue(transactions, value[read]!)
   return formatList(transactions, names.lists.codes(value[read]!, length[read]!))
 }
 
-/** "operation 4 read x = [1 2]". */
+/** Describes a read, e.g. "operation 4 read x = [1 2]". */
 export const describeRead = (transactions: Transactions, read: number): string =>
   `${operation(transactions, transactions.owner[read]!)} read ` +
   `${formatKey(transactions, transactions.key[read]!)} = ${formatRead(transactions, read)}`
 
-/** The `index` of each transaction, sorted and without duplicates. */
+/** Converts transaction numbers to the history indexes of their invocations, sorted and without duplicates. */
 export const indexesOf = (transactions: Transactions, of: readonly number[]): readonly number[] =>
   [...new Set(of)].sort((a, b) => a - b).map((one) => indexOf(transactions, one))
 
@@ -63,14 +63,14 @@ export const describeDuplicateWrites = (
 }
 
 /** How many of the first and last steps of a long cycle are described. */
-const [FIRST, LAST] = [8, 3]
+const [SHOWN_AT_START, SHOWN_AT_END] = [8, 3]
 
 /**
  * Omits the middle of a long list of steps or names. The anomaly's `edges` still has every step.
  * @param more how many extra items to keep at the start
  */
 export const elideMiddle = (all: readonly string[], more: number): readonly string[] => {
-  const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
+  const [first, last] = [all.slice(0, SHOWN_AT_START + more), all.slice(-SHOWN_AT_END)]
   const between = all.length - first.length - last.length
-  return between <= FIRST ? all : [...first, `… ${between} more …`, ...last]
+  return between <= SHOWN_AT_START ? all : [...first, `… ${between} more …`, ...last]
 }

@@ -4,7 +4,7 @@ import { NULL_CODE } from '../../core/history/elements.ts'
 import type { MicroOperations } from '../../core/history/micro-operations.ts'
 import { NotInModel } from '../../core/model.ts'
 
-/** Which micro-operations a checker reads: lists that are appended to, or registers that are written. */
+/** The workload of a transactional history: appends to lists, or writes to registers. */
 export type DataType = 'list-append' | 'rw-register'
 
 export interface Initials {
@@ -14,15 +14,15 @@ export interface Initials {
   readonly initials?: Readonly<Record<string, unknown>>
 }
 
-/** `Initials`, encoded. */
+/** The initial value of each key, as integer codes. */
 export interface EncodedInitials {
-  /** The code of the value of each register. */
+  /** For each register: the code of its initial value. */
   readonly initial: Int32Array
   /** The initial elements of each list that does not start empty. */
   readonly elements: ReadonlyMap<number, Int32Array>
 }
 
-/** O(keys) @throws NotInModel if an initial value is invalid for the data type */
+/** Converts the user's initial values to integer codes. O(keys) @throws NotInModel if a value is invalid for the data type */
 export const encodeInitials = (
   { keys, elements }: MicroOperations,
   type: DataType,

@@ -12,15 +12,15 @@ import { rwRegister } from '../rw-register.ts'
 
 const TRANSACTIONS = 6000
 /** The goal is to check a million transactions in 0.8 GB, including the loaded history. */
-const BYTES_A_TRANSACTION = 560
+const MAX_BYTES_PER_TRANSACTION = 560
 /** How far actual memory may exceed reported memory, because small allocations are not reported. */
-const UNTOLD = 1 / 3
+const MAX_UNREPORTED_FRACTION = 1 / 3
 
 setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
+const collectGarbage = runInNewContext('gc') as () => void
 
 /** Ten clients take turns. Each transaction reads two keys and writes the next number to a third. Each key gets 100 writes. */
-const serial = (read: (values: readonly number[]) => unknown, write: string): History => {
+const serialHistory = (read: (values: readonly number[]) => unknown, write: string): History => {
   const builder = new HistoryBuilder()
   const state = new Map<number, number[]>()
   for (let one = 0; one < TRANSACTIONS; one++) {
@@ -39,8 +39,8 @@ const serial = (read: (values: readonly number[]) => unknown, write: string): Hi
   return builder.build()
 }
 
-const lists = serial((values) => values, 'append')
-const registers = serial((values) => values.at(-1) ?? null, 'w')
+const lists = serialHistory((values) => values, 'append')
+const registers = serialHistory((values) => values.at(-1) ?? null, 'w')
 
 describe.each<[string, Checker, History]>([
   ['list-append', listAppend('strict-serializable'), lists],
@@ -52,38 +52,41 @@ describe.each<[string, Checker, History]>([
     registers,
   ],
   ['rw-register, causal', rwRegister('causal'), registers],
-])('%s', (_, check, history) => {
+])('the checker for %s', (_, check, history) => {
   test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', () => {
-    const { told, held } = measured(check, history)
-    expect(told / TRANSACTIONS).toBeLessThan(BYTES_A_TRANSACTION)
-    expect(held).toBeLessThan(told * (1 + UNTOLD))
-    expect(check(history, bounded(told)).valid).toBe(true)
-    expect(check(history, bounded(told - 1))).toMatchObject<Partial<Verdict>>({
+    const { reported, used } = measurePeakMemory(check, history)
+    expect(reported / TRANSACTIONS).toBeLessThan(MAX_BYTES_PER_TRANSACTION)
+    expect(used).toBeLessThan(reported * (1 + MAX_UNREPORTED_FRACTION))
+    expect(check(history, memoryLimit(reported)).valid).toBe(true)
+    expect(check(history, memoryLimit(reported - 1))).toMatchObject<Partial<Verdict>>({
       valid: 'unknown',
       reason: 'out of memory',
     })
   })
 })
 
-const bounded = (most: number): Limits => ({
-  exceeded: (bytes) => (bytes > most ? 'out of memory' : undefined),
+const memoryLimit = (maxBytes: number): Limits => ({
+  exceeded: (bytes) => (bytes > maxBytes ? 'out of memory' : undefined),
 })
 
-/** The peak memory that a check reports (`told`), and the peak that it really uses when it polls the limits (`held`). */
-const measured = (
+/**
+ * Runs a check, and returns the peak memory that it reports and the peak that it really uses. Both are sampled whenever the
+ * check polls its limits.
+ */
+const measurePeakMemory = (
   check: Checker,
   history: History,
-): { readonly told: number; readonly held: number } => {
-  collect()
+): { readonly reported: number; readonly used: number } => {
+  collectGarbage()
   const before = process.memoryUsage().arrayBuffers
-  let [told, held] = [0, 0]
+  let [reported, used] = [0, 0]
   check(history, {
     exceeded: (bytes) => {
-      collect()
-      told = Math.max(told, bytes)
-      held = Math.max(held, process.memoryUsage().arrayBuffers - before)
+      collectGarbage()
+      reported = Math.max(reported, bytes)
+      used = Math.max(used, process.memoryUsage().arrayBuffers - before)
       return undefined
     },
   })
-  return { told, held }
+  return { reported, used }
 }

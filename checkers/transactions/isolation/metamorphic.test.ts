@@ -1,4 +1,7 @@
-/** Metamorphic tests: changes to a history that must not change its levels, or may only remove violations. */
+/**
+ * Metamorphic tests. Renaming must not change which levels a history violates, and weakening its order must not add
+ * violations.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
@@ -16,16 +19,16 @@ const checkers = { 'list-append': listAppend, 'rw-register': rwRegister }
 
 type Step = readonly [f: string, key: string, value: unknown]
 
-/** The levels that do not hold, and how often each anomaly was found. */
-const standingOf = (type: DataType, events: readonly EventInput[]) => {
+/** Checks the events, and returns the violated levels and the count of each anomaly. */
+const classifyHistory = (type: DataType, events: readonly EventInput[]) => {
   const { stats = {} } = checkers[type]('strict-serializable')(History.from(events), unlimited)
   const { not, alsoNot, strongest, ...rest } = stats
-  const told = new Set(`${not}, ${alsoNot}`.split(', '))
-  const broken = new Set(isolationLevels.filter((level) => told.has(level)))
+  const reported = new Set(`${not}, ${alsoNot}`.split(', '))
+  const broken = new Set(isolationLevels.filter((level) => reported.has(level)))
   return { broken, rest }
 }
 
-const plain = (history: History): EventInput[] =>
+const toEvents = (history: History): EventInput[] =>
   [...history].map(({ type, process, f, value }) => ({ type, process, f, value }))
 
 const steps = ({ value }: EventInput): readonly Step[] => value as readonly Step[]
@@ -34,7 +37,7 @@ const changes: Readonly<
   Record<string, (events: readonly EventInput[], pick: number) => EventInput[]>
 > = {
   /** Swaps a completion with the following invocation, so that the two transactions overlap and lose their real-time order. */
-  'transactions take longer': (events, pick) => {
+  'more transactions overlap': (events, pick) => {
     const changed = [...events]
     for (let at = 1; at < changed.length; at++) {
       const [one, next] = [changed[at - 1]!, changed[at]!]
@@ -45,23 +48,23 @@ const changes: Readonly<
     }
     return changed
   },
-  'every transaction has a process of its own': (events) => {
-    const own = new Map<unknown, number>()
+  'every transaction gets its own process': (events) => {
+    const newProcess = new Map<unknown, number>()
     let processes = 0
     return events.map((event) => {
-      if (event.type === 'invoke') own.set(event.process, processes++)
-      return { ...event, process: own.get(event.process)! }
+      if (event.type === 'invoke') newProcess.set(event.process, processes++)
+      return { ...event, process: newProcess.get(event.process)! }
     })
   },
 }
 
 describe.each(types)('%s', (type) => {
-  test.each(Object.entries(changes))('%s: every level that held still holds', (_, change) => {
+  test.each(Object.entries(changes))('no new level is violated if %s', (_, change) => {
     fc.assert(
       fc.property(transactionalHistories(type, 7), fc.nat(2 ** 16 - 1), (history, pick) => {
-        const events = plain(history)
-        const before = standingOf(type, events).broken
-        const after = standingOf(type, change(events, pick)).broken
+        const events = toEvents(history)
+        const before = classifyHistory(type, events).broken
+        const after = classifyHistory(type, change(events, pick)).broken
         expect([...after].filter((level) => !before.has(level))).toEqual([])
       }),
       { numRuns },
@@ -71,7 +74,7 @@ describe.each(types)('%s', (type) => {
   test('renaming keys, values and processes does not change the result', () => {
     fc.assert(
       fc.property(transactionalHistories(type, 7), (history) => {
-        const events = plain(history)
+        const events = toEvents(history)
         const renamed = (value: unknown): unknown =>
           typeof value === 'number'
             ? 1000 - value
@@ -84,7 +87,7 @@ describe.each(types)('%s', (type) => {
           process: 50 - (event.process as number),
           value: steps(event).map(([f, key, value]) => [f, keys[key], renamed(value)]),
         }))
-        expect(standingOf(type, others)).toEqual(standingOf(type, events))
+        expect(classifyHistory(type, others)).toEqual(classifyHistory(type, events))
       }),
       { numRuns },
     )
@@ -104,5 +107,5 @@ test('incompatible list reads violate read atomic and do not crash the checker',
   const events = transactions.flatMap((value, nth) =>
     (['invoke', 'ok'] as const).map((type) => ({ type, process: nth >> 2, f: 'txn', value })),
   )
-  expect(standingOf('list-append', events).broken).toContain('read-atomic')
+  expect(classifyHistory('list-append', events).broken).toContain('read-atomic')
 })

@@ -15,7 +15,10 @@ export const restrictTransactions = (
   })
 }
 
-/** Removes transactions until every remaining one is needed. @param isWrong whether a subset still shows the violation */
+/**
+ * Removes transactions until every remaining one is needed for the violation.
+ * @param isWrong whether a subset still shows the violation
+ */
 export const minimizeTransactions = (
   all: Transactions,
   type: DataType,

@@ -1,6 +1,7 @@
 /**
- * Finds the shortest cycle through an edge by breadth-first search. PASS edges, which leave helper nodes, have length 0. To
- * forbid adjacent anti-dependencies, the search state is a node plus whether an rw edge led to it.
+ * Finds the shortest cycle through a given edge, by breadth-first search. Helper nodes are not transactions, so the PASS
+ * edges that leave them count as length 0. To forbid two rw edges in a row, the search also tracks whether it entered a node
+ * by an rw edge.
  */
 import type { Digraph } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
@@ -23,7 +24,7 @@ export interface Rules {
 
 export class Paths {
   /** The number of edges visited so far. */
-  looks = 0
+  visits = 0
   private readonly stamp: Int32Array
   private readonly distance: Int32Array
   private readonly parent: Int32Array
@@ -31,11 +32,11 @@ export class Paths {
   private run = 0
 
   constructor(private readonly graph: Digraph) {
-    const places = graph.size * 2
-    this.stamp = new Int32Array(places)
-    this.distance = new Int32Array(places)
-    this.parent = new Int32Array(places)
-    this.by = new Uint8Array(places)
+    const states = graph.size * 2
+    this.stamp = new Int32Array(states)
+    this.distance = new Int32Array(states)
+    this.parent = new Int32Array(states)
+    this.by = new Uint8Array(states)
   }
 
   /**
@@ -57,27 +58,27 @@ export class Paths {
     for (let length = 1; level.length > 0 && length < below; length++) {
       const following: number[] = []
       for (let at = 0; at < level.length; at++) {
-        const place = level[at]!
-        if (distance[place] !== length) continue
-        const node = place >> 1
-        if (node === from && (place === last || rules.adjacent)) return this.steps(place, last)
-        const after = place & 1
+        const current = level[at]!
+        if (distance[current] !== length) continue
+        const node = current >> 1
+        if (node === from && (current === last || rules.adjacent)) return this.steps(current, last)
+        const after = current & 1
         const end = offset[node + 1]!
         for (let out = offset[node]!; out < end; out++) {
           const kind = relation[out]!
           if ((kind & relations) === 0) continue
-          this.looks++
+          this.visits++
           if (kind === RW && after === 1) continue
-          const passes = kind === PASS
-          const state = passes ? after : kind === RW && !rules.adjacent ? 1 : 0
+          const isPass = kind === PASS
+          const state = isPass ? after : kind === RW && !rules.adjacent ? 1 : 0
           const target = to[out]! * 2 + state
-          const far = passes ? length : length + 1
-          if (stamp[target] === this.run && distance[target]! <= far) continue
+          const targetDistance = isPass ? length : length + 1
+          if (stamp[target] === this.run && distance[target]! <= targetDistance) continue
           stamp[target] = this.run
-          distance[target] = far
-          parent[target] = place
+          distance[target] = targetDistance
+          parent[target] = current
           by[target] = kind
-          if (passes) level.push(target)
+          if (isPass) level.push(target)
           else following.push(target)
         }
       }
@@ -89,12 +90,12 @@ export class Paths {
   private steps(end: number, start: number): readonly Step[] {
     const { parent, by } = this
     const hops: Step[] = []
-    let place = end
+    let current = end
     do {
-      const from = parent[place]!
-      hops.push({ from: from >> 1, to: place >> 1, relation: by[place]! })
-      place = from
-    } while (place !== start)
+      const from = parent[current]!
+      hops.push({ from: from >> 1, to: current >> 1, relation: by[current]! })
+      current = from
+    } while (current !== start)
     const steps: Step[] = []
     for (const { from, to, relation } of hops.toReversed()) {
       const before = steps.at(-1)

@@ -1,4 +1,4 @@
-/** Tests Jepsen's workloads in their original format, each with a valid history and a violation. */
+/** Tests the checkers on Jepsen's original, non-transactional formats, each with a valid history and a violation. */
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { lines } from '../../testing/histories.ts'
@@ -7,7 +7,7 @@ import { dirtyReads } from '../dirty-read.ts'
 import { longFork } from '../long-fork.ts'
 import { monotonic } from '../monotonic/index.ts'
 
-/** Operations one after another: `PROCESS F[@KEY] ASKED -> FOUND`, or `-> !fail`. */
+/** Checks a sequential history. Each operation is written `PROCESS F[@KEY] ARGUMENT -> RESULT`, where RESULT may be `!fail`. */
 const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
   check(
     lines(
@@ -22,7 +22,7 @@ const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
 const types = (verdict: Verdict): readonly string[] =>
   verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 
-describe('causal-reverse: writes add rows, reads list them', () => {
+describe('causal-reverse on plain writes of rows', () => {
   const writes = ['0 write 61 -> 61', '1 write 62 -> 62']
 
   test('a read that sees the later write must see the earlier one', () => {
@@ -41,7 +41,7 @@ describe('causal-reverse: writes add rows, reads list them', () => {
   })
 })
 
-describe('dirty-read: writes set all rows, reads list their values', () => {
+describe('dirty-read on plain writes of all rows', () => {
   const writes = ['0 write 1 -> 1', '1 write 2 -> !fail']
 
   test('a read must not see a failed write or part of a write', () => {
@@ -64,7 +64,7 @@ test('long-fork accepts transactions that are named read and write', () => {
 })
 
 describe('monotonic', () => {
-  test('counters by key must not decrease', () => {
+  test('reads of a map of counters must not see any counter decrease', () => {
     const read = (process: number, x: number | null, y: number | null) =>
       `${process} read {"0":null,"1":null} -> {"0":${x},"1":${y}}`
     const inc = '0 inc 0 -> {"0":1}'

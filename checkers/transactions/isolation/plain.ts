@@ -16,7 +16,7 @@ import { keyNames } from '../../shared/key-names.ts'
 
 export type MicroOperation = readonly [f: 'r' | 'w', key: Key, value: unknown]
 
-/** Whether no operation is named `txn` or holds micro-operations. */
+/** Whether the history has only plain operations such as `read` and `write`, and no transactions. */
 export const isPlain = ({ fs, length, columns: { value } }: History): boolean =>
   !fs.includes('txn') && !value.kind.subarray(0, length).includes(TRANSACTION)
 

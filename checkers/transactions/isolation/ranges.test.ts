@@ -6,7 +6,11 @@ import { PASS, RW } from '../../shared/relations.ts'
 import { linkAll, Ranges } from './ranges.ts'
 
 /** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
-const reached = (edges: EdgeList, from: number, transactions: number): readonly number[] => {
+const reachableTargets = (
+  edges: EdgeList,
+  from: number,
+  transactions: number,
+): readonly number[] => {
   const { offset, to, relation } = buildDigraph(edges)
   const found = new Set<number>()
   const follow = (node: number, wanted: number): void => {
@@ -20,34 +24,34 @@ const reached = (edges: EdgeList, from: number, transactions: number): readonly 
   return [...found].sort((a, b) => a - b)
 }
 
-const MOST = 60
+const MAX_NODES = 60
 
 test('linkWithout reaches exactly the targets in the range that are not excluded', () => {
   fc.assert(
     fc.property(
-      fc.integer({ min: 1, max: MOST }),
-      fc.nat(MOST),
-      fc.uniqueArray(fc.nat(MOST - 1), { maxLength: 3 }),
+      fc.integer({ min: 1, max: MAX_NODES }),
+      fc.nat(MAX_NODES),
+      fc.uniqueArray(fc.nat(MAX_NODES - 1), { maxLength: 3 }),
       (count, low, without) => {
         const edges = new EdgeList(count + 1)
         const targets = Array.from({ length: count }, (_, at) => count - 1 - at)
-        const left = without.filter((place) => place < count).sort((a, b) => a - b)
+        const left = without.filter((index) => index < count).sort((a, b) => a - b)
         new Ranges(edges, targets).linkWithout(count, RW, low, left)
-        const expected = targets.filter((_, place) => place >= low && !left.includes(place))
-        expect(reached(edges, count, count + 1)).toEqual(expected.sort((a, b) => a - b))
+        const expected = targets.filter((_, index) => index >= low && !left.includes(index))
+        expect(reachableTargets(edges, count, count + 1)).toEqual(expected.sort((a, b) => a - b))
       },
     ),
   )
 })
 
-test('cross links each source to every other target with O(n log n) edges', () => {
-  const some = fc.uniqueArray(fc.nat(MOST - 1), { maxLength: MOST })
+test('linkAll links each source to every other target with O(n log n) edges', () => {
+  const some = fc.uniqueArray(fc.nat(MAX_NODES - 1), { maxLength: MAX_NODES })
   fc.assert(
     fc.property(some, some, (sources, targets) => {
-      const edges = new EdgeList(MOST)
+      const edges = new EdgeList(MAX_NODES)
       linkAll(edges, sources, targets, RW)
       for (const from of sources)
-        expect(reached(edges, from, MOST)).toEqual(
+        expect(reachableTargets(edges, from, MAX_NODES)).toEqual(
           targets.filter((to) => to !== from).sort((a, b) => a - b),
         )
       const size = sources.length + targets.length

@@ -9,12 +9,12 @@ import type { EdgeList } from '../../shared/graph.ts'
 import { PASS } from '../../shared/relations.ts'
 
 /** Ranges up to this size get direct edges. */
-const FEW = 6
+const MAX_DIRECT_EDGES = 6
 
 export class Ranges {
-  /** The graph node of each tree position. The children of position n are 2n and 2n + 1; the leaves are the targets. */
+  /** The segment tree, as an array of graph nodes. Entry n has the children 2n and 2n + 1, and the leaves are the targets. */
   private tree: Int32Array | undefined
-  /** The graph node of each chain position. */
+  /** The chain, as an array of graph nodes. Node i leads to target i and all later targets. */
   private chain: Int32Array | undefined
 
   constructor(
@@ -24,17 +24,17 @@ export class Ranges {
 
   /** Links `from` to the targets in [low, high). O(log targets) */
   link(from: number, relation: number, low: number, high: number): void {
-    if (high - low <= FEW) {
+    if (high - low <= MAX_DIRECT_EDGES) {
       for (let at = low; at < high; at++) this.edges.add(from, this.targets[at]!, relation)
       return
     }
     const { length } = this.targets
     if (high === length) {
-      this.chain ??= this.chained()
+      this.chain ??= this.buildChain()
       this.edges.add(from, this.chain[low]!, relation)
       return
     }
-    this.tree ??= this.grown()
+    this.tree ??= this.buildSegmentTree()
     let [left, right] = [low + length, high + length]
     for (; left < right; left >>= 1, right >>= 1) {
       if ((left & 1) === 1) this.edges.add(from, this.tree[left++]!, relation)
@@ -45,15 +45,15 @@ export class Ranges {
   /** Links `from` to all targets from `low` on, except the positions in `without`, which must be sorted. */
   linkWithout(from: number, relation: number, low: number, without: readonly number[]): void {
     let begin = low
-    for (const place of without) {
-      if (place < begin) continue
-      this.link(from, relation, begin, place)
-      begin = place + 1
+    for (const excluded of without) {
+      if (excluded < begin) continue
+      this.link(from, relation, begin, excluded)
+      begin = excluded + 1
     }
     this.link(from, relation, begin, this.targets.length)
   }
 
-  private chained(): Int32Array {
+  private buildChain(): Int32Array {
     const { edges, targets } = this
     const chain = new Int32Array(targets.length)
     for (let at = 0; at < targets.length; at++) {
@@ -64,7 +64,7 @@ export class Ranges {
     return chain
   }
 
-  private grown(): Int32Array {
+  private buildSegmentTree(): Int32Array {
     const { edges, targets } = this
     const tree = new Int32Array(targets.length * 2)
     for (let at = 0; at < targets.length; at++) tree[at + targets.length] = targets[at]!
@@ -84,14 +84,14 @@ export const linkAll = (
   targets: readonly number[],
   relation: number,
 ): void => {
-  if (sources.length <= FEW) {
+  if (sources.length <= MAX_DIRECT_EDGES) {
     for (const from of sources) for (const to of targets) edges.add(from, to, relation)
     return
   }
-  const place = new Map(targets.map((target, at) => [target, at]))
+  const indexOfTarget = new Map(targets.map((target, at) => [target, at]))
   const ranges = new Ranges(edges, targets)
   for (const from of sources) {
-    const own = place.get(from)
-    ranges.linkWithout(from, relation, 0, own === undefined ? [] : [own])
+    const selfIndex = indexOfTarget.get(from)
+    ranges.linkWithout(from, relation, 0, selfIndex === undefined ? [] : [selfIndex])
   }
 }

@@ -1,10 +1,10 @@
-/** Predicate reads in Elle's form. The first cases follow the tests of `elle.closed-predicate`. */
+/** Tests predicate reads in Elle's format. The first cases come from the tests of `elle.closed-predicate`. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { rwRegister } from '../rw-register.ts'
 
-/** All transactions run at once, after an `init`. */
+/** Checks a history in which all transactions are concurrent, after an `init` operation that sets the initial rows. */
 const check = (level: string, init: object, ...transactions: readonly unknown[]) => {
   const events = (f: string, values: readonly unknown[]): EventInput[] =>
     (['invoke', 'ok'] as const).flatMap((type) =>
@@ -19,28 +19,28 @@ const all = (rows: object) => ['rp', 'true', rows]
 test.each<[string, string, object, ...unknown[]]>([
   [
     'G1c',
-    'each saw the row of the other',
+    'two transactions each see the write of the other',
     {},
     [['w', 'x', 1], all({ x: 1, y: 2 })],
     [['w', 'y', 2], all({ x: 1, y: 2 })],
   ],
   [
     'G1c',
-    'each saw the delete of the other',
+    'two transactions each see the delete of the other',
     { x: 0, y: 0 },
     [['delete', 'x'], all({})],
     [['delete', 'y'], all({})],
   ],
   [
     'G2',
-    'each missed the row of the other',
+    'two transactions each miss the insert of the other',
     {},
     [all({}), ['insert', 1, 5]],
     [all({}), ['insert', 2, 6]],
   ],
   [
     'G-single',
-    'half a delete is visible',
+    'a scan sees only one of two deletes of a transaction',
     { x: 1, y: 1 },
     [
       ['delete', 'x'],
@@ -50,25 +50,30 @@ test.each<[string, string, object, ...unknown[]]>([
   ],
   [
     'predicate-read-miss',
-    'a row that always matches is missing',
+    'a scan misses a row that matched all along',
     { x: 3 },
     [['rp', ['mod', 2, 1], {}]],
   ],
   [
     'predicate-read-miss',
-    'an own row is missing',
+    'a scan misses a row that its own transaction inserted',
     {},
     [
       ['insert', 'x', 3],
       ['rp', ['=', 3], {}],
     ],
   ],
-  ['garbage-read', 'a row does not match', { x: 3 }, [['rp', ['=', 4], { x: 3 }]]],
-])('%s: %s', (type, _, init, ...transactions) => {
+  [
+    'garbage-read',
+    'a scan returns a row that does not match',
+    { x: 3 },
+    [['rp', ['=', 4], { x: 3 }]],
+  ],
+])('%s is reported if %s', (type, _, init, ...transactions) => {
   expect(check('serializable', init, ...transactions)).toHaveProperty('anomalies.0.type', type)
 })
 
-test('repeatable read allows a phantom, but no read of a delete that was not committed', () => {
+test('repeatable read allows phantoms, but not two transactions that each see the delete of the other', () => {
   const phantom = [[all({}), all({ x: 1 })], [['insert', 'x', 1]]]
   expect(check('repeatable-read', {}, ...phantom).valid).toBe(true)
   expect(check('snapshot-isolation', {}, ...phantom).valid).toBe(false)
@@ -76,7 +81,7 @@ test('repeatable read allows a phantom, but no read of a delete that was not com
   expect(check('repeatable-read', { x: 0, y: 0 }, ...dirty).valid).toBe(false)
 })
 
-test('a scan must return an initial row that no operation names', () => {
+test('a scan must return an initial row even if no operation mentions its key', () => {
   const value = [all({})]
   const history = History.from(
     (['invoke', 'ok'] as const).map((type) => ({ type, process: 0, f: 'txn', value })),

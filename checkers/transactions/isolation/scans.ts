@@ -12,23 +12,23 @@ import { TRANSACTION } from '../../core/history/values.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
 
 export interface Scan {
-  /** The number of its transaction, and how many of that transaction's micro-operations precede it. */
+  /** The transaction that ran the scan. `step` is the number of its micro-operations that came before the scan. */
   readonly transaction: number
   readonly step: number
   /** The predicate in words. */
   readonly text: string
   readonly matches: (value: unknown) => boolean
-  /** The keys that it returned, as text. */
+  /** The keys of the rows that the scan returned, as strings. */
   readonly rows: ReadonlySet<string>
 }
 
 export interface Rows {
   /** The history rewritten to use only reads and writes. Indexes and times are preserved. */
   readonly history: History
-  /** In the order of their transactions and steps. */
+  /** The predicate reads, sorted by transaction and then by position within the transaction. */
   readonly scans: readonly Scan[]
   readonly initials: Readonly<Record<string, unknown>> | undefined
-  /** Rows that a scan returned although they do not match. */
+  /** Rows that a scan returned although they do not match its predicate. */
   readonly strays: readonly { readonly index: number; readonly summary: string }[]
 }
 
@@ -50,7 +50,7 @@ export const hasRowOperations = ({ fs, length, columns: { value, process } }: Hi
 }
 
 /**
- * O(micro-operations + rows)
+ * Rewrites inserts, deletes and predicate reads as plain reads and writes. O(micro-operations + rows)
  * @param initialKeys rows that exist from the start, even if no operation names them
  * @throws NotInModel
  */
@@ -62,7 +62,7 @@ export const readRows = (history: History, initialKeys: readonly string[]): Rows
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The keys of a map are text, so the row 1 and the row "1" are the same. */
+/** Converts numeric keys to strings. Scans return rows as JSON objects, whose keys are always strings. */
 const rowKey = (key: unknown): unknown => (typeof key === 'number' ? String(key) : key)
 
 const parsePredicate = (predicate: unknown, index: number): Pick<Scan, 'text' | 'matches'> => {
@@ -102,7 +102,7 @@ class RowReader {
       if (type[at] === INVOKE) converted.set(at, this.convert(at))
       const value = converted.get(type[at] === INVOKE ? at : partner[at]!)
       if (event.f !== 'init') return { ...event, value }
-      // // Record `init` as a failed transaction: that registers its keys and has no other effect.
+      // Record `init` as a failed transaction: that registers its keys and has no other effect.
       return { ...event, f: 'txn', type: type[at] === INVOKE ? 'invoke' : 'fail', value }
     })
     const plain = History.from(events)

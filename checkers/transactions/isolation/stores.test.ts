@@ -13,16 +13,16 @@ const history = (database: Database, model: Model): History => {
   return builder.build()
 }
 
-const at: Readonly<Record<Model, (level: string) => Checker>> = {
+const checkers: Readonly<Record<Model, (level: string) => Checker>> = {
   'list-append': listAppend,
   'rw-register': (level) => rwRegister(level, sources),
 }
 
 test.each(['list-append', 'rw-register'] as const)(
-  '%s: each simulated database gets the expected verdict',
+  '%s histories from simulated databases pass the levels that the database provides, and fail stronger ones',
   (model) => {
     const judge = (database: Database, level: string) =>
-      at[model](level)(history(database, model), unlimited)
+      checkers[model](level)(history(database, model), unlimited)
     expect(judge('serializable', 'strict-serializable').valid).toBe(true)
     expect(judge('snapshot', 'strong-snapshot-isolation').valid).toBe(true)
     expect(judge('snapshot', 'repeatable-read').valid).toBe(false)

@@ -8,7 +8,10 @@ import { pluralize } from '../../shared/format.ts'
 import { listImpliedLevels } from '../../shared/isolation-lattice.ts'
 import { hasRowOperations } from './scans.ts'
 
-/** The anomalies that the checkers report, without their variants. */
+/**
+ * The anomaly names that a user may tolerate. The -process and -realtime variants are not listed, because the base name
+ * covers them.
+ */
 export const tolerable: readonly string[] = [
   'causality-violation',
   'cyclic-versions',
@@ -36,17 +39,20 @@ export const tolerable: readonly string[] = [
   'predicate-read-miss',
 ]
 
-/** If the second level holds, all anomalies at the first one are write skews. */
-const withoutWriteSkew: ReadonlyMap<string, string> = new Map([
+/**
+ * Maps a serializable level to the matching snapshot isolation level. A history that satisfies the latter can violate the
+ * former only by write skew (G2-item).
+ */
+const snapshotCounterpart: ReadonlyMap<string, string> = new Map([
   ['repeatable-read', 'snapshot-isolation'],
   ['serializable', 'snapshot-isolation'],
   ['strong-session-serializable', 'strong-session-snapshot-isolation'],
   ['strict-serializable', 'strong-snapshot-isolation'],
 ])
 
-const SHOWN = 10
+const MAX_REPORTED = 10
 
-/** A name covers the variants that are more specific: `G2` covers `G2-item` and `G2-item-realtime`. */
+/** Whether tolerating `name` also tolerates the anomaly `type`. For example, `G2` covers `G2-item` and `G2-item-realtime`. */
 const covers = (name: string, type: string): boolean => {
   const ordered = [
     type,
@@ -57,6 +63,7 @@ const covers = (name: string, type: string): boolean => {
 }
 
 /**
+ * Checks a history at `level`, ignoring the anomaly types in `names`.
  * @param check checks a history at `level`. Only the first call needs to decide the other levels too.
  * @returns a verdict with the statistics of the whole history, and a note if anything was tolerated
  */
@@ -70,8 +77,8 @@ export const checkTolerating = (
   const first = check(history, true)
   if (first.valid !== false) return first
   const { stats = {} } = first
-  const broken = `${level} itself does not hold, and the history keeps ${stats.strongest}`
-  const snapshots = withoutWriteSkew.get(level)
+  const levelNote = `${level} itself does not hold, and the history keeps ${stats.strongest}`
+  const snapshots = snapshotCounterpart.get(level)
   const kept = String(stats.strongest).split(', ')
   const keepsSnapshots = kept.some(
     (one) => one !== 'none' && listImpliedLevels(one).has(snapshots ?? ''),
@@ -80,7 +87,7 @@ export const checkTolerating = (
     return {
       valid: true,
       stats,
-      notes: [`every anomaly is a G2-item, which is tolerated; ${broken}`],
+      notes: [`every anomaly is a G2-item, which is tolerated; ${levelNote}`],
     }
 
   const excused = new Set<number>()
@@ -99,21 +106,21 @@ export const checkTolerating = (
     )
     verdict = check(withoutReads(history, excused), false)
   }
-  const without = `the reads of ${pluralize(excused.size, 'transaction')} were left out`
+  const omissionNote = `the reads of ${pluralize(excused.size, 'transaction')} were left out`
   const notes =
-    excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${without}; ${broken}`]
+    excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${omissionNote}; ${levelNote}`]
   if (verdict.valid === true || (verdict.valid === 'unknown' && verdict.code === 'vacuous'))
     return { valid: true, stats, notes }
   const [anomaly, ...others] = verdict.valid === false ? verdict.anomalies : unrelated
   return anomaly === undefined
     ? { ...verdict, stats, notes }
-    : { valid: false, anomalies: [anomaly, ...others.slice(0, SHOWN - 1)], stats, notes }
+    : { valid: false, anomalies: [anomaly, ...others.slice(0, MAX_REPORTED - 1)], stats, notes }
 }
 
 const isRead = (step: unknown): boolean =>
   Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])
 
-/** @param indexes the invocation indexes of the transactions whose reads are removed */
+/** Returns a copy of the history without the reads of some transactions. @param indexes the indexes of their invocations */
 const withoutReads = (history: History, indexes: ReadonlySet<number>): History => {
   const { type, partner, process, index } = history.columns
   const events = Array.from({ length: history.length }, (_, at) => {

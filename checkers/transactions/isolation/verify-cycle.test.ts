@@ -8,19 +8,29 @@ import type { Step } from './paths.ts'
 import { verifyCycle } from './verify-cycle.ts'
 
 const { oneByOne } = historiesOf('list-append')
-const one = oneByOne(by(0, 'ax1'), by(0, 'ax2'), by(1, 'ax3'), fail('ax4'), info('ax5'))
+const fiveTransactions = oneByOne(
+  by(0, 'ax1'),
+  by(0, 'ax2'),
+  by(1, 'ax3'),
+  fail('ax4'),
+  info('ax5'),
+)
 
 const step = (from: number, relation: number, to: number): Step => ({ from, to, relation })
-const prove = (type: string, steps: readonly Step[], proves = true, history: History = one) =>
-  verifyCycle(transactionsOf(history, 'list-append'), type, steps, () => proves)
+const prove = (
+  type: string,
+  steps: readonly Step[],
+  proves = true,
+  history: History = fiveTransactions,
+) => verifyCycle(transactionsOf(history, 'list-append'), type, steps, () => proves)
 
-const there = step(0, WW, 1)
+const firstEdge = step(0, WW, 1)
 
 describe('a cycle', () => {
   test.each<readonly [string, readonly Step[]]>([
-    ['G0', [there, step(1, WW, 0)]],
-    ['G1c', [there, step(1, WR, 0)]],
-    ['G-single-item', [there, step(1, RW, 0)]],
+    ['G0', [firstEdge, step(1, WW, 0)]],
+    ['G1c', [firstEdge, step(1, WR, 0)]],
+    ['G-single-item', [firstEdge, step(1, RW, 0)]],
     ['G2-item', [step(0, RW, 1), step(1, RW, 0)]],
     ['G2-item', [step(0, RW, 1), step(1, RW, 2), step(2, WR, 0)]],
     ['G-nonadjacent-item', [step(0, RW, 1), step(1, WW, 2), step(2, RW, 4), step(4, WR, 0)]],
@@ -35,25 +45,27 @@ describe('a cycle', () => {
   test.each<readonly [string, readonly Step[]]>([
     ['without steps', []],
     ['from a transaction to itself', [step(0, WW, 0)]],
-    ['that does not close', [there, step(1, WW, 2)]],
-    ['with a gap', [there, step(2, WW, 0)]],
-    ['through a transaction twice', [there, step(1, WW, 0), there, step(1, WR, 0)]],
+    ['that does not close', [firstEdge, step(1, WW, 2)]],
+    ['with a gap', [firstEdge, step(2, WW, 0)]],
+    ['through a transaction twice', [firstEdge, step(1, WW, 0), firstEdge, step(1, WR, 0)]],
   ])('%s is rejected', (_, steps) => {
     expect(() => prove('G0', steps)).toThrow('no cycle')
   })
 
   test.each<readonly [string, Step]>([
-    ['of processes between two of them', step(1, PROCESS, 2)],
-    ['of a process that is the wrong way round', step(1, PROCESS, 0)],
-    ['of time that is the wrong way round', step(2, REALTIME, 1)],
-    ['of time behind an end that is not known', step(4, REALTIME, 0)],
-    ['to what failed', step(0, WW, 3)],
-    ['from what failed', step(3, WW, 0)],
-  ])('is rejected if it has a step %s', (_, wrong) => {
+    ['process edge between two different processes', step(1, PROCESS, 2)],
+    ['process edge that points backwards', step(1, PROCESS, 0)],
+    ['real-time edge that points backwards', step(2, REALTIME, 1)],
+    ['real-time edge from a transaction of unknown outcome', step(4, REALTIME, 0)],
+    ['dependency edge to a failed transaction', step(0, WW, 3)],
+    ['dependency edge from a failed transaction', step(3, WW, 0)],
+  ])('is rejected if it has a %s', (_, wrong) => {
     expect(() => prove('G0', [wrong, step(wrong.to, WW, wrong.from)])).toThrow('no proof')
   })
 
   test('is rejected if the transactions do not prove one of its steps', () => {
-    expect(() => prove('G0', [there, step(1, WW, 0)], false)).toThrow('G0: no proof of relation')
+    expect(() => prove('G0', [firstEdge, step(1, WW, 0)], false)).toThrow(
+      'G0: no proof of relation',
+    )
   })
 })

@@ -17,17 +17,17 @@ export const verifyCycle = (
   steps: readonly Step[],
   proves: (step: Step) => boolean,
 ): void => {
-  const wrong = steps.find((step) => !holds(transactions, step, proves))
+  const wrong = steps.find((step) => !isEdgeProven(transactions, step, proves))
   if (wrong !== undefined)
     throw new Error(
       `${type}: no proof of relation ${wrong.relation} from ${wrong.from} to ${wrong.to}`,
     )
   if (!isCycle(steps)) throw new Error(`${type}: no cycle: ${JSON.stringify(steps)}`)
-  const found = classOf(steps.map(({ relation }) => relation))
+  const found = classifyCycle(steps.map(({ relation }) => relation))
   if (found !== type) throw new Error(`${type}: the cycle is one of ${found}`)
 }
 
-const holds = (
+const isEdgeProven = (
   { outcome, process, invoked, completed }: Transactions,
   step: Step,
   proves: (step: Step) => boolean,
@@ -39,19 +39,19 @@ const holds = (
   return relation === PROCESS ? before && process[from] === process[to] : proves(step)
 }
 
-/** Whether each step begins where the one before it ends, and no transaction comes twice. */
+/** Whether the steps form a simple cycle: each step ends where the next one starts, and no transaction appears twice. */
 const isCycle = (steps: readonly Step[]): boolean =>
   steps.length > 1 &&
-  steps.every(({ to }, place) => to === steps[(place + 1) % steps.length]!.from) &&
+  steps.every(({ to }, index) => to === steps[(index + 1) % steps.length]!.from) &&
   new Set(steps.map(({ from }) => from)).size === steps.length
 
 /** Classifies a cycle by its sequence of relations. */
-const classOf = (relations: readonly number[]): string => {
+const classifyCycle = (relations: readonly number[]): string => {
   const has = (relation: number): boolean => relations.includes(relation)
   const order = has(REALTIME) ? '-realtime' : has(PROCESS) ? '-process' : ''
   const anti = relations.filter((relation) => relation === RW).length
   const adjacent = relations.some(
-    (relation, place) => relation === RW && relations[(place + 1) % relations.length] === RW,
+    (relation, index) => relation === RW && relations[(index + 1) % relations.length] === RW,
   )
   if (anti === 1) return `G-single-item${order}`
   if (anti > 1) return `${adjacent ? 'G2-item' : 'G-nonadjacent-item'}${order}`

@@ -9,7 +9,7 @@ import { Writers } from './writers.ts'
 type Write = readonly [key: number, value: number]
 
 /** Builds one transaction per write. */
-const written = (writes: readonly Write[]): Transactions => {
+const toTransactions = (writes: readonly Write[]): Transactions => {
   const builder = new HistoryBuilder()
   for (const [key, value] of writes)
     for (const type of ['invoke', 'ok'] as const)
@@ -17,8 +17,8 @@ const written = (writes: readonly Write[]): Transactions => {
   return transactionsOf(builder.build(), 'rw-register')
 }
 
-const agrees = (writes: readonly Write[], absent: readonly Write[]): void => {
-  const transactions = written(writes)
+const expectSameAsMap = (writes: readonly Write[], absent: readonly Write[]): void => {
+  const transactions = toTransactions(writes)
   const { first, key, value, size, names } = transactions
   const writers = new Writers(transactions)
   const known = new Map<string, number>()
@@ -45,15 +45,15 @@ const value = fc.oneof(
 
 test('finds the first write of a value to a key, or NONE if there is none', () => {
   const writes = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 400 })
-  fc.assert(fc.property(writes, fc.array(fc.tuple(key, value)), agrees), { numRuns: 200 })
+  fc.assert(fc.property(writes, fc.array(fc.tuple(key, value)), expectSameAsMap), { numRuns: 200 })
 })
 
 test.each<[string, (at: number) => Write]>([
-  ['counted in all of the history', (at) => [at % 7, at]],
-  ['counted for each key', (at) => [at % 100, Math.floor(at / 100)]],
-  ['far from each other', (at) => [at % 7, at * 4096]],
+  ['that come from one global counter', (at) => [at % 7, at]],
+  ['that come from one counter per key', (at) => [at % 100, Math.floor(at / 100)]],
+  ['that are 4,096 apart', (at) => [at % 7, at * 4096]],
 ])('agrees with a Map for values %s', (_, write) => {
   const writes = Array.from({ length: 5000 }, (_, at) => write(at))
   const absent = Array.from({ length: 500 }, (_, at): Write => [(at % 7) + 1, at * 11])
-  agrees(writes, absent)
+  expectSameAsMap(writes, absent)
 })

@@ -6,39 +6,39 @@
 import { FAIL, NONE } from '../../core/history/history.ts'
 import { READ, type Transactions, WRITE } from './columns.ts'
 
-/** When hashing, blocks of 2^NEIGHBOURS consecutive values stay together, for cache locality. */
-const NEIGHBOURS = 6
+/** The hash keeps blocks of 2^BLOCK_BITS consecutive values next to each other, for cache locality. */
+const BLOCK_BITS = 6
 /** The longest probe sequence allowed before the table switches to hashing. */
-const NEAR = 32
+const MAX_PROBES = 32
 
 export class Writers {
   /** Writes that repeat the initial value or an earlier write to the same key, in ascending order. Failed writes do not count. */
   readonly duplicates: readonly number[]
   private readonly slots: Int32Array
   private readonly mask: number
-  /** By key: the start of its slot range, minus its smallest value. */
+  /** For each key: the offset to add to a value to get its slot. */
   private readonly base: Int32Array
-  private drawn = false
+  private isHashed = false
 
   /** O(micro-operations + keys) */
   constructor(private readonly transactions: Transactions) {
     const { kind, owner, key, value, keys } = transactions
-    const least = new Int32Array(keys).fill(LARGEST)
-    const most = new Int32Array(keys).fill(-LARGEST)
+    const min = new Int32Array(keys).fill(MAX_INT32)
+    const max = new Int32Array(keys).fill(-MAX_INT32)
     let writes = 0
     for (let at = 0; at < owner.length; at++) {
       if (kind[at] === READ || owner[at] === NONE) continue
       writes++
       const [one, written] = [key[at]!, value[at]!]
-      if (written < least[one]!) least[one] = written
-      if (written > most[one]!) most[one] = written
+      if (written < min[one]!) min[one] = written
+      if (written > max[one]!) max[one] = written
     }
     const size = 2 ** Math.ceil(Math.log2(writes * 2 + 2))
     this.slots = new Int32Array(size)
     this.mask = size - 1
-    this.base = ranges(least, most, size) ?? new Int32Array(keys)
+    this.base = assignSlotRanges(min, max, size) ?? new Int32Array(keys)
     const duplicates = this.fill()
-    if (duplicates === undefined) this.drawn = true
+    if (duplicates === undefined) this.isHashed = true
     this.duplicates = duplicates ?? this.fill()!
   }
 
@@ -46,7 +46,7 @@ export class Writers {
     return this.slots.byteLength + this.base.byteLength
   }
 
-  /** By micro-operation: 1 for a write whose value is not unique for its key. */
+  /** Returns an array with 1 for the writes of any value that was written to its key more than once. */
   ambiguous(): Uint8Array {
     const { key, value, owner } = this.transactions
     const ambiguous = new Uint8Array(owner.length)
@@ -57,7 +57,10 @@ export class Writers {
     return ambiguous
   }
 
-  /** The first write of a value to a key, or NONE. It is a failed one only if all of them failed. O(1) */
+  /**
+   * The micro-operation that first wrote the value to the key, or NONE. A write that did not fail is preferred to a failed
+   * one. O(1)
+   */
   of(key: number, value: number): number {
     const slot = this.find(key, value)
     return slot === NONE ? NONE : this.slots[slot]!
@@ -66,7 +69,7 @@ export class Writers {
   /** Fills the table. @returns the duplicates, or undefined if there are too many collisions */
   private fill(): number[] | undefined {
     const { slots } = this
-    const { kind, owner, key, value, outcome, beginning } = this.transactions
+    const { kind, owner, key, value, outcome, encodedInitials } = this.transactions
     slots.fill(NONE)
     const duplicates: number[] = []
     for (let at = 0; at < owner.length; at++) {
@@ -80,7 +83,7 @@ export class Writers {
       }
       const isFirst = known === NONE || outcome[owner[known]!] === FAIL
       if (isFirst) slots[slot] = at
-      if (!isFirst || (kind[at] === WRITE && value[at] === beginning.initial[key[at]!]))
+      if (!isFirst || (kind[at] === WRITE && value[at] === encodedInitials.initial[key[at]!]))
         duplicates.push(at)
     }
     return duplicates
@@ -88,11 +91,11 @@ export class Writers {
 
   /** The slot that holds (key, value), or the free slot for it. NONE if the probe limit is reached. */
   private find(key: number, value: number): number {
-    const { slots, mask, drawn } = this
+    const { slots, mask, isHashed } = this
     const { key: keys, value: values } = this.transactions
-    const most = drawn ? mask : NEAR
-    let slot = (drawn ? hash(key, value) : this.base[key]! + value) & mask
-    for (let steps = 0; steps <= most; steps++) {
+    const maxProbes = isHashed ? mask : MAX_PROBES
+    let slot = (isHashed ? hash(key, value) : this.base[key]! + value) & mask
+    for (let steps = 0; steps <= maxProbes; steps++) {
       const at = slots[slot]!
       if (at === NONE || (keys[at] === key && values[at] === value)) return slot
       slot = (slot + 1) & mask
@@ -101,23 +104,27 @@ export class Writers {
   }
 }
 
-const LARGEST = 2 ** 31 - 1
+const MAX_INT32 = 2 ** 31 - 1
 
 /** Gives each key a slot range that spans its values. Undefined if the ranges do not fit in the table. */
-const ranges = (least: Int32Array, most: Int32Array, size: number): Int32Array | undefined => {
-  const base = new Int32Array(least.length)
+const assignSlotRanges = (
+  min: Int32Array,
+  max: Int32Array,
+  size: number,
+): Int32Array | undefined => {
+  const base = new Int32Array(min.length)
   let used = 0
-  for (let key = 0; key < least.length; key++) {
-    if (most[key]! < least[key]!) continue
-    base[key] = used - least[key]!
-    used += most[key]! - least[key]! + 1
+  for (let key = 0; key < min.length; key++) {
+    if (max[key]! < min[key]!) continue
+    base[key] = used - min[key]!
+    used += max[key]! - min[key]! + 1
     if (used > size) return undefined
   }
   return base
 }
 
 const hash = (key: number, value: number): number => {
-  let mixed = Math.imul(key, 0x9e3779b1) ^ Math.imul(value >> NEIGHBOURS, 0x85ebca6b)
+  let mixed = Math.imul(key, 0x9e3779b1) ^ Math.imul(value >> BLOCK_BITS, 0x85ebca6b)
   mixed = Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35)
-  return ((mixed ^ (mixed >>> 13)) << NEIGHBOURS) + (value & ((1 << NEIGHBOURS) - 1))
+  return ((mixed ^ (mixed >>> 13)) << BLOCK_BITS) + (value & ((1 << BLOCK_BITS) - 1))
 }

@@ -29,10 +29,10 @@ import { formatKey, formatRead, indexesOf, operation } from '../isolation/descri
 import { asTransactions, isPlain, unexpectedPlainOperation } from '../isolation/plain.ts'
 import { checkRows, hasRows } from './rows.ts'
 
-const most = 10
+const MAX_REPORTED = 10
 
-/** One list as one transaction read it. */
-interface Reading {
+/** A read of one list: `one` is the transaction, and `at` is the micro-operation. */
+interface ListRead {
   readonly one: number
   readonly at: number
   readonly length: number
@@ -42,20 +42,20 @@ interface Reading {
 const MISSING = -1
 
 /** Converts counter reads, and the results of increments, to read-only transactions. */
-const withNumbers = (history: History): History =>
+const convertCounterReads = (history: History): History =>
   asTransactions(history, (operation) => {
-    const { f, value: asked } = operation.invoke
+    const { f, value: argument } = operation.invoke
     if (f !== 'read' && f !== 'inc' && f !== 'read-at')
       throw unexpectedPlainOperation(operation, '"read" or "inc"')
-    // // `read-at` reads at a chosen timestamp, so it may return older values.
+    // Ignore `read-at` operations. They read at a chosen timestamp, so they may return older values.
     if (operation.outcome !== 'ok' || f === 'read-at') return []
     const found = operation.completion!.value
-    const numbers = isStamped(found) ? { value: found[1] } : found
+    const numbers = isTimestampedNumber(found) ? { value: found[1] } : found
     if (typeof numbers === 'object' && numbers !== null && !Array.isArray(numbers))
       if (Object.values(numbers).every((one) => one === null || typeof one === 'number'))
         return Object.entries(numbers).map(([key, one]) => ['r', key, one ?? MISSING])
-    // // An increment that only echoes its argument has not read the counter.
-    if (f === 'inc' && primitive(found) === primitive(asked)) return []
+    // An increment that only echoes its argument has not read the counter.
+    if (f === 'inc' && primitive(found) === primitive(argument)) return []
     throw new NotInModel(
       `operation ${operation.invoke.index}: value ${JSON.stringify(found)}: expected numbers by key, or ` +
         '[timestamp, number]; lists are read in transactions, [["r", key, list]]',
@@ -63,32 +63,32 @@ const withNumbers = (history: History): History =>
   })
 
 /** Whether the value is [timestamp, number]. The timestamp must be a string, because two numbers could be a list. */
-const isStamped = (value: unknown): value is readonly [string, unknown] =>
+const isTimestampedNumber = (value: unknown): value is readonly [string, unknown] =>
   Array.isArray(value) && value.length === 2 && typeof value[0] === 'string'
 
-const grow = (transactions: Transactions, meter: Meter): Verdict => {
-  const byKey = readings(transactions, meter)
-  const backwards = [...byKey.values()].flatMap((all) => backwardsIn(transactions, all))
+const checkGrowth = (transactions: Transactions, meter: Meter): Verdict => {
+  const byKey = groupReadsByKey(transactions, meter)
+  const backwards = [...byKey.values()].flatMap((all) => findBackwardsReads(transactions, all))
   if (backwards.length === 0) meter.poll()
-  const { cycles, total } = findShortCycles(growth(transactions, byKey), most)
+  const { cycles, total } = findShortCycles(buildGrowthGraph(transactions, byKey), MAX_REPORTED)
   const stats = {
     transactions: transactions.size,
     'non-monotonic-read': backwards.length,
     'cyclic-reads': total,
   }
   const anomalies = [
-    ...backwards.slice(0, most).map((pair) => describeBackwardsRead(transactions, pair)),
+    ...backwards.slice(0, MAX_REPORTED).map((pair) => describeBackwardsRead(transactions, pair)),
     ...cycles.map((cycle) => describeCycle(transactions, byKey, cycle)),
   ]
   const compared = [...byKey.values()].some((all) => all.length > 1)
   return makeVerdict(anomalies, [], stats, compared ? undefined : 'nothing was read twice')
 }
 
-const readings = (
+const groupReadsByKey = (
   transactions: Transactions,
   meter: Meter,
-): ReadonlyMap<number, readonly Reading[]> => {
-  const byKey = new Map<number, Reading[]>()
+): ReadonlyMap<number, readonly ListRead[]> => {
+  const byKey = new Map<number, ListRead[]>()
   for (const { one, reads } of accesses(transactions)) {
     meter.step()
     for (const [key, at] of reads) {
@@ -105,38 +105,44 @@ const sizeOf = (transactions: Transactions, at: number): number => {
   return value[at] === NULL_CODE ? 0 : Number(valueFor(transactions, value[at]!))
 }
 
-/** The reads that are shorter than an earlier read by the same process, each paired with that read. */
-const backwardsIn = (
+/** Finds each read that returned a shorter list than an earlier read by the same process, and returns both reads. */
+const findBackwardsReads = (
   { process }: Transactions,
-  all: readonly Reading[],
-): readonly (readonly [longer: Reading, shorter: Reading])[] => {
-  const longest = new Map<number, Reading>()
+  all: readonly ListRead[],
+): readonly (readonly [longer: ListRead, shorter: ListRead])[] => {
+  const longest = new Map<number, ListRead>()
   return all.flatMap((reading) => {
-    const own = process[reading.one]!
-    const before = longest.get(own)
-    if (before === undefined || reading.length >= before.length) longest.set(own, reading)
+    const readerProcess = process[reading.one]!
+    const before = longest.get(readerProcess)
+    if (before === undefined || reading.length >= before.length) longest.set(readerProcess, reading)
     return before !== undefined && reading.length < before.length
       ? [[before, reading] as const]
       : []
   })
 }
 
-/** Orders each reader before the readers of longer lists. One helper node per distinct length keeps the graph linear in size. */
-const growth = (transactions: Transactions, byKey: ReadonlyMap<number, readonly Reading[]>) => {
+/**
+ * Builds a graph in which each reader precedes the readers of longer lists. The edges go through one helper node per length,
+ * so the graph has linear size.
+ */
+const buildGrowthGraph = (
+  transactions: Transactions,
+  byKey: ReadonlyMap<number, readonly ListRead[]>,
+) => {
   const edges = new EdgeList(transactions.size)
   for (const all of byKey.values()) {
     const sorted = all.toSorted((a, b) => a.length - b.length)
-    let behind = edges.node()
-    for (const [place, { one, length }] of sorted.entries()) {
-      const before = sorted[place - 1]
+    let helper = edges.node()
+    for (const [index, { one, length }] of sorted.entries()) {
+      const before = sorted[index - 1]
       if (before !== undefined && before.length < length) {
         const next = edges.node()
-        edges.add(behind, next, PASS)
-        for (let at = place - 1; at >= 0 && sorted[at]!.length === before.length; at--)
+        edges.add(helper, next, PASS)
+        for (let at = index - 1; at >= 0 && sorted[at]!.length === before.length; at--)
           edges.add(sorted[at]!.one, next, PASS)
-        behind = next
+        helper = next
       }
-      edges.add(behind, one, PASS)
+      edges.add(helper, one, PASS)
     }
   }
   return buildDigraph(edges)
@@ -144,30 +150,30 @@ const growth = (transactions: Transactions, byKey: ReadonlyMap<number, readonly 
 
 const describeBackwardsRead = (
   transactions: Transactions,
-  [longer, shorter]: readonly [Reading, Reading],
+  [longer, shorter]: readonly [ListRead, ListRead],
 ): Anomaly => ({
   type: 'non-monotonic-read',
   summary:
-    `process ${transactions.process[longer.one]} read ${words(transactions, longer)} (${operation(transactions, longer.one)}), ` +
-    `and ${words(transactions, shorter)} later (${operation(transactions, shorter.one)})`,
+    `process ${transactions.process[longer.one]} read ${formatListRead(transactions, longer)} (${operation(transactions, longer.one)}), ` +
+    `and ${formatListRead(transactions, shorter)} later (${operation(transactions, shorter.one)})`,
   ops: indexesOf(transactions, [longer.one, shorter.one]),
 })
 
-const words = (transactions: Transactions, { at }: Reading): string => {
+const formatListRead = (transactions: Transactions, { at }: ListRead): string => {
   const found = transactions.value[at] === NULL_CODE ? '[]' : formatRead(transactions, at)
   return `${formatKey(transactions, transactions.key[at]!)} = ${found}`
 }
 
 const describeCycle = (
   transactions: Transactions,
-  byKey: ReadonlyMap<number, readonly Reading[]>,
+  byKey: ReadonlyMap<number, readonly ListRead[]>,
   cycle: Cycle,
 ): Anomaly => {
   const readers = cycle.filter((node) => node < transactions.size)
-  const edges = readers.map((from, place): Edge => {
-    const to = readers[(place + 1) % readers.length]!
+  const edges = readers.map((from, index): Edge => {
+    const to = readers[(index + 1) % readers.length]!
     const [first, second] = [from, to].map((one) => indexesOf(transactions, [one])[0]!)
-    const why = shorterThan(transactions, byKey, from, to)
+    const why = explainGrowthEdge(transactions, byKey, from, to)
     return { from: first!, to: second!, relation: 'monotonic', why }
   })
   return {
@@ -178,9 +184,9 @@ const describeCycle = (
   }
 }
 
-const shorterThan = (
+const explainGrowthEdge = (
   transactions: Transactions,
-  byKey: ReadonlyMap<number, readonly Reading[]>,
+  byKey: ReadonlyMap<number, readonly ListRead[]>,
   from: number,
   to: number,
 ): string => {
@@ -188,18 +194,18 @@ const shorterThan = (
     const [first, second] = [from, to].map((one) => all.find((reading) => reading.one === one))
     if (first === undefined || second === undefined || first.length >= second.length) continue
     return (
-      `${operation(transactions, from)} read ${words(transactions, first)}, ` +
-      `${operation(transactions, to)} ${words(transactions, second)}`
+      `${operation(transactions, from)} read ${formatListRead(transactions, first)}, ` +
+      `${operation(transactions, to)} ${formatListRead(transactions, second)}`
     )
   }
   throw new Error(`no list is shorter for ${from} than for ${to}`)
 }
 
 export const monotonic = definePerKeyChecker('monotonic', (history, meter) => {
-  if (!isPlain(history)) return grow(transactionsOf(history, 'list-append'), meter)
+  if (!isPlain(history)) return checkGrowth(transactionsOf(history, 'list-append'), meter)
   return hasRows(history)
     ? checkRows(history, meter)
-    : grow(transactionsOf(withNumbers(history), 'rw-register'), meter)
+    : checkGrowth(transactionsOf(convertCounterReads(history), 'rw-register'), meter)
 })
 
 export default {

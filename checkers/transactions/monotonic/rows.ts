@@ -19,14 +19,14 @@ interface Row {
 }
 
 /** Parses a value as a row. Returns a list of one row, or an empty list. */
-const rowIn = (value: unknown): readonly Row[] => {
+const parseRow = (value: unknown): readonly Row[] => {
   if (typeof value !== 'object' || value === null) return []
   const { val, sts } = value as { readonly [field in keyof Row]?: unknown }
   const number = parseExactNumber(val)
   return number === undefined ? [] : [{ val: number, sts }]
 }
 
-/** Whether operations add and read rows. */
+/** Whether the history has `add` operations, and thus comes from the row-based variant of the workload. */
 export const hasRows = ({ fs }: History): boolean => fs.includes('add')
 
 export const checkRows = (history: History, meter: Meter): Verdict => {
@@ -42,27 +42,33 @@ export const checkRows = (history: History, meter: Meter): Verdict => {
   }
   if (last === undefined) return makeVerdict([], [], {}, 'no read completed')
   const read = last
-  const rows = (rowsOf(read) ?? []).flatMap(rowIn).toSorted((a, b) => compareNumbers(a.sts, b.sts))
+  const rows = (rowsOf(read) ?? [])
+    .flatMap(parseRow)
+    .toSorted((a, b) => compareNumbers(a.sts, b.sts))
   const numbers = new Set<ExactNumber>()
-  const again = rows.filter(({ val }) => numbers.has(val) || !numbers.add(val))
+  const duplicated = rows.filter(({ val }) => numbers.has(val) || !numbers.add(val))
   const reordered = rows.filter(({ val }, at) => at > 0 && val < rows[at - 1]!.val)
   const lost = adds
     .filter(({ completion }) => completion!.index < read.invoke.index)
-    .flatMap(({ completion }) => rowIn(completion!.value))
+    .flatMap(({ completion }) => parseRow(completion!.value))
     .filter(({ val }) => !numbers.has(val))
-  const tell = (type: string, found: readonly Row[], words: string): Anomaly | undefined =>
+  const toAnomaly = (
+    type: string,
+    found: readonly Row[],
+    description: string,
+  ): Anomaly | undefined =>
     found.length === 0
       ? undefined
       : {
           type,
-          summary: `the last read (operation ${read.invoke.index}) ${words}: ${abbreviateList(found.map(({ val }) => String(val)))}`,
+          summary: `the last read (operation ${read.invoke.index}) ${description}: ${abbreviateList(found.map(({ val }) => String(val)))}`,
           ops: [read.invoke.index],
         }
   return makeVerdict(
     [
-      tell('reordered', reordered, 'shows numbers with a later timestamp than larger ones'),
-      tell('duplicated', again, 'shows numbers twice'),
-      tell('lost', lost, `lacks ${pluralize(lost.length, 'acknowledged number')}`),
+      toAnomaly('reordered', reordered, 'shows numbers with a later timestamp than larger ones'),
+      toAnomaly('duplicated', duplicated, 'shows numbers twice'),
+      toAnomaly('lost', lost, `lacks ${pluralize(lost.length, 'acknowledged number')}`),
     ],
     [],
     { rows: rows.length, acknowledged: adds.length },

@@ -5,12 +5,12 @@ import counter from '../../models/kv.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import plugin, { boundedStaleness } from './index.ts'
 
-/** Writes 1, 2, 3 one after the other, then a read, each a second apart. */
-const after = (value: number | null): History =>
-  seconds('0 write 1', '0 write 2', '0 write 3', `1 read ${value}`)
+/** A history that writes 1, 2 and 3 in sequence and then reads `value`. The operations start one second apart. */
+const readAfterThreeWrites = (value: number | null): History =>
+  sequentialHistory('0 write 1', '0 write 2', '0 write 3', `1 read ${value}`)
 
-/** Operations one after the other, each from a whole second to half a second later. */
-const seconds = (...texts: readonly string[]): History =>
+/** Builds a sequential history. Operation n starts at n seconds and takes half a second. */
+const sequentialHistory = (...texts: readonly string[]): History =>
   History.from(
     texts.flatMap((text, at): EventInput[] => {
       const [process, f, value] = text.split(' ')
@@ -29,43 +29,51 @@ test.each([
   [1, 3, 1500],
   [null, 4, 2500],
 ])(
-  'a read of %s gives k = %i and is stale by %i ms (Aiyer, Alvisi and Bazzi 2005)',
+  'after writes of 1, 2 and 3, a read of %s gives k = %i and is stale by %i ms (Aiyer, Alvisi and Bazzi 2005)',
   (value, k, ms) => {
-    const verdict = boundedStaleness({})(after(value), unlimited)
+    const verdict = boundedStaleness({})(readAfterThreeWrites(value), unlimited)
     expect(verdict).toMatchObject({ valid: true, stats: { versions: k, staleByAtMostMs: ms } })
   },
 )
 
 test('a stale read is a violation only if it exceeds the configured bound', () => {
-  expect(boundedStaleness({ versions: 3 })(after(1), unlimited).valid).toBe(true)
-  expect(boundedStaleness({ milliseconds: 1500 })(after(1), unlimited).valid).toBe(true)
-  const versions = boundedStaleness({ versions: 2 })(after(1), unlimited)
+  expect(boundedStaleness({ versions: 3 })(readAfterThreeWrites(1), unlimited).valid).toBe(true)
+  expect(boundedStaleness({ milliseconds: 1500 })(readAfterThreeWrites(1), unlimited).valid).toBe(
+    true,
+  )
+  const versions = boundedStaleness({ versions: 2 })(readAfterThreeWrites(1), unlimited)
   expect(versions).toMatchObject({ valid: false, anomalies: [{ type: 'stale-read' }] })
-  const late = boundedStaleness({ milliseconds: 1000 })(after(1), unlimited)
+  const late = boundedStaleness({ milliseconds: 1000 })(readAfterThreeWrites(1), unlimited)
   if (late.valid !== false) throw new Error(`judged ${late.valid}`)
   expect(late.anomalies[0].summary).toBe(
     'key x: process 1 read 1 (3.000 s to 3.500 s), when a newer value had been there for at least 1500.000 ms ' +
       '(allowed: 1000 ms): process 0 wrote 1 (0.000 s to 0.500 s); process 0 wrote 2 (1.000 s to 1.500 s)',
   )
-  const proof = restrictToOperations(after(1), late.anomalies[0].ops)
+  const proof = restrictToOperations(readAfterThreeWrites(1), late.anomalies[0].ops)
   expect(boundedStaleness({ milliseconds: 1000 })(proof, unlimited).valid).toBe(false)
 })
 
-test('two reads in the wrong order are not 1-atomic although neither is stale by itself', () => {
+test('reading a new value and then the old one during a write is 2-atomic, but not 1-atomic', () => {
   const history = lines(
-    ...['0 invoke write 1', '0 ok write 1', '0 invoke write 2', '1 invoke read', '1 ok read 2'],
-    ...['2 invoke read', '2 ok read 1', '0 ok write 2'],
+    '0 invoke write 1',
+    '0 ok write 1',
+    '0 invoke write 2',
+    '1 invoke read',
+    '1 ok read 2',
+    '2 invoke read',
+    '2 ok read 1',
+    '0 ok write 2',
   )
   expect(boundedStaleness({})(history, unlimited).stats).toMatchObject({ versions: 2 })
   expect(boundedStaleness({ versions: 1 })(history, unlimited).valid).toBe(false)
 })
 
 test('thin-air reads and future reads are violations even if no bound is set', () => {
-  expect(plugin.check(seconds('0 write 1', '1 read 7'), unlimited)).toMatchObject({
+  expect(plugin.check(sequentialHistory('0 write 1', '1 read 7'), unlimited)).toMatchObject({
     valid: false,
     anomalies: [{ type: 'thin-air-read', ops: [2] }],
   })
-  expect(plugin.check(seconds('1 read 1', '0 write 1'), unlimited)).toMatchObject({
+  expect(plugin.check(sequentialHistory('1 read 1', '0 write 1'), unlimited)).toMatchObject({
     valid: false,
     anomalies: [{ type: 'future-read', ops: [0, 2] }],
   })
@@ -77,18 +85,23 @@ test('an indeterminate write that nobody read makes no read stale', () => {
 })
 
 test('the verdict is unknown if a value is written twice', () => {
-  expect(plugin.check(seconds('0 write 1', '1 write 1', '1 read 1'), unlimited)).toMatchObject({
+  expect(
+    plugin.check(sequentialHistory('0 write 1', '1 write 1', '1 read 1'), unlimited),
+  ).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('1 is written more than once to key x'),
   })
 })
 
-test('models and operations other than those of registers are not checked', () => {
+test('a model or operation that is not a register is rejected', () => {
   expect(plugin.against(counter)).toContain('staleness is judged for registers')
   expect(plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe('unknown')
 })
 
 test('exceeding a limit gives an unknown verdict that names the limit', () => {
   const limits: Limits = { exceeded: () => 'out of time (1 s)' }
-  expect(plugin.check(after(1), limits)).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })
+  expect(plugin.check(readAfterThreeWrites(1), limits)).toEqual({
+    valid: 'unknown',
+    reason: 'out of time (1 s)',
+  })
 })

@@ -10,18 +10,24 @@ import type { RegisterColumns } from '../../shared/registers/registers.ts'
 
 export interface Clusters {
   readonly key: number
-  /** Number of writes; number 0 is the initial value. */
+  /** The number of writes, including the initial value, which is write 0. */
   readonly writes: number
-  /** By write: its invocation, -1 for the initial value. All moments are positions in the history. */
+  /** For each write: the history position of its invocation, or -1 for the initial value. */
   readonly begun: Int32Array
-  /** By write: the earliest completion in its cluster. The write had taken effect by then. */
+  /**
+   * For each write: the position of the first completion of the write or of any read of it. The write had taken effect by
+   * then.
+   */
   readonly done: Int32Array
-  /** By write: its operation; NONE for the initial value. */
+  /** For each write: its operation number in `Registers`, or NONE for the initial value. */
   readonly op: Int32Array
-  /** The number of reads. The next three arrays give each read's source write, its invocation and its operation. */
+  /**
+   * The number of reads. For each read, the next three arrays hold the write that it saw, its invocation position, and its
+   * operation number.
+   */
   readonly reads: number
   readonly source: Int32Array
-  readonly asked: Int32Array
+  readonly readInvoked: Int32Array
   readonly reader: Int32Array
 }
 
@@ -62,7 +68,7 @@ export const createCluster = (
     reads: readers.length,
     source,
     begun: Int32Array.from(op, (one) => (one === NONE ? -1 : start[one]!)),
-    asked: Int32Array.from(readers, (one) => start[one]!),
+    readInvoked: Int32Array.from(readers, (one) => start[one]!),
     reader: Int32Array.from(readers),
   }
 }

@@ -18,20 +18,23 @@ import type { Clusters } from './clusters.ts'
 export type Clock = (position: number) => number
 
 export class ClusterZones {
-  /** By write: its invocation time, and the latest invocation time of a read that returned its value. */
+  /** For each write: its invocation time, and the latest invocation time of a read that returned its value. */
   private readonly begun: Float64Array
-  private readonly lastAsked: Float64Array
-  /** By write: the first completion in its cluster. */
+  private readonly lastReadInvoked: Float64Array
+  /** For each write: the time at which the write or a read of it first completed. */
   private readonly first: Float64Array
   private readonly inOrder: Int32Array
 
-  /** O(n log n). @param clock must not decrease as positions grow */
-  constructor({ begun, done, reads, source, asked }: Clusters, clock: Clock) {
+  /** O(n log n). @param clock converts history positions to times; it must be monotonic */
+  constructor({ begun, done, reads, source, readInvoked }: Clusters, clock: Clock) {
     this.begun = Float64Array.from(begun, clock)
-    this.lastAsked = new Float64Array(begun.length).fill(Number.NEGATIVE_INFINITY)
+    this.lastReadInvoked = new Float64Array(begun.length).fill(Number.NEGATIVE_INFINITY)
     for (let read = 0; read < reads; read++) {
       const write = source[read]!
-      this.lastAsked[write] = Math.max(this.lastAsked[write]!, clock(asked[read]!))
+      this.lastReadInvoked[write] = Math.max(
+        this.lastReadInvoked[write]!,
+        clock(readInvoked[read]!),
+      )
     }
     this.first = Float64Array.from(done, clock)
     this.inOrder = sortedIndices(done)
@@ -40,16 +43,18 @@ export class ClusterZones {
   /** Whether the history is Δ-atomic; Δ = 0 is linearizability. O(n log n). */
   isAtomic(delta: number): boolean {
     const { first } = this
-    const last = this.begun.map((begun, write) => Math.max(begun, this.lastAsked[write]! - delta))
-    const long = this.inOrder.filter((write) => first[write]! < last[write]!)
-    const latest = new Float64Array(long.length)
-    for (let at = 0; at < long.length; at++) {
-      if (at > 0 && first[long[at]!]! < latest[at - 1]!) return false
-      latest[at] = Math.max(latest[at - 1] ?? Number.NEGATIVE_INFINITY, last[long[at]!]!)
+    const last = this.begun.map((begun, write) =>
+      Math.max(begun, this.lastReadInvoked[write]! - delta),
+    )
+    const forward = this.inOrder.filter((write) => first[write]! < last[write]!)
+    const latest = new Float64Array(forward.length)
+    for (let at = 0; at < forward.length; at++) {
+      if (at > 0 && first[forward[at]!]! < latest[at - 1]!) return false
+      latest[at] = Math.max(latest[at - 1] ?? Number.NEGATIVE_INFINITY, last[forward[at]!]!)
     }
     return this.inOrder.every((write) => {
       if (first[write]! < last[write]!) return true
-      const before = binarySearch(0, long.length, (at) => first[long[at]!]! >= last[write]!)
+      const before = binarySearch(0, forward.length, (at) => first[forward[at]!]! >= last[write]!)
       return before === 0 || first[write]! >= latest[before - 1]!
     })
   }

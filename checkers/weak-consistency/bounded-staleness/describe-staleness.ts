@@ -16,7 +16,7 @@ export class StalenessFormatter {
     return {
       type: 'thin-air-read',
       summary:
-        `${this.place(read)}${this.process(read)} saw ${value} at ${this.begun(read)}, ` +
+        `${this.keyPrefix(read)}${this.process(read)} saw ${value} at ${this.formatStart(read)}, ` +
         'although nothing that can have happened left this value there',
       ops: core.map((position) => history.columns.index[position]!),
     }
@@ -26,13 +26,16 @@ export class StalenessFormatter {
     return {
       type: 'future-read',
       summary:
-        `${this.place(read)}${this.describe(read)}, ` +
-        `but ${this.process(write)} began to write it at ${this.begun(write)} only`,
+        `${this.keyPrefix(read)}${this.describe(read)}, ` +
+        `but ${this.process(write)} began to write it at ${this.formatStart(write)} only`,
       ops: this.indexes([read, write].sort((a, b) => a - b)),
     }
   }
 
-  /** @param read index in `proof` of a read that is too stale in every order, or -1 if there is none */
+  /**
+   * Describes a violation of the `versions` bound.
+   * @param read the index in `proof` of a read that is too stale in every order, or -1 if no single read is
+   */
   describeVersionsBehind(
     ops: readonly number[],
     proof: Clusters,
@@ -49,7 +52,10 @@ export class StalenessFormatter {
       : this.describeStaleRead(proof.reader[read]!, `which was not ${bound} when it began`, ops)
   }
 
-  /** @param late how long a newer value had certainly been there when the read began, in ns */
+  /**
+   * Describes a violation of the `milliseconds` bound.
+   * @param late how long the value had been overwritten when the read began, in ns; undefined if no single read is too stale
+   */
   describeMillisecondsLate(
     ops: readonly number[],
     proof: Clusters,
@@ -72,12 +78,12 @@ export class StalenessFormatter {
 
   private describeAll(type: string, why: string, ops: readonly number[]): Anomaly {
     const all = ops.map((op) => this.describe(op)).join('; ')
-    return { type, summary: `${this.place(ops[0]!)}${why}: ${all}`, ops: this.indexes(ops) }
+    return { type, summary: `${this.keyPrefix(ops[0]!)}${why}: ${all}`, ops: this.indexes(ops) }
   }
 
   private describeStaleRead(reader: number, why: string, ops: readonly number[]): Anomaly {
     const others = ops.filter((op) => op !== reader).map((op) => this.describe(op))
-    const summary = `${this.place(reader)}${this.describe(reader)}, ${why}: ${others.join('; ')}`
+    const summary = `${this.keyPrefix(reader)}${this.describe(reader)}, ${why}: ${others.join('; ')}`
     return { type: 'stale-read', summary, ops: this.indexes(ops) }
   }
 
@@ -85,7 +91,7 @@ export class StalenessFormatter {
     return ops.map((op) => this.registers.history.columns.index[this.registers.start[op]!]!)
   }
 
-  private place(op: number): string {
+  private keyPrefix(op: number): string {
     const key = getKeyName(this.registers, this.registers.key[op]!)
     return key === undefined ? '' : `key ${key}: `
   }
@@ -94,7 +100,7 @@ export class StalenessFormatter {
     return `process ${this.registers.process[op]!}`
   }
 
-  private begun(op: number): string {
+  private formatStart(op: number): string {
     return this.registers.history.moment(this.registers.start[op]!)
   }
 
@@ -103,6 +109,6 @@ export class StalenessFormatter {
     const wrote = isWrite(this.registers, op)
     const value: Primitive = versions.value(wrote ? installed[op]! : observed[op]!)
     const until = end[op]! < history.length ? `to ${history.moment(end[op]!)}` : 'outcome unknown'
-    return `${this.process(op)} ${wrote ? 'wrote' : 'read'} ${show(value)} (${this.begun(op)} ${until})`
+    return `${this.process(op)} ${wrote ? 'wrote' : 'read'} ${show(value)} (${this.formatStart(op)} ${until})`
   }
 }

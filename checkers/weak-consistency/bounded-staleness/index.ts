@@ -4,8 +4,8 @@
  * that respects real time), and the smallest Δ for which it is Δ-atomic (Golab, Li and Shah 2011: no read returns a value
  * that had been overwritten for longer). k = 1 and Δ = 0 are linearizability.
  *
- * k = 1 and k = 2 are decided exactly, a larger k only gets bounds ("at least 3, at most 5"). A violation is a read of a
- * value that had not been written, or a read that is staler than the configured limit.
+ * The checker decides k = 1 and k = 2 exactly. For a larger k it reports bounds, such as "at least 3, at most 5". A
+ * violation is a read of a value that had not been written, or a read that is staler than the configured limit.
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'

@@ -25,12 +25,12 @@ const histories = fc
   .map((steps) => {
     const events: EventInput[] = []
     const open = new Map<number, { f: string; value: number | null }>()
-    const names = [0, 1, 2, 3]
+    const processes = [0, 1, 2, 3]
     const begun: (number | null)[] = [null]
     let time = 0
     let invoked = 0
-    for (const { thread, write, back, fate, wait } of steps) {
-      const process = names[thread]!
+    for (const { thread, write, back: versionsBack, fate: outcomeRoll, wait } of steps) {
+      const process = processes[thread]!
       const pending = open.get(thread)
       time += wait
       if (pending === undefined) {
@@ -42,12 +42,12 @@ const histories = fc
         continue
       }
       open.delete(thread)
-      const unknown = fate === 0
+      const unknown = outcomeRoll === 0
       const type = unknown ? 'info' : 'ok'
       const value =
-        pending.f === 'write' ? pending.value : begun[Math.max(0, begun.length - 1 - back)]!
+        pending.f === 'write' ? pending.value : begun[Math.max(0, begun.length - 1 - versionsBack)]!
       events.push({ process, type, time, f: pending.f, value })
-      if (unknown) names[thread]! += 4
+      if (unknown) processes[thread]! += 4
     }
     return History.from(events)
   })
@@ -55,7 +55,7 @@ const histories = fc
 const numbers = (text: number | string | undefined): number[] =>
   [...String(text).matchAll(/\d+/g)].map(Number)
 
-test('the reported k matches brute force up to 2, and its bounds contain the true k above that', () => {
+test('the reported k of k-atomicity is exact for k <= 2, and is a correct range for larger k', () => {
   const seen = new Map<string, number>()
   fc.assert(
     fc.property(histories, (history) => {
@@ -98,7 +98,7 @@ test('the reported staleness is the smallest Δ that brute force accepts', () =>
 })
 
 for (const versions of [1, 2, 3])
-  test(`a bound of ${versions} versions is judged, and each proof is minimal`, () => {
+  test(`with a bound of ${versions} versions, verdicts match brute force and each proof is minimal`, () => {
     let proofs = 0
     fc.assert(
       fc.property(histories, (history) => {

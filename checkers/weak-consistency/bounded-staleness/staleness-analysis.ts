@@ -21,13 +21,13 @@ export interface StalenessBounds {
   readonly milliseconds?: number | undefined
 }
 
-const SHOWN = 10
+const MAX_REPORTED = 10
 
-interface Found {
+interface KeyStaleness {
   readonly clusters: Clusters
   readonly atLeast: number
   readonly atMost: number
-  /** In nanoseconds; undefined in a history without times. */
+  /** The smallest Δ for which the key is Δ-atomic, in nanoseconds. Undefined if the history has no timestamps. */
   readonly delta: number | undefined
 }
 
@@ -48,25 +48,29 @@ export class StalenessAnalysis {
   verdict(): Verdict {
     const { registers } = this
     const thinAir = findThinAirReads(registers)
-    const invented = thinAir.cores.map((core) => this.formatter.describeThinAirRead(core))
+    const thinAirAnomalies = thinAir.cores.map((core) => this.formatter.describeThinAirRead(core))
     const producer = findProducers(registers)
     if (typeof producer === 'string')
       return makeVerdict(
-        invented,
+        thinAirAnomalies,
         [`staleness is judged where every value of a key is written once: ${producer}`],
-        { reads: this.reads(), thinAirReads: thinAir.reads },
+        { reads: this.countReads(), thinAirReads: thinAir.reads },
         undefined,
       )
-    const early = this.early(producer)
+    const futureReads = this.findFutureReads(producer)
     const wrong = [
-      ...invented,
-      ...early.map(([read, write]) => this.formatter.describeFutureRead(read, write)),
+      ...thinAirAnomalies,
+      ...futureReads.map(([read, write]) => this.formatter.describeFutureRead(read, write)),
     ]
     if (wrong.length > 0)
       return makeVerdict(
         wrong,
         [],
-        { reads: this.reads(), thinAirReads: thinAir.reads, futureReads: early.length },
+        {
+          reads: this.countReads(),
+          thinAirReads: thinAir.reads,
+          futureReads: futureReads.length,
+        },
         undefined,
       )
     return this.measureKeys(producer)
@@ -74,19 +78,19 @@ export class StalenessAnalysis {
 
   private measureKeys(producer: Int32Array): Verdict {
     const { registers, limits } = this
-    const found: Found[] = []
+    const found: KeyStaleness[] = []
     const behind: number[] = []
     const late: number[] = []
     const measure = (clusters: Clusters): void => {
       checkLimits(limits, registers.size * 64)
-      const { behind: versions, late: ns, most } = measureStaleness(clusters, this.clock)
+      const { behind: versions, late: ns, maxBehind } = measureStaleness(clusters, this.clock)
       for (const count of versions) if (count > 0) behind.push(count)
       for (const one of ns) if (one > 0) late.push(one / 1e6)
-      const certain = versions.reduce((a, b) => Math.max(a, b), 0)
+      const minBehind = versions.reduce((a, b) => Math.max(a, b), 0)
       found.push({
         clusters,
-        ...this.versionsOf(clusters, certain, most),
-        delta: this.deltaOf(clusters),
+        ...this.boundK(clusters, minBehind, maxBehind),
+        delta: this.findDelta(clusters),
       })
     }
     const { versions = Infinity, milliseconds = Infinity } = this.bounds
@@ -97,20 +101,20 @@ export class StalenessAnalysis {
       () =>
         found.some(({ atLeast, delta = 0 }) => atLeast > versions || delta > milliseconds * 1e6),
     )
-    return this.compare(found, producer, this.stats(found, behind, late))
+    return this.compareWithBounds(found, producer, this.stats(found, behind, late))
   }
 
-  private versionsOf(
+  private boundK(
     clusters: Clusters,
-    certain: number,
-    most: number,
-  ): Pick<Found, 'atLeast' | 'atMost'> {
+    minBehind: number,
+    maxBehind: number,
+  ): Pick<KeyStaleness, 'atLeast' | 'atMost'> {
     if (isLinearizable(clusters)) return { atLeast: 1, atMost: 1 }
     if (isTwoAtomic(clusters)) return { atLeast: 2, atMost: 2 }
-    return { atLeast: Math.max(3, certain + 1), atMost: Math.max(3, most + 1) }
+    return { atLeast: Math.max(3, minBehind + 1), atMost: Math.max(3, maxBehind + 1) }
   }
 
-  private deltaOf(clusters: Clusters): number | undefined {
+  private findDelta(clusters: Clusters): number | undefined {
     const { registers } = this
     const { history } = registers
     if (!history.timed) return undefined
@@ -120,14 +124,18 @@ export class StalenessAnalysis {
     return new ClusterZones(clusters, this.clock).findSmallestDelta(span, step)
   }
 
-  private compare(found: readonly Found[], producer: Int32Array, stats: Stats): Verdict {
+  private compareWithBounds(
+    found: readonly KeyStaleness[],
+    producer: Int32Array,
+    stats: Stats,
+  ): Verdict {
     const { versions, milliseconds } = this.bounds
     const anomalies: Anomaly[] = []
     let reason: string | undefined
     if (versions !== undefined) {
       const over = found.filter(({ atLeast }) => atLeast > versions)
-      for (const { clusters } of over.slice(0, SHOWN))
-        anomalies.push(this.tooManyVersions(clusters, versions, producer))
+      for (const { clusters } of over.slice(0, MAX_REPORTED))
+        anomalies.push(this.describeVersionViolation(clusters, versions, producer))
       const open = found.filter(({ atLeast, atMost }) => atLeast <= versions && atMost > versions)
       if (open.length > 0)
         reason =
@@ -138,38 +146,46 @@ export class StalenessAnalysis {
       const bound = milliseconds * 1e6
       if (found.some(({ delta }) => delta === undefined)) reason = 'the history has no times'
       const over = found.filter(({ delta }) => delta !== undefined && delta > bound)
-      for (const { clusters } of over.slice(0, SHOWN))
-        anomalies.push(this.tooLate(clusters, milliseconds, producer))
+      for (const { clusters } of over.slice(0, MAX_REPORTED))
+        anomalies.push(this.describeTimeViolation(clusters, milliseconds, producer))
     }
     return makeVerdict(anomalies, [reason], stats, undefined)
   }
 
-  private tooManyVersions(clusters: Clusters, versions: number, producer: Int32Array): Anomaly {
+  private describeVersionViolation(
+    clusters: Clusters,
+    versions: number,
+    producer: Int32Array,
+  ): Anomaly {
     const position: Clock = (at) => at
     const exceeds = (some: Clusters): boolean => {
       if (versions === 1) return !isLinearizable(some)
       if (versions === 2) return !isTwoAtomic(some)
       return measureStaleness(some, position).behind.some((count) => count >= versions)
     }
-    const ops = this.proof(clusters, producer, exceeds)
+    const ops = this.minimizeProof(clusters, producer, exceeds)
     const proof = createCluster(this.registers, producer, clusters.key, ops)
     const { behind } = measureStaleness(proof, position)
     const read = behind.findIndex((count) => count >= versions)
     return this.formatter.describeVersionsBehind(ops, proof, versions, read)
   }
 
-  private tooLate(clusters: Clusters, milliseconds: number, producer: Int32Array): Anomaly {
+  private describeTimeViolation(
+    clusters: Clusters,
+    milliseconds: number,
+    producer: Int32Array,
+  ): Anomaly {
     const bound = milliseconds * 1e6
     const exceeds = (some: Clusters): boolean => !new ClusterZones(some, this.clock).isAtomic(bound)
-    const ops = this.proof(clusters, producer, exceeds)
+    const ops = this.minimizeProof(clusters, producer, exceeds)
     const proof = createCluster(this.registers, producer, clusters.key, ops)
     const { late } = measureStaleness(proof, this.clock)
     const read = late.findIndex((ns) => ns > bound)
     return this.formatter.describeMillisecondsLate(ops, proof, milliseconds, read, late[read])
   }
 
-  /** Minimizes the operations on a key to a subset that still exceeds a bound. */
-  private proof(
+  /** Finds a minimal subset of the operations on one key for which `exceeds` still holds. */
+  private minimizeProof(
     { key, op, reader }: Clusters,
     producer: Int32Array,
     exceeds: (some: Clusters) => boolean,
@@ -192,17 +208,17 @@ export class StalenessAnalysis {
   }
 
   /** Finds reads that completed before their value's write was invoked. Returns the first few as [read, write] pairs. */
-  private early(producer: Int32Array): [number, number][] {
+  private findFutureReads(producer: Int32Array): [number, number][] {
     const { size, observed, start, end } = this.registers
     const found: [number, number][] = []
-    for (let op = 0; op < size && found.length < SHOWN; op++) {
+    for (let op = 0; op < size && found.length < MAX_REPORTED; op++) {
       const source = observed[op] === NONE ? NONE : producer[observed[op]!]!
       if (source !== NONE && end[op]! < start[source]!) found.push([op, source])
     }
     return found
   }
 
-  private reads(): number {
+  private countReads(): number {
     const { size, observed } = this.registers
     let count = 0
     for (let op = 0; op < size; op++)
@@ -211,18 +227,18 @@ export class StalenessAnalysis {
   }
 
   private stats(
-    found: readonly Found[],
+    found: readonly KeyStaleness[],
     behind: readonly number[],
     late: readonly number[],
   ): Stats {
-    const largest = (of: (one: Found) => number): number =>
-      found.reduce((most, one) => Math.max(most, of(one)), 1)
+    const largest = (of: (one: KeyStaleness) => number): number =>
+      found.reduce((max, one) => Math.max(max, of(one)), 1)
     const atLeast = largest((one) => one.atLeast)
     const atMost = largest((one) => one.atMost)
-    const delta = found.reduce((most, one) => Math.max(most, one.delta ?? 0), 0)
+    const delta = found.reduce((max, one) => Math.max(max, one.delta ?? 0), 0)
     return {
       keys: found.length,
-      reads: this.reads(),
+      reads: this.countReads(),
       versions: atLeast === atMost ? atLeast : `at least ${atLeast}, at most ${atMost}`,
       ...(this.registers.history.timed ? { staleByAtMostMs: roundToThousandths(delta / 1e6) } : {}),
       staleReads: behind.length,

@@ -1,9 +1,9 @@
 /**
  * Computes how stale each read must have been, which gives a lower and an upper bound for the k of k-atomicity.
  *
- * Lower bound: in every order, a read missed each write that was invoked after the returned value had taken effect and that
- * itself took effect before the read began. Upper bound: if every write takes effect as late as possible, a read misses at
- * most the writes that took effect between its value and its invocation.
+ * Lower bound: count the writes that began after the read's value took effect, and that took effect before the read began.
+ * The read missed these in every order. Upper bound: let every write take effect as late as possible, and count the writes
+ * between the read's value and the read.
  *
  * Example: write 1, write 2, write 3 and a read of 1 run one after another. The read is two versions behind, so k = 3.
  *
@@ -14,18 +14,18 @@ import type { Clusters } from './clusters.ts'
 import type { Clock } from './delta-atomicity.ts'
 
 export interface Staleness {
-  /** By read: the number of newer versions that it missed in every order. */
+  /** For each read: the minimum number of newer versions that it missed. */
   readonly behind: Int32Array
-  /** By read: a lower bound on how long its value had been overwritten when it began. */
+  /** For each read: the minimum time for which its value had been overwritten when the read began. */
   readonly late: Float64Array
-  readonly most: number
+  readonly maxBehind: number
 }
 
 export const measureStaleness = (clusters: Clusters, clock: Clock): Staleness => {
-  const { begun, done, writes, reads, source, asked } = clusters
+  const { begun, done, writes, reads, source, readInvoked } = clusters
   const byDone = sortedIndices(done)
   const byBegun = sortedIndices(begun)
-  /** For each suffix of `byBegun`: the earliest `done` of its writes. */
+  /** Entry i is the earliest time by which any of the writes `byBegun[i..]` had taken effect. */
   const firstDone = new Float64Array(writes + 1).fill(Number.POSITIVE_INFINITY)
   for (let at = writes - 1; at >= 0; at--)
     firstDone[at] = Math.min(firstDone[at + 1]!, done[byBegun[at]!]!)
@@ -35,26 +35,26 @@ export const measureStaleness = (clusters: Clusters, clock: Clock): Staleness =>
   })
   const behind = new Int32Array(reads)
   const late = new Float64Array(reads)
-  const counted = new Counter(writes)
-  let most = 0
+  const counted = new FenwickTree(writes)
+  let maxBehind = 0
   let doneSoFar = 0
-  // Reads are sorted by invocation, so one pass counts the writes that were done before each.
+  // The reads are sorted by invocation, so a single pass can count the writes that took effect before each read.
   for (let read = 0; read < reads; read++) {
-    const there = done[source[read]!]!
-    const from = asked[read]!
+    const valueInstalled = done[source[read]!]!
+    const from = readInvoked[read]!
     while (doneSoFar < writes && done[byDone[doneSoFar]!]! < from)
       counted.add(rankBegun[byDone[doneSoFar++]!]!)
-    const older = binarySearch(0, writes, (at) => begun[byBegun[at]!]! > there)
+    const older = binarySearch(0, writes, (at) => begun[byBegun[at]!]! > valueInstalled)
     behind[read] = doneSoFar - counted.below(older)
     if (firstDone[older]! < from) late[read] = clock(from) - clock(firstDone[older]!)
-    const later = doneSoFar - binarySearch(0, writes, (at) => done[byDone[at]!]! > there)
-    most = Math.max(most, later)
+    const later = doneSoFar - binarySearch(0, writes, (at) => done[byDone[at]!]! > valueInstalled)
+    maxBehind = Math.max(maxBehind, later)
   }
-  return { behind, late, most }
+  return { behind, late, maxBehind }
 }
 
-/** Counts numbers below a bound (a Fenwick tree). */
-class Counter {
+/** A Fenwick tree that counts how many of the added numbers are below a bound. */
+class FenwickTree {
   private readonly tree: Int32Array
 
   constructor(size: number) {

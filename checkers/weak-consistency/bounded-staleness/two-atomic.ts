@@ -2,9 +2,9 @@
  * Decides 2-atomicity: whether some order respects real time and lets every read return one of the last two values written.
  *
  * The algorithm is limited backtracking (LBT), which builds the order of the writes from last to first. It tries each write
- * that could be last. The reads invoked after that write was done may return at most one other unplaced value, whose write
- * must then come directly before it, and so on. A contradiction undoes only this chain. A chain that ends without one is
- * final; docs/concepts/algorithms.md explains why.
+ * W that could come last. Reads that began after W took effect may return only W or one other write, and that other write
+ * must come directly before W. This repeats, and forms a chain of writes. A contradiction undoes only the current chain. A
+ * chain that ends without a contradiction is never undone; docs/concepts/algorithms.md explains why.
  *
  * Example: write 1, write 2 and a read of 1, one after another, are 2-atomic: the read forces write 1 directly before write
  * 2. With a write 3 before the read, write 1 would have to come directly before write 3, which real time forbids.
@@ -15,28 +15,28 @@ import { NONE } from '../../core/history/history.ts'
 import { sortedIndices } from '../../shared/sorting.ts'
 import type { Clusters } from './clusters.ts'
 
-/** O(n log n + n × concurrency). */
+/** Whether the operations on one key are 2-atomic. O(n log n + n × concurrency). */
 export const isTwoAtomic = (clusters: Clusters): boolean => {
-  const placing = new Placing(clusters)
-  while (placing.left > 0)
-    if (!placing.candidates().some((write) => placing.place(write))) return false
+  const search = new WriteOrderSearch(clusters)
+  while (search.left > 0)
+    if (!search.candidates().some((write) => search.place(write))) return false
   return true
 }
 
-class Placing {
-  /** Number of remaining writes. */
+class WriteOrderSearch {
+  /** The number of writes that are not yet placed in the order. */
   left: number
   /** The remaining writes by invocation and by completion, latest first. */
-  private readonly byBegun: Chain
-  private readonly byDone: Chain
+  private readonly byBegun: LinkedList
+  private readonly byDone: LinkedList
   private readonly placed: Uint8Array
-  /** Reads with this index or a higher one are already placed. */
+  /** The number of reads that are not yet explained. Reads are consumed from the end of the history. */
   private readsLeft: number
 
   constructor(private readonly clusters: Clusters) {
     this.left = clusters.writes
-    this.byBegun = new Chain(sortedIndices(clusters.begun).reverse())
-    this.byDone = new Chain(sortedIndices(clusters.done).reverse())
+    this.byBegun = new LinkedList(sortedIndices(clusters.begun).reverse())
+    this.byDone = new LinkedList(sortedIndices(clusters.done).reverse())
     this.placed = new Uint8Array(clusters.writes)
     this.readsLeft = clusters.reads
   }
@@ -54,7 +54,7 @@ class Placing {
   }
 
   /**
-   * Places a write, then the chain of writes that reads force directly before it.
+   * Places a write last among the remaining writes. Then places each write that the reads force to come directly before it.
    * @returns false on a contradiction, after undoing its changes
    */
   place(first: number): boolean {
@@ -81,15 +81,15 @@ class Placing {
     return other === NONE || done[write]! >= begun[other]!
   }
 
-  /** @returns the write that must come just before it, NONE, or CONTRADICTION */
+  /** Places one write. @returns the write that must come directly before it, NONE if any may, or CONTRADICTION */
   private take(write: number): number {
-    const { source, asked, done } = this.clusters
+    const { source, readInvoked, done } = this.clusters
     this.placed[write] = 1
     this.left--
     this.byBegun.remove(write)
     this.byDone.remove(write)
     let next = NONE
-    while (this.readsLeft > 0 && asked[this.readsLeft - 1]! > done[write]!) {
+    while (this.readsLeft > 0 && readInvoked[this.readsLeft - 1]! > done[write]!) {
       const seen = source[--this.readsLeft]!
       if (this.placed[seen] === 1) continue
       if (next !== NONE && next !== seen) return CONTRADICTION
@@ -109,7 +109,7 @@ class Placing {
 const CONTRADICTION = -2
 
 /** A doubly linked list of writes. Removals can be undone in reverse order. */
-class Chain {
+class LinkedList {
   private readonly next: Int32Array
   private readonly previous: Int32Array
   private readonly end: number

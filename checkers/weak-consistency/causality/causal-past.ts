@@ -24,16 +24,19 @@ import { INITIAL, type Precedence, type SessionHistory } from './session-history
 const OPEN = 1
 const DONE = 2
 
-/** Visits the transactions in topological order. Nodes numbered after the transactions stand for list elements. */
+/**
+ * Computes each transaction's causal past, and the write orderings that its reads imply. The graph may have extra nodes
+ * after the transactions, which stand for list elements.
+ */
 export class CausalPast {
   /** The ordering constraints that the reads imply. */
   readonly implied = new OrderConstraints()
   private readonly state: Uint8Array
-  /** The path of the depth-first search, and how many reads of each transaction on it were followed. */
+  /** The stack of the depth-first search. For each entry, `passed` counts the reads-from edges already followed. */
   private readonly path: number[] = []
   private readonly passed: number[] = []
   private readonly clocks: Clocks
-  /** How many successors of each transaction still need its clock. */
+  /** For each transaction: how many successors have yet to use its vector clock. At 0, the clock is freed. */
   private readonly waiting: Int32Array
 
   constructor(
@@ -42,9 +45,9 @@ export class CausalPast {
     private readonly meter: Meter,
     /** If set, only this session's reads produce constraints. */
     private readonly observer?: number,
-    /** Keeps the clocks of all writers, which `precedes` needs. */
+    /** Whether to keep the vector clocks of all writers instead of freeing them. `precedes` needs them. */
     keepsClocks = false,
-    /** Shared by several searches of one history. */
+    /** Pass this in to reuse one table across several searches of the same history. */
     private readonly writes = new LastWrites(history),
   ) {
     const { previous, seen } = precedence
@@ -62,7 +65,11 @@ export class CausalPast {
     meter.hold(previous.length * 5 + this.writes.bytes)
   }
 
-  /** O(n · sessions) at worst. @returns false if there is a cycle @throws OutOfLimits */
+  /**
+   * Visits all transactions in topological order, and fills `implied`. O(n · sessions)
+   * @returns false if there is a cycle
+   * @throws OutOfLimits
+   */
   visitAll(): boolean {
     const { happened } = this.history
     for (let one = 0; one < happened.length; one++)
@@ -70,11 +77,11 @@ export class CausalPast {
     return true
   }
 
-  /** Whether `one` is `writer` or in its causal past. Requires `keepsClocks`. */
+  /** Whether transaction `one` is in the causal past of `writer`, or is `writer` itself. Requires `keepsClocks`. */
   precedes(one: number, writer: number): boolean {
-    const { session, place } = this.history
-    if (session[one] === session[writer]) return place[one]! <= place[writer]!
-    return this.clocks.items[this.clocks.at(writer) + session[one]!]! >= place[one]!
+    const { session, sessionIndex } = this.history
+    if (session[one] === session[writer]) return sessionIndex[one]! <= sessionIndex[writer]!
+    return this.clocks.items[this.clocks.at(writer) + session[one]!]! >= sessionIndex[one]!
   }
 
   /** Visits a transaction after all of its predecessors. @returns false if there is a cycle */
@@ -86,9 +93,9 @@ export class CausalPast {
     passed[0] = 0
     while (depth >= 0) {
       const one = path[depth]!
-      const before = this.missing(one, depth)
+      const before = this.findUnvisitedPredecessor(one, depth)
       if (before === NONE) {
-        this.take(one)
+        this.computeClock(one)
         state[one] = DONE
         depth--
         continue
@@ -102,7 +109,7 @@ export class CausalPast {
   }
 
   /** A direct predecessor that was not visited yet, or NONE. */
-  private missing(one: number, depth: number): number {
+  private findUnvisitedPredecessor(one: number, depth: number): number {
     const { previous, first, seen } = this.precedence
     const before = previous[one]!
     if (before !== NONE && this.state[before] !== DONE) return before
@@ -115,19 +122,19 @@ export class CausalPast {
     return NONE
   }
 
-  private take(one: number): void {
+  private computeClock(one: number): void {
     const { first, seen } = this.precedence
     this.meter.step()
-    this.seeSession(one)
+    this.inheritSessionClock(one)
     const from = first[one]!
     const end = first[one + 1]!
-    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.see(seen[at]!, one)
+    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.mergeClock(seen[at]!, one)
     if (this.isTransaction(one)) {
       if (this.observer === undefined || this.observer === this.history.session[one])
         this.findImplied(one)
       this.writes.add(one)
     }
-    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.leave(seen[at]!)
+    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.releaseClock(seen[at]!)
     if (this.waiting[one] === 0) this.clocks.release(one)
   }
 
@@ -135,35 +142,35 @@ export class CausalPast {
     return node < this.history.transactions.size
   }
 
-  private seeSession(one: number): void {
-    const { session, place } = this.history
+  private inheritSessionClock(one: number): void {
+    const { session, sessionIndex } = this.history
     const before = this.precedence.previous[one]!
     if (before === NONE) {
       this.clocks.create(one)
       return
     }
-    if (this.waiting[before] === 1) this.clocks.hand(before, one)
+    if (this.waiting[before] === 1) this.clocks.move(before, one)
     else this.clocks.copy(before, one)
     this.waiting[before]!--
     if (this.isTransaction(one))
-      this.clocks.items[this.clocks.at(one) + session[one]!] = place[before]!
+      this.clocks.items[this.clocks.at(one) + session[one]!] = sessionIndex[before]!
   }
 
   /** Merges the clock of a transaction into that of its reader. */
-  private see(from: number, one: number): void {
+  private mergeClock(from: number, one: number): void {
     const { clocks } = this
-    const { session, place } = this.history
+    const { session, sessionIndex } = this.history
     const { items, sessions } = clocks
     const to = clocks.at(one)
     const own = this.isTransaction(from) ? to + session[from]! : NONE
-    if (own !== NONE && items[own]! >= place[from]!) return
+    if (own !== NONE && items[own]! >= sessionIndex[from]!) return
     const at = clocks.at(from)
     for (let other = 0; other < sessions; other++)
       if (items[at + other]! > items[to + other]!) items[to + other] = items[at + other]!
-    if (own !== NONE) items[own] = place[from]!
+    if (own !== NONE) items[own] = sessionIndex[from]!
   }
 
-  private leave(from: number): void {
+  private releaseClock(from: number): void {
     if (--this.waiting[from]! === 0) this.clocks.release(from)
   }
 
@@ -172,38 +179,41 @@ export class CausalPast {
     const offset = this.precedence.first[one]! - firstRead[one]!
     for (let read = firstRead[one]!; read < firstRead[one + 1]!; read++)
       if (source[read]! >= 0 || source[read] === INITIAL)
-        this.order(read, one, this.precedence.seen[read + offset]!)
+        this.addConstraintsForRead(read, one, this.precedence.seen[read + offset]!)
   }
 
-  /** For each session, orders its last write to the key in the reader's causal past before the version that was read. */
-  private order(read: number, one: number, node: number): void {
-    const { transactions, session, place, source } = this.history
-    const { start, session: sessionOf, last, lastPlace, older } = this.writes
+  /**
+   * Adds the constraints for one read. For each session, it finds the last write to the key in the reader's causal past.
+   * That write must precede the version that was read.
+   */
+  private addConstraintsForRead(read: number, one: number, node: number): void {
+    const { transactions, session, sessionIndex, source } = this.history
+    const { start, session: sessionOf, last, lastSessionIndex, older } = this.writes
     const { items } = this.clocks
     const key = transactions.key[this.history.read[read]!]!
     const to = source[read]!
     const seen = this.clocks.at(one)
     const known = to === INITIAL ? NONE : this.clocks.at(node)
     const toSession = to === INITIAL ? NONE : session[to]!
-    const toPlace = to === INITIAL ? NONE : place[to]!
+    const toSessionIndex = to === INITIAL ? NONE : sessionIndex[to]!
     const end = start[key + 1]!
     for (let slot = start[key]!; slot < end; slot++) {
       const other = sessionOf[slot]!
       let covered = NONE
-      if (to !== INITIAL) covered = toSession === other ? toPlace : items[known + other]!
-      // The usual case: the writer of the version had seen all writes of this session.
-      if (lastPlace[slot]! <= covered) continue
+      if (to !== INITIAL) covered = toSession === other ? toSessionIndex : items[known + other]!
+      // Common case: the writer of the version had already seen this session's last write, so the order is known.
+      if (lastSessionIndex[slot]! <= covered) continue
       const until = items[seen + other]!
       if (until <= covered) continue
       let write = last[slot]!
-      while (write !== NONE && this.placeOf(write) > until) write = older[write]!
-      if (write !== NONE && this.placeOf(write) > covered)
+      while (write !== NONE && this.sessionIndexOfWrite(write) > until) write = older[write]!
+      if (write !== NONE && this.sessionIndexOfWrite(write) > covered)
         this.implied.add(this.writes.of(write), to, read)
     }
   }
 
   /** The index of a write's transaction in its session. */
-  private placeOf(write: number): number {
-    return this.history.place[this.writes.of(write)]!
+  private sessionIndexOfWrite(write: number): number {
+    return this.history.sessionIndex[this.writes.of(write)]!
   }
 }

@@ -1,13 +1,16 @@
 /**
- * Vector clocks: the last transaction of each session in a transaction's causal past. A clock is kept only as long as a
- * successor needs it, so that a million transactions need a few thousand clocks at a time.
+ * A pool of vector clocks. A transaction's clock holds, for each session, the last transaction of that session in its causal
+ * past. Clocks are freed once all successors have used them, so a million transactions need only a few thousand at a time.
  */
 
 import { growArray, NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export class Clocks {
-  /** All clocks, concatenated. Each entry is the index within a session of the last transaction seen from it, or NONE. */
+  /**
+   * All clocks, concatenated. A clock has one entry per session: the index of the last transaction seen from that session,
+   * or NONE.
+   */
   items: Int32Array
   private readonly row: Int32Array
   private readonly free: number[] = []
@@ -28,24 +31,24 @@ export class Clocks {
     return this.row[one]! * this.sessions
   }
 
-  /** @throws OutOfLimits */
+  /** Allocates an empty clock for a transaction. @throws OutOfLimits */
   create(one: number): void {
-    this.row[one] = this.free.pop() ?? this.more()
+    this.row[one] = this.free.pop() ?? this.allocateRow()
     const at = this.at(one)
     this.items.fill(NONE, at, at + this.sessions)
   }
 
-  /** @throws OutOfLimits */
+  /** Gives transaction `to` a copy of the clock of `from`. @throws OutOfLimits */
   copy(from: number, to: number): void {
-    this.row[to] = this.free.pop() ?? this.more()
+    this.row[to] = this.free.pop() ?? this.allocateRow()
     const { items, sessions } = this
     const [source, target] = [this.at(from), this.at(to)]
     // Faster than `copyWithin` for the usual number of sessions.
     for (let other = 0; other < sessions; other++) items[target + other] = items[source + other]!
   }
 
-  /** Moves the clock of `from`, which no longer needs it, to `to` without copying. */
-  hand(from: number, to: number): void {
+  /** Transfers the clock of `from` to `to` without copying. `from` must not use it again. */
+  move(from: number, to: number): void {
     this.row[to] = this.row[from]!
   }
 
@@ -53,7 +56,7 @@ export class Clocks {
     this.free.push(this.row[one]!)
   }
 
-  private more(): number {
+  private allocateRow(): number {
     if ((this.rows + 1) * this.sessions > this.items.length) {
       this.meter.hold(this.items.byteLength)
       this.items = growArray(this.items, Int32Array)

@@ -17,7 +17,7 @@ const reason = (verdict: Verdict): string => {
   return verdict.reason
 }
 
-describe('a level explains why it cannot check', () => {
+describe('each level reports that it cannot check', () => {
   test('a model that is not a register', () => {
     for (const [, { plugin }] of each) {
       expect(plugin.against!(kv)).toBe(
@@ -35,8 +35,14 @@ describe('a level explains why it cannot check', () => {
 
   test('a read of a value that was written twice', () => {
     const twice = lines(
-      ...['0 invoke write@x 1', '0 ok write@x 1', '0 invoke write@x 2', '0 ok write@x 2'],
-      ...['1 invoke write@x 1', '1 ok write@x 1', '0 invoke read@x', '0 ok read@x 1'],
+      '0 invoke write@x 1',
+      '0 ok write@x 1',
+      '0 invoke write@x 2',
+      '0 ok write@x 2',
+      '1 invoke write@x 1',
+      '1 ok write@x 1',
+      '0 invoke read@x',
+      '0 ok read@x 1',
     )
     expect(reason(causal.check(twice, unlimited))).toBe(
       '1 of key x was written more than once: a read of it may have come from any of them',
@@ -57,11 +63,18 @@ describe('a level explains why it cannot check', () => {
     )
   })
 
-  test('a read of a value that an indeterminate compare-and-set to the same value may have rewritten', () => {
+  test('a read of 1 after an indeterminate compare-and-set from 1 to 1, which may be a second write of 1', () => {
     const history = lines(
-      ...['0 invoke write 1', '0 ok write 1', '0 invoke write 2', '0 ok write 2'],
-      ...['1 invoke cas [1,1]', '1 info cas [1,1]'],
-      ...['2 invoke read', '2 ok read 2', '2 invoke read', '2 ok read 1'],
+      '0 invoke write 1',
+      '0 ok write 1',
+      '0 invoke write 2',
+      '0 ok write 2',
+      '1 invoke cas [1,1]',
+      '1 info cas [1,1]',
+      '2 invoke read',
+      '2 ok read 2',
+      '2 invoke read',
+      '2 ok read 1',
     )
     expect(reason(causal.check(history, unlimited))).toContain('1 was written more than once')
   })
@@ -77,8 +90,13 @@ describe('when a value is written more than once', () => {
 
   test('a violation among unambiguous reads is still found', () => {
     const history = lines(
-      ...[...twice, '2 invoke read@x', '2 ok read@x 1', '2 invoke write@y 1', '2 ok write@y 1'],
-      ...['2 invoke read@y', '2 ok read@y null'],
+      ...twice,
+      '2 invoke read@x',
+      '2 ok read@x 1',
+      '2 invoke write@y 1',
+      '2 ok write@y 1',
+      '2 invoke read@y',
+      '2 ok read@y null',
     )
     expect(readYourWrites.check(history, unlimited).valid).toBe(false)
     expect(causal.check(history, unlimited).valid).toBe(false)
@@ -92,9 +110,16 @@ describe('when a value is written more than once', () => {
 describe('a proof', () => {
   test('describes each step of the causal chain', () => {
     const history = lines(
-      ...['0 invoke write@x 1', '0 ok write@x 1', '1 invoke read@x', '1 ok read@x 1'],
-      ...['1 invoke write@x 2', '1 ok write@x 2', '2 invoke read@x', '2 ok read@x 2'],
-      ...['2 invoke read@x', '2 ok read@x 1'],
+      '0 invoke write@x 1',
+      '0 ok write@x 1',
+      '1 invoke read@x',
+      '1 ok read@x 1',
+      '1 invoke write@x 2',
+      '1 ok write@x 2',
+      '2 invoke read@x',
+      '2 ok read@x 2',
+      '2 invoke read@x',
+      '2 ok read@x 1',
     )
     expect(causal.check(history, unlimited)).toMatchObject({
       anomalies: [
@@ -120,8 +145,12 @@ describe('a proof', () => {
 
   test('with an indeterminate write names the read that observed it', () => {
     const history = lines(
-      ...['0 invoke cas@x [null,1]', '0 info cas@x [null,1]', '1 invoke read@x', '1 ok read@x 1'],
-      ...['1 invoke read@x', '1 ok read@x null'],
+      '0 invoke cas@x [null,1]',
+      '0 info cas@x [null,1]',
+      '1 invoke read@x',
+      '1 ok read@x 1',
+      '1 invoke read@x',
+      '1 ok read@x null',
     )
     expect(monotonicReads.check(history, unlimited)).toMatchObject({
       anomalies: [
@@ -133,7 +162,7 @@ describe('a proof', () => {
     })
   })
 
-  test('is shown for only ten of a thousand violating keys, but all violations are counted', () => {
+  test('is shown for only ten of 1,000 keys with violations, but the statistics count all', () => {
     const text: string[] = []
     for (let key = 0; key < 1000; key++)
       text.push(
@@ -164,7 +193,7 @@ describe('a proof', () => {
   })
 })
 
-describe('limits', () => {
+describe('resource limits', () => {
   const history = (operations: number): History => {
     const events: EventInput[] = []
     for (let i = 0; i < operations; i++)
@@ -179,8 +208,8 @@ describe('limits', () => {
     return History.from(events)
   }
 
-  test('give an unknown verdict that names the exceeded limit', () => {
-    // Consistent prefix uses the sequential checker, which finishes this history before it polls the limits.
+  test('on time give an unknown verdict with the reason "out of time"', () => {
+    // Skip consistent prefix: it uses the sequential checker, which finishes this history without polling the limits.
     const long = history(40_000)
     for (const [, { plugin }] of each.filter(([name]) => name !== 'consistent-prefix')) {
       let polls = 0
@@ -189,14 +218,14 @@ describe('limits', () => {
     }
   })
 
-  test('on memory stop a check whose tables would exceed them', () => {
+  test('on memory give an unknown verdict with the reason "out of memory"', () => {
     const limits: Limits = {
       exceeded: (bytes) => (bytes > 1e6 ? `out of memory (${bytes} bytes)` : undefined),
     }
     expect(reason(causal.check(history(20_000), limits))).toMatch(/^out of memory \(\d+ bytes\)/)
   })
 
-  test('do not include the call stack: a history of 100,000 operations can be checked', () => {
+  test('on stack depth are not reached by a history of 100,000 operations', () => {
     expect(convergence.check(history(100_000), unlimited).valid).toBe(true)
   })
 })

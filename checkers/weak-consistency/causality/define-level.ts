@@ -13,9 +13,12 @@ import { describeFinding } from './describe-finding.ts'
 import type { Finding, Search } from './finding.ts'
 import { restrict, type Sessions, sessionsOf, withWitnesses } from './sessions.ts'
 
-/** Returns a plugin's `check`, which uses the default model, and `against`, which takes any register model. */
+/**
+ * Builds the two checker fields of a plugin from a search: `check` for the default register model, and `against` for any
+ * other.
+ */
 export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
-  const judged =
+  const makeChecker =
     (name: string, settings: RegisterSettings): Checker =>
     (history, limits) =>
       runWithinLimits(`the model ${name}`, () => {
@@ -30,25 +33,25 @@ export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check
         const anomalies = findings.map((finding) =>
           describeFinding(...minimizeFinding(sessions, finding, search, meter)),
         )
-        // `unknown-if-vacuous.ts` handles histories without reads, for all levels.
-        return makeVerdict(distinct(anomalies), [sessions.hidden], stats, undefined)
+        // No vacuity reason is passed here, because `unknown-if-vacuous.ts` handles histories without reads for all levels.
+        return makeVerdict(dedupeByOperations(anomalies), [sessions.hidden], stats, undefined)
       })
   const against = ({ name, registers: settings }: Model): Checker | string =>
     settings === undefined
       ? `only histories of registers can be judged, and the model ${name} is none`
-      : judged(name, settings)
-  return { check: judged(casRegister.name, casRegister.registers!), against }
+      : makeChecker(name, settings)
+  return { check: makeChecker(casRegister.name, casRegister.registers!), against }
 }
 
-/** Different findings may be minimized to the same proof. */
-const distinct = (anomalies: readonly Anomaly[]): Anomaly[] => {
+/** Removes duplicate anomalies. They arise when different findings are minimized to the same operations. */
+const dedupeByOperations = (anomalies: readonly Anomaly[]): Anomaly[] => {
   const byOps = new Map(anomalies.map((anomaly) => [anomaly.ops.join(), anomaly]))
   return [...byOps.values()]
 }
 
 /**
- * Minimizes the operations of a finding and returns them with the violation that the search finds in them. A write is kept
- * while a remaining read depends on it, since dropping it would change the violation into a thin-air read.
+ * Minimizes the operations that prove a finding, and returns them with the finding that a new search gives. A write is never
+ * dropped while a read of it remains, because that read would become a thin-air read.
  */
 export const minimizeFinding = (
   sessions: Sessions,
@@ -66,6 +69,6 @@ export const minimizeFinding = (
     for (const op of rest) if (dropped.includes(proof.source[op]!)) rest.add(proof.source[op]!)
     return rest.size === kept.length ? [] : kept.filter((op) => rest.has(op))
   }
-  const least = restrict(proof, minimize([...proof.row.keys()], violates, without))
-  return [least, search(least, new Meter(unlimited, 0)).findings[0]!]
+  const minimal = restrict(proof, minimize([...proof.row.keys()], violates, without))
+  return [minimal, search(minimal, new Meter(unlimited, 0)).findings[0]!]
 }

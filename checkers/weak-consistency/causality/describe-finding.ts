@@ -13,7 +13,7 @@ export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly =
   const ops = Array.from({ length: sessions.size }, (_, op) => text.index(op))
   return {
     type: finding.type,
-    summary: text.summary(finding) + text.happened(),
+    summary: text.summary(finding) + text.explainIndeterminate(),
     ops: ops.sort((a, b) => a - b),
     ...(finding.steps.length === 0 ? {} : { edges: finding.steps.map((step) => text.edge(step)) }),
   }
@@ -22,7 +22,7 @@ export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly =
 class FindingText {
   constructor(private readonly sessions: Sessions) {}
 
-  /** The `index` of the invocation. */
+  /** The history index of the operation's invocation. */
   index(op: number): number {
     const { registers, row } = this.sessions
     return registers.history.columns.index[registers.start[row[op]!]!]!
@@ -41,12 +41,12 @@ class FindingText {
     const chain = steps.map((step) => this.why(step)).join('; ')
     switch (type) {
       case 'thin-air-read':
-        return `${this.did(read!)}, which was never written`
+        return `${this.describe(read!)}, which was never written`
       case 'write-co-init-read':
-        return `${this.did(read!)}, the initial value, although ${this.did(by!)} before that: ${chain}`
+        return `${this.describe(read!)}, the initial value, although ${this.describe(by!)} before that: ${chain}`
       case 'write-co-read':
         return (
-          `${this.did(read!)}, although ${this.did(by!)} after that value and before this read: ` +
+          `${this.describe(read!)}, although ${this.describe(by!)} after that value and before this read: ` +
           chain
         )
       case 'cyclic-co':
@@ -54,15 +54,15 @@ class FindingText {
       case 'cyclic-cf':
         return `no order of the writes explains all reads: ${chain}`
       case 'non-monotonic-read':
-        return `${this.did(read!)} after it ${this.act(by!)}: ${chain}`
+        return `${this.describe(read!)} after it ${this.action(by!)}: ${chain}`
       case 'future-read':
-        return `${this.did(read!)}, which it only wrote afterwards: ${chain}`
+        return `${this.describe(read!)}, which it only wrote afterwards: ${chain}`
       case 'read-your-writes':
-        return `${this.did(read!)}, although the same process ${this.act(by!)} before: ${chain}`
+        return `${this.describe(read!)}, although the same process ${this.action(by!)} before: ${chain}`
       case 'monotonic-writes':
       case 'writes-follow-reads':
         if (read === undefined) return `no order of the writes explains what was read: ${chain}`
-        return `${this.did(read!)}, although it had to see what ${this.did(by!)}: ${chain}`
+        return `${this.describe(read!)}, although it had to see what ${this.describe(by!)}: ${chain}`
       case 'write-hb-init-read':
       case 'cyclic-hb':
       case 'pram':
@@ -71,13 +71,13 @@ class FindingText {
   }
 
   /** Explains why each indeterminate operation in the proof must have taken effect; empty if there are none. */
-  happened(): string {
+  explainIndeterminate(): string {
     const { size, source } = this.sessions
     return Array.from({ length: size }, (_, op) => op)
       .filter((op) => isIndeterminate(this.sessions, op))
       .map((op) => {
-        const witness = this.did(source.indexOf(op))
-        return `; what ${this.name(op)} ${this.act(op)} has no known outcome, but ${witness}`
+        const witness = this.describe(source.indexOf(op))
+        return `; what ${this.name(op)} ${this.action(op)} has no known outcome, but ${witness}`
       })
       .join('')
   }
@@ -86,32 +86,32 @@ class FindingText {
     const { from, to } = step
     switch (step.relation) {
       case PROCESS:
-        return `${this.did(from)} before it ${this.act(to)}`
+        return `${this.describe(from)} before it ${this.action(to)}`
       case WR:
-        return `${this.did(to)} from ${this.name(from)}, which ${this.act(from)}`
+        return `${this.describe(to)} from ${this.name(from)}, which ${this.action(from)}`
       default:
         return (
           `${this.value(from)} came before ${this.value(to)}` +
           `${formatKeySuffix(this.sessions.registers, this.sessions.transactions.key[to]!)}, for ` +
-          `${this.did(step.read)} when ${this.value(from)} was already visible to it`
+          `${this.describe(step.read)} when ${this.value(from)} was already visible to it`
         )
     }
   }
 
-  /** "process 3 read 7 of key x (12.410 s)". */
-  private did(op: number): string {
-    return `${this.name(op)} ${this.act(op)}`
+  /** Describes an operation with its process, e.g. "process 3 read 7 of key x (12.410 s)". */
+  private describe(op: number): string {
+    return `${this.name(op)} ${this.action(op)}`
   }
 
   private name(op: number): string {
     return describeProcess(this.sessions.registers, this.sessions.row[op]!)
   }
 
-  private act(op: number): string {
+  private action(op: number): string {
     return describeAction(this.sessions.registers, this.sessions.row[op]!)
   }
 
-  /** The value that a write installed, formatted. */
+  /** Formats the value that a write installed. */
   private value(write: number): string {
     const { registers, row } = this.sessions
     return show(registers.versions.value(registers.installed[row[write]!]!))

@@ -18,9 +18,9 @@ export interface Finding {
     | 'monotonic-writes'
     | 'writes-follow-reads'
     | 'pram'
-  /** Operations that violate the level on their own, in any order, with repetitions. */
+  /** The operations that prove the violation. The list is unsorted and may contain duplicates. */
   readonly ops: readonly number[]
-  /** Why the operations are ordered; if they form a cycle, the cycle comes first. */
+  /** The ordering edges that make up the proof. If there is a cycle, its edges come first. */
   readonly steps: readonly Step[]
   /** The read that returned a wrong value. */
   readonly read?: number
@@ -29,7 +29,7 @@ export interface Finding {
 }
 
 export interface Found {
-  /** At most `most` of each kind. */
+  /** The first violations found, at most `MAX_FINDINGS` of each type. */
   readonly findings: readonly Finding[]
   /** The number of violations, including those that `findings` omits. */
   readonly total: number

@@ -7,8 +7,8 @@ export class OrderConstraints {
   /** May be INITIAL. Nothing can precede the initial state, so such a constraint is a violation by itself. */
   to = new Int32Array(1024)
   /**
-   * The read that returned `to`'s version although its transaction had seen `from`, which wrote the same key. NONE if a list
-   * read shows the order directly.
+   * For each constraint: the read that implies it. That read returned `to`'s version of a key, although its transaction had
+   * seen `from`'s write of the key. NONE if the order comes directly from a list.
    */
   read = new Int32Array(1024)
 
@@ -16,7 +16,7 @@ export class OrderConstraints {
     return this.from.length * 12
   }
 
-  /** Amortised O(1) */
+  /** Appends a constraint, in amortised constant time. */
   add(from: number, to: number, read: number): void {
     if (this.length === this.from.length) {
       this.from = growArray(this.from, Int32Array)
@@ -29,7 +29,7 @@ export class OrderConstraints {
   }
 
   /** A view of the first `length` constraints, sharing their arrays. */
-  firstOnes(length: number): OrderConstraints {
+  prefix(length: number): OrderConstraints {
     return Object.assign(new OrderConstraints(), {
       length,
       from: this.from,

@@ -7,15 +7,21 @@ import { bucketSort } from '../../shared/sorting.ts'
 import type { SessionHistory } from './session-history.ts'
 
 export class LastWrites {
-  /** There is one slot per key and session that writes it. A key's slots are the range [start[key], start[key + 1]). */
+  /**
+   * The table has one slot for each pair of a key and a session that writes it. A key's slots are the range [start[key],
+   * start[key + 1]).
+   */
   readonly start: Int32Array
   /** The session of each slot. */
   readonly session: Int32Array
-  /** The last write in each slot, by its number among the writes of all transactions, or NONE. */
+  /** For each slot: the latest write recorded so far, as an index into `history.write`, or NONE. */
   readonly last: Int32Array
-  /** The index of that write's transaction within its session. It is cached here because most reads need nothing else. */
-  readonly lastPlace: Int32Array
-  /** By write: the same session's previous write to the same key, or NONE. */
+  /**
+   * For each slot: the index within its session of the transaction that made the latest write. Cached because most reads
+   * need only this.
+   */
+  readonly lastSessionIndex: Int32Array
+  /** For each write: the same session's previous write to the same key, or NONE. */
   readonly older: Int32Array
   private readonly slot: Int32Array
 
@@ -46,31 +52,31 @@ export class LastWrites {
     }
     this.session = slots.slice(0, used)
     this.last = new Int32Array(used).fill(NONE)
-    this.lastPlace = new Int32Array(used).fill(NONE)
+    this.lastSessionIndex = new Int32Array(used).fill(NONE)
   }
 
   get bytes(): number {
     return this.older.length * 8 + this.start.length * 4 + this.session.length * 12
   }
 
-  /** The transaction of a write. */
+  /** The transaction that made a write. */
   of(write: number): number {
     const { transactions, write: at } = this.history
     return transactions.owner[at[write]!]!
   }
 
-  /** Undoes all calls of `add`. */
+  /** Forgets all recorded writes, so that the table can be reused. */
   clear(): void {
     this.last.fill(NONE)
-    this.lastPlace.fill(NONE)
+    this.lastSessionIndex.fill(NONE)
   }
 
   /** Records a transaction's writes. Must be called in session order. O(writes) */
   add(one: number): void {
-    const { place, firstWrite } = this.history
+    const { sessionIndex, firstWrite } = this.history
     for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++) {
       this.last[this.slot[at]!] = at
-      this.lastPlace[this.slot[at]!] = place[one]!
+      this.lastSessionIndex[this.slot[at]!] = sessionIndex[one]!
     }
   }
 }

@@ -4,7 +4,10 @@ import type { History } from '../../core/history/history.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { type Level, type LevelName, levels } from '../../testing/levels.ts'
 
-/** Runs the sessions in sequence, since real time is ignored. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. */
+/**
+ * Builds a history from one string per session. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. The sessions
+ * run one after another, which is harmless because these levels ignore real time.
+ */
 const sessions = (...text: readonly string[]): History =>
   lines(
     ...text.flatMap((session, process) =>
@@ -23,7 +26,7 @@ const sessions = (...text: readonly string[]): History =>
 interface Example {
   readonly history: History
   readonly holds: readonly LevelName[]
-  /** The levels that it violates, the type of the violation and how many operations prove it. */
+  /** For each level that the history violates: the expected anomaly type, and the number of operations in the proof. */
   readonly violates: Partial<Record<LevelName, readonly [type: string, operations: number]>>
 }
 
@@ -31,17 +34,17 @@ const bouajjani = 'Bouajjani et al. 2017, figure 3'
 const tanenbaum = 'Tanenbaum and van Steen, Distributed Systems'
 
 const examples: Record<string, Example> = {
-  [`${bouajjani}: causal memory, but no convergence`]: {
+  [`${bouajjani}: a history where two sessions each read the write of the other`]: {
     history: sessions('x=1 x:2', 'x=2 x:1'),
     holds: ['causal', 'causal-memory', 'pram', 'read-your-writes', 'consistent-prefix'],
     violates: { 'causal-convergence': ['cyclic-cf', 4] },
   },
-  [`${bouajjani}: convergence, but no causal memory`]: {
+  [`${bouajjani}: a history where a session must reorder a write that it had missed`]: {
     history: sessions('z=1 x=1 y=1', 'x=2 z:- y:1 x:2'),
     holds: ['causal', 'causal-convergence', 'read-your-writes', 'monotonic-writes'],
     violates: { 'causal-memory': ['write-hb-init-read', 7], pram: ['pram', 7] },
   },
-  [`${bouajjani}: causal consistency alone`]: {
+  [`${bouajjani}: a history where a session alternates between two writes`]: {
     history: sessions('x=1', 'x=2 x:1 x:2'),
     holds: ['causal', 'read-your-writes', 'monotonic-reads', 'writes-follow-reads'],
     violates: {
@@ -50,12 +53,12 @@ const examples: Record<string, Example> = {
       pram: ['pram', 4],
     },
   },
-  [`${tanenbaum}: causal, but not sequential`]: {
+  [`${tanenbaum}: a history where two readers see concurrent writes in different orders`]: {
     history: sessions('x=1 x=3', 'x:1 x=2', 'x:1 x:3 x:2', 'x:1 x:2 x:3'),
     holds: ['causal', 'causal-memory', 'pram', 'monotonic-reads', 'writes-follow-reads'],
     violates: { 'causal-convergence': ['cyclic-cf', 6] },
   },
-  [`${tanenbaum}: PRAM, but not causal`]: {
+  [`${tanenbaum}: a history where a reader sees dependent writes in reverse`]: {
     history: sessions('x=1', 'x:1 x=2', 'x:2 x:1', 'x:1 x:2'),
     holds: ['pram', 'read-your-writes', 'monotonic-reads', 'monotonic-writes'],
     violates: {
@@ -65,13 +68,12 @@ const examples: Record<string, Example> = {
       'writes-follow-reads': ['writes-follow-reads', 5],
     },
   },
-  'load buffering (Alglave, Maranget and Tautschnig 2014): each reads what the other writes afterwards':
-    {
-      history: sessions('x:1 y=1', 'y:1 x=1'),
-      holds: ['pram', 'monotonic-writes', 'consistent-prefix'],
-      violates: { causal: ['cyclic-co', 4], 'writes-follow-reads': ['writes-follow-reads', 4] },
-    },
-  'message passing (the same): the flag is seen, the message is not': {
+  'load buffering (Alglave et al. 2014), where each session reads what the other writes later,': {
+    history: sessions('x:1 y=1', 'y:1 x=1'),
+    holds: ['pram', 'monotonic-writes', 'consistent-prefix'],
+    violates: { causal: ['cyclic-co', 4], 'writes-follow-reads': ['writes-follow-reads', 4] },
+  },
+  'message passing (Alglave et al. 2014), where a reader sees the flag but not the message,': {
     history: sessions('m=1 f=1', 'f:1 m:-'),
     holds: ['read-your-writes', 'monotonic-reads', 'writes-follow-reads'],
     violates: {
@@ -81,7 +83,7 @@ const examples: Record<string, Example> = {
       'consistent-prefix': ['consistent-prefix', 4],
     },
   },
-  'Terry et al. 1994: a password that was changed is asked for as it was': {
+  'Terry et al. 1994: a session that changes its password and then reads the old one': {
     history: sessions('p=1 p=2 p:1'),
     holds: ['monotonic-reads', 'monotonic-writes', 'writes-follow-reads', 'consistent-prefix'],
     violates: {
@@ -90,7 +92,7 @@ const examples: Record<string, Example> = {
       pram: ['pram', 3],
     },
   },
-  'Terry et al. 1994: a message of a mailbox that was read is gone': {
+  'Terry et al. 1994: a session that reads a message and then finds it missing': {
     history: sessions('m=1', 'm:1 m:-'),
     holds: ['read-your-writes'],
     violates: {
@@ -100,12 +102,12 @@ const examples: Record<string, Example> = {
       causal: ['write-co-init-read', 3],
     },
   },
-  'Terry et al. 1994: a library is seen before the one that it was built from': {
+  'Terry et al. 1994: a reader that sees two versions of a library in reverse order': {
     history: sessions('l=1 l=2', 'l:2 l:1'),
     holds: ['read-your-writes', 'monotonic-reads', 'writes-follow-reads'],
     violates: { 'monotonic-writes': ['monotonic-writes', 4], causal: ['write-co-read', 4] },
   },
-  'Terry et al. 1994: a reply on a bulletin board is seen without what it replies to': {
+  'Terry et al. 1994: a reader that sees a reply but not the original post': {
     history: sessions('q=1', 'q:1 a=1', 'a:1 q:-'),
     holds: ['pram', 'monotonic-writes', 'monotonic-reads', 'read-your-writes'],
     violates: {
@@ -113,7 +115,7 @@ const examples: Record<string, Example> = {
       causal: ['write-co-init-read', 5],
     },
   },
-  'a value from thin air': {
+  'a read of a value that was never written': {
     history: sessions('x=1', 'x:7'),
     holds: [],
     violates: Object.fromEntries(
@@ -125,7 +127,7 @@ const examples: Record<string, Example> = {
 for (const [source, { history, holds, violates }] of Object.entries(examples))
   describe(source, () => {
     for (const name of holds)
-      test(`keeps ${name}`, () => {
+      test(`satisfies ${name}`, () => {
         const { plugin, holds: truth }: Level = levels[name]
         expect(plugin.check(history, unlimited)).toMatchObject({ valid: true })
         expect(truth(history)).toBe(true)

@@ -16,12 +16,15 @@ import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
 import { INITIAL, type Step } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
-/** Finds reads that go back to the initial value, or to an earlier read's value, after the session has read a different one. */
+/**
+ * Finds violations of monotonic reads: a session reads a new value, and then the initial value or a value that it had read
+ * earlier.
+ */
 export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found => {
-  const found = new Violations()
+  const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
-  /** The last read of each key, and of each write, so far. */
+  /** The most recent read of each key, and the most recent read of each write. */
   const lastRead = new Int32Array(keys).fill(NONE)
   const lastReadOf = new Int32Array(size).fill(NONE)
   for (const op of bucketSort(session, sessions.sessions).items) {
@@ -29,9 +32,9 @@ export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found =
     const from = source[op]!
     if (from < 0 && from !== INITIAL) continue
     const last = lastRead[key[op]!]!
-    if (isOwn(sessions, last, op) && source[last] !== from) {
+    if (isSameSession(sessions, last, op) && source[last] !== from) {
       const earlier = from === INITIAL ? NONE : lastReadOf[from]!
-      if (from === INITIAL || isOwn(sessions, earlier, op))
+      if (from === INITIAL || isSameSession(sessions, earlier, op))
         found.add(key[op]!, { read: op, by: last, earlier })
     }
     lastRead[key[op]!] = op
@@ -39,19 +42,22 @@ export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found =
   }
   return found.all(({ read, by, earlier }) => ({
     type: 'non-monotonic-read',
-    ops: [source[by]!, ...seenBefore(sessions, read, earlier), by, read],
-    steps: [...(earlier === NONE ? [] : [then(earlier, by)]), then(by, read)],
+    ops: [source[by]!, ...evidenceOfEarlierRead(sessions, read, earlier), by, read],
+    steps: [
+      ...(earlier === NONE ? [] : [programOrderStep(earlier, by)]),
+      programOrderStep(by, read),
+    ],
     read,
     by,
   }))
 }
 
 /**
- * Finds reads that miss the session's own write: they return the initial value, or a value that the session had read or
- * written before that write. Also finds reads of a value that the session writes only later.
+ * Finds violations of read your writes. After writing a key, a session reads its initial value, or a value that the session
+ * had read or written earlier. Also finds reads of a value that the session writes only later.
  */
 export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
-  const found = new Violations()
+  const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
   const lastWrite = new Int32Array(keys).fill(NONE)
@@ -59,17 +65,17 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
   for (const op of bucketSort(session, sessions.sessions).items) {
     meter.step()
     const from = source[op]!
-    const own = lastWrite[key[op]!]!
+    const ownWrite = lastWrite[key[op]!]!
     if (from >= 0 && session[from] === session[op]) {
       if (from > op) found.add(key[op]!, { read: op, by: from, earlier: NONE })
-      else if (from !== own) found.add(key[op]!, { read: op, by: own, earlier: from })
+      else if (from !== ownWrite) found.add(key[op]!, { read: op, by: ownWrite, earlier: from })
     } else if (from >= 0) {
       const earlier = firstReadOf[from]!
-      if (!isOwn(sessions, earlier, op)) firstReadOf[from] = op
-      else if (isOwn(sessions, own, op) && own >= earlier)
-        found.add(key[op]!, { read: op, by: own, earlier })
-    } else if (from === INITIAL && isOwn(sessions, own, op))
-      found.add(key[op]!, { read: op, by: own, earlier: NONE })
+      if (!isSameSession(sessions, earlier, op)) firstReadOf[from] = op
+      else if (isSameSession(sessions, ownWrite, op) && ownWrite >= earlier)
+        found.add(key[op]!, { read: op, by: ownWrite, earlier })
+    } else if (from === INITIAL && isSameSession(sessions, ownWrite, op))
+      found.add(key[op]!, { read: op, by: ownWrite, earlier: NONE })
     if (isWrite(sessions, op)) lastWrite[key[op]!] = op
   }
   return found.all(({ read, by, earlier }) =>
@@ -77,16 +83,16 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
       ? {
           type: 'future-read',
           ops: [read, by],
-          steps: [then(read, by), { from: by, to: read, relation: WR, read }],
+          steps: [programOrderStep(read, by), { from: by, to: read, relation: WR, read }],
           read,
           by,
         }
       : {
           type: 'read-your-writes',
-          ops: [...seenBefore(sessions, read, earlier), by, read],
+          ops: [...evidenceOfEarlierRead(sessions, read, earlier), by, read],
           steps: [
-            ...(earlier === NONE || earlier === by ? [] : [then(earlier, by)]),
-            then(by, read),
+            ...(earlier === NONE || earlier === by ? [] : [programOrderStep(earlier, by)]),
+            programOrderStep(by, read),
           ],
           read,
           by,
@@ -94,13 +100,21 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
   )
 }
 
-const isOwn = ({ session }: Sessions, other: number, op: number): boolean =>
+const isSameSession = ({ session }: Sessions, other: number, op: number): boolean =>
   other !== NONE && session[other] === session[op]
 
-const then = (from: number, to: number): Step => ({ from, to, relation: PROCESS, read: NONE })
+const programOrderStep = (from: number, to: number): Step => ({
+  from,
+  to,
+  relation: PROCESS,
+  read: NONE,
+})
 
-/** The evidence that the session had already seen the value: its write and the earlier read of it. */
-const seenBefore = ({ source }: Sessions, read: number, earlier: number): number[] => [
+/**
+ * The operations that show that the session had seen the read's value before: the write of that value, and the earlier read
+ * of it.
+ */
+const evidenceOfEarlierRead = ({ source }: Sessions, read: number, earlier: number): number[] => [
   ...(source[read]! < 0 ? [] : [source[read]!]),
   ...(earlier === NONE ? [] : [earlier]),
 ]
@@ -108,12 +122,12 @@ const seenBefore = ({ source }: Sessions, read: number, earlier: number): number
 interface Violation {
   readonly read: number
   readonly by: number
-  /** The operation in which the session first wrote or previously read the value, or NONE. */
+  /** The earlier operation in which the session wrote or read the same value, or NONE. */
   readonly earlier: number
 }
 
-/** The first violation of each key. */
-class Violations {
+/** Keeps only the first violation found for each key. */
+class ViolationsByKey {
   private readonly byKey = new Map<number, Violation>()
 
   add(key: number, violation: Violation): void {

@@ -33,7 +33,8 @@ import {
 import { type Sessions, THIN_AIR } from './sessions.ts'
 
 /**
- * Finds violations of causal consistency. If there are none, `conflicts` covers all reads. O(n · sessions)
+ * Finds violations of causal consistency. It also returns the write orderings that the reads imply (`conflicts`), which are
+ * complete if there are no violations. O(n · sessions)
  * @throws OutOfLimits
  */
 export const checkCausality = (
@@ -41,13 +42,16 @@ export const checkCausality = (
   meter: Meter,
 ): Found & { readonly conflicts: OrderConstraints } => {
   const held = meter.bytes
-  const thin = findThinAir(sessions)
+  const thinAir = findThinAir(sessions)
   const past = new CausalPast(sessions, causalGraph(sessions), meter, undefined, true)
   const cycles = past.visitAll()
     ? { cycles: [], total: 0 }
     : findCycles(sessions, new OrderConstraints(), MAX_FINDINGS)
   const { implied } = past
-  /** By key, the index of the first conflict that is a bad pattern. */
+  /**
+   * For each key: the first conflict that is a WriteCOInitRead (`initial`), and the first that is a WriteCORead
+   * (`overwritten`).
+   */
   const initial = new Map<number, number>()
   const overwritten = new Map<number, number>()
   for (let at = 0; at < implied.length; at++) {
@@ -61,17 +65,17 @@ export const checkCausality = (
   const shown = (type: Finding['type'], found: ReadonlyMap<number, number>): readonly Finding[] =>
     [...found.values()]
       .slice(0, MAX_FINDINGS)
-      .map((at) => overwrittenRead(sessions, type, implied, at))
+      .map((at) => makeStaleReadFinding(sessions, type, implied, at))
   return {
     findings: [
-      ...thin.findings,
+      ...thinAir.findings,
       ...cycles.cycles.map(
         (steps): Finding => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps }),
       ),
       ...shown('write-co-init-read', initial),
       ...shown('write-co-read', overwritten),
     ],
-    total: thin.total + cycles.total + initial.size + overwritten.size,
+    total: thinAir.total + cycles.total + initial.size + overwritten.size,
     conflicts: implied,
   }
 }
@@ -86,7 +90,7 @@ export const checkConvergence = (sessions: Sessions, meter: Meter, shown = MAX_F
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
   const found = findCycles(sessions, conflicts, shown)
-  // Avoids `hold`, which checks the limits and could throw, losing the cycles just found.
+  // Release the memory directly. `meter.hold` checks the limits and could throw, which would lose the cycles just found.
   meter.bytes -= conflicts.bytes
   return {
     findings: found.cycles.map((steps) => ({
@@ -110,7 +114,7 @@ export const findThinAir = ({ source, transactions: { key }, size }: Sessions): 
 }
 
 /** Builds the finding for a read that should have seen a later write. */
-const overwrittenRead = (
+const makeStaleReadFinding = (
   sessions: Sessions,
   type: Finding['type'],
   { from, to, read: reads }: OrderConstraints,
@@ -138,14 +142,14 @@ export const stepsFrom = (
   stepsAlong(sessions, pairs, findPath(withPairs(causalGraph(sessions), pairs), from, to)!)
 
 /**
- * Extends `steps` with the justification of each implied step: the path by which its reader had seen the earlier write.
- * @param begun the number of constraints at the start of each round; a constraint may depend only on earlier rounds
+ * Extends a proof with the justification of each implied edge: the path by which the reader had seen the earlier write.
+ * @param roundStarts the number of constraints at the start of each round; a constraint may depend only on earlier rounds
  */
 export const withReasons = (
   sessions: Sessions,
   steps: readonly Step[],
   pairs: OrderConstraints,
-  begun: readonly number[],
+  roundStarts: readonly number[],
 ): readonly Step[] => {
   const needed = [...steps]
   const shown = new Set<number>()
@@ -155,7 +159,7 @@ export const withReasons = (
     while (pairs.from[pair] !== from || pairs.to[pair] !== to || pairs.read[pair] !== read) pair++
     if (shown.has(pair)) continue
     shown.add(pair)
-    const known = pairs.firstOnes(begun.findLast((length) => length <= pair)!)
+    const known = pairs.prefix(roundStarts.findLast((length) => length <= pair)!)
     needed.push({ from: to, to: read, relation: WR, read: NONE })
     needed.push(...stepsFrom(sessions, known, from, read))
   }

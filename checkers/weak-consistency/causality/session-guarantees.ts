@@ -6,9 +6,10 @@
  * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w precedes w' in
  *   a session. Writes follow reads: a session read from w before it wrote w'.
  *
- * These are the arbitration and visibility of Viotti and Vukolić (2016), but every session may have an order of its own. It
- * is enough to try the smallest visible sets. Each read orders the other visible writes of its key before the write that it
- * returned, and an order exists exactly when these edges and the guarantee's pairs form no cycle. O(n · sessions)
+ * These are the arbitration and visibility of Viotti and Vukolić (2016), except that each session may use a different order.
+ * The checker makes each visible set as small as possible. A read then forces the other visible writes of its key to precede
+ * the write that it returned. An order exists if and only if these edges and the guarantee's pairs form no cycle.
+ * O(n · sessions)
  *
  * Example: A writes x = 1 and then y = 1. B reads y = 1, which makes x = 1 visible, and then reads the initial value of x.
  * That violates monotonic writes.
@@ -28,19 +29,23 @@ import { isWrite, type Sessions } from './sessions.ts'
 
 type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
 
-/** Causal convergence implies both guarantees and is faster to establish. @throws OutOfLimits */
+/**
+ * Creates the search for one guarantee. The search first checks causal convergence, which is faster and implies both
+ * guarantees.
+ * @throws OutOfLimits
+ */
 export const checkGuarantee =
   (type: Guarantee) =>
   (sessions: Sessions, meter: Meter): Found => {
-    const quick = checkConvergence(sessions, meter, 0)
-    if (quick.total === 0) return quick
+    const convergence = checkConvergence(sessions, meter, 0)
+    if (convergence.total === 0) return convergence
     let found = findThinAir(sessions)
     const held = meter.bytes
     const search = (): void => {
       found = mergeFound(found, findNonMonotonicReads(sessions, meter))
       meter.hold(sessions.size * 80)
-      const observers = new Observers(sessions, type)
-      const cyclic = observers.cycles(new OrderConstraints())
+      const checker = new GuaranteeChecker(sessions, type)
+      const cyclic = checker.cycles(new OrderConstraints())
       found = mergeFound(found, cyclic)
       if (cyclic.total > 0) return
       const { offset, items } = bucketSort(sessions.session, sessions.sessions)
@@ -52,7 +57,7 @@ export const checkGuarantee =
         meter.poll()
         found = mergeFound(
           found,
-          observers.check(items.subarray(offset[session], offset[session + 1])),
+          checker.check(items.subarray(offset[session], offset[session + 1])),
         )
       }
     }
@@ -61,8 +66,11 @@ export const checkGuarantee =
     return found
   }
 
-/** Builds the graph of the guarantee's pairs. Node `op` is an operation's write, and node `size + op` is its read. */
-const pairsOf = (sessions: Sessions, type: Guarantee): Precedence => {
+/**
+ * Builds the graph of the write orderings that the guarantee requires. Each operation has two nodes: `op` for its write and
+ * `size + op` for its read.
+ */
+const buildGuaranteeGraph = (sessions: Sessions, type: Guarantee): Precedence => {
   const { size, source, session } = sessions
   const previous = new Int32Array(size * 2).fill(NONE)
   const lastRead = new Int32Array(sessions.sessions).fill(NONE)
@@ -81,19 +89,19 @@ const pairsOf = (sessions: Sessions, type: Guarantee): Precedence => {
   return { previous, first, seen: source }
 }
 
-class Observers {
+class GuaranteeChecker {
   private readonly pairs: Precedence
   private readonly edges: EdgeList
-  /** The last session that each node was visible to. */
+  /** For each graph node: the last session for which it was marked visible. */
   private readonly visibleTo: Int32Array
-  /** Whether every pair leads from a lower operation number to a higher one. */
+  /** Whether all edges of the guarantee go from a lower operation number to a higher one. This enables a fast path in `check`. */
   private readonly isAscending: boolean
 
   constructor(
     private readonly sessions: Sessions,
     private readonly type: Guarantee,
   ) {
-    this.pairs = pairsOf(sessions, type)
+    this.pairs = buildGuaranteeGraph(sessions, type)
     this.edges = edgesOf(this.pairs, new OrderConstraints())
     this.visibleTo = new Int32Array(sessions.size * 2).fill(NONE)
     this.isAscending =
@@ -104,15 +112,16 @@ class Observers {
   check(ops: Int32Array): Found {
     const { source, size, transactions } = this.sessions
     const order = new OrderConstraints()
-    /** By key: the writes that became visible since its last read, plus the write that this read returned. */
+    /** For each key: the write that the session last read, and the writes that have become visible since then. */
     const fresh = new Map<number, number[]>()
     for (const read of ops) {
       const from = source[read]!
       if (from < 0 && from !== INITIAL) continue
-      this.show(size + read, fresh)
+      this.markVisible(size + read, fresh)
       const key = transactions.key[read]!
       for (const write of fresh.get(key) ?? []) {
-        if (from === INITIAL) return { findings: [this.unseen(read, write)], total: 1 }
+        if (from === INITIAL)
+          return { findings: [this.makeMissedWriteFinding(read, write)], total: 1 }
         if (write !== from) order.add(write, from, read)
       }
       fresh.set(key, from === INITIAL ? [] : [from])
@@ -124,8 +133,8 @@ class Observers {
     return this.cycles(order)
   }
 
-  /** Marks a node and all of its ancestors as visible to its session. */
-  private show(node: number, fresh: Map<number, number[]>): void {
+  /** Marks a read's node and all its ancestors as visible to the reading session. Newly visible writes are added to `fresh`. */
+  private markVisible(node: number, fresh: Map<number, number[]>): void {
     const { previous, first, seen } = this.pairs
     const { size, transactions, session } = this.sessions
     const observer = session[node - size]!
@@ -143,20 +152,20 @@ class Observers {
   }
 
   /** Builds the finding for a read that returned the initial value although a write was visible to it. */
-  private unseen(read: number, by: number): Finding {
-    const steps = this.seenBy(read, by)
+  private makeMissedWriteFinding(read: number, by: number): Finding {
+    const steps = this.findVisibilityPath(read, by)
     return { type: this.type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
   }
 
-  /** How a write became visible to a read. */
-  private seenBy(read: number, write: number): readonly Step[] {
+  /** Finds the path of edges that made a write visible to a read. */
+  private findVisibilityPath(read: number, write: number): readonly Step[] {
     return this.stepsAlong(
       findPath(this.pairs, write, this.sessions.size + read)!,
       new OrderConstraints(),
     )
   }
 
-  /** Finds cycles in the guarantee's pairs combined with `order`, the constraints that a session's reads imply. */
+  /** Looks for cycles after adding `order`, the write orderings that one session's reads imply, to the guarantee's graph. */
   cycles(order: OrderConstraints): Found {
     const { edges } = this
     const known = edges.length
@@ -167,7 +176,11 @@ class Observers {
       const steps = this.stepsAlong([...cycle, cycle[0]!], order)
       const reasons = steps
         .filter(({ relation }) => relation === IMPLIED)
-        .flatMap(({ from, to, read }) => [to, read, ...listEndpoints(this.seenBy(read, from))])
+        .flatMap(({ from, to, read }) => [
+          to,
+          read,
+          ...listEndpoints(this.findVisibilityPath(read, from)),
+        ])
       return { type: this.type, ops: [...listEndpoints(steps), ...reasons], steps }
     })
     return { findings, total }

@@ -19,16 +19,19 @@ export interface SessionHistory {
     readonly key: Int32Array
     readonly owner: Int32Array
   }
-  /** 1 if the transaction took effect. Other transactions have no reads or writes here. */
+  /** 1 if the transaction took effect. Transactions that did not have no entries in `read` or `write`. */
   readonly happened: Uint8Array
   readonly sessions: number
-  /** By transaction: its session, its index in the session, and its predecessor in the session (or NONE). */
+  /** For each transaction: its session, its index in the session, and its predecessor in the session (or NONE). */
   readonly session: Int32Array
-  readonly place: Int32Array
+  readonly sessionIndex: Int32Array
   readonly previous: Int32Array
   /** The reads of transaction t are the range [firstRead[t], firstRead[t + 1]). */
   readonly firstRead: Int32Array
-  /** By read: its micro-operation, and the transaction that it read from (INITIAL, or another negative value if unknown). */
+  /**
+   * For each read: its micro-operation, and the transaction that it read from. The source is INITIAL for the initial state,
+   * and another negative value if unknown.
+   */
   readonly read: Int32Array
   readonly source: Int32Array
   /** The writes of transaction t are the range [firstWrite[t], firstWrite[t + 1]). Only its last write to each key is listed. */
@@ -40,35 +43,38 @@ export interface SessionHistory {
 export const groupIntoSessions = (
   process: Int32Array,
   happened: Uint8Array,
-): Pick<SessionHistory, 'sessions' | 'session' | 'place' | 'previous'> => {
+): Pick<SessionHistory, 'sessions' | 'session' | 'sessionIndex' | 'previous'> => {
   const session = new Int32Array(process.length).fill(NONE)
-  const place = new Int32Array(process.length)
+  const sessionIndex = new Int32Array(process.length)
   const previous = new Int32Array(process.length).fill(NONE)
   const known = new Map<number, number>()
   const last: number[] = []
   for (let one = 0; one < process.length; one++) {
     if (happened[one] === 0) continue
-    let own = known.get(process[one]!)
-    if (own === undefined) {
-      own = last.push(NONE) - 1
-      known.set(process[one]!, own)
+    let sessionNumber = known.get(process[one]!)
+    if (sessionNumber === undefined) {
+      sessionNumber = last.push(NONE) - 1
+      known.set(process[one]!, sessionNumber)
     }
-    session[one] = own
-    const before = last[own]!
+    session[one] = sessionNumber
+    const before = last[sessionNumber]!
     if (before !== NONE) {
       previous[one] = before
-      place[one] = place[before]! + 1
+      sessionIndex[one] = sessionIndex[before]! + 1
     }
-    last[own] = one
+    last[sessionNumber] = one
   }
-  return { sessions: last.length, session, place, previous }
+  return { sessions: last.length, session, sessionIndex, previous }
 }
 
-/** The direct predecessors of each node in a graph. */
+/** A directed graph, stored as the direct predecessors of each node. */
 export interface Precedence {
-  /** The node before each one in its session, or NONE. */
+  /** For each node: its predecessor in program order, or NONE. */
   readonly previous: Int32Array
-  /** The other predecessors are in `seen`, in the range [first[node], first[node + 1]). Negative entries are ignored. */
+  /**
+   * A node's other predecessors (usually the writers that it read from) are `seen[first[node]]` up to `seen[first[node +
+   * 1]]`, exclusive. Negative entries are ignored.
+   */
   readonly first: Int32Array
   readonly seen: Int32Array
 }
@@ -80,7 +86,7 @@ export const causalGraph = ({ previous, firstRead, source }: SessionHistory): Pr
   seen: source,
 })
 
-/** Returns `order` with the constraints added after each node's existing predecessors. O(nodes + pairs) */
+/** Returns a copy of the graph with one extra edge for each ordering constraint. O(nodes + constraints) */
 export const withPairs = (
   order: Precedence,
   { length, from, to }: OrderConstraints,
@@ -115,7 +121,10 @@ export const edgesOf = (
   return edges
 }
 
-/** The nodes of a path with the fewest steps between sessions, or undefined. O(nodes + pairs) */
+/**
+ * Finds a path from `from` to `to` that crosses between sessions as few times as possible. Undefined if there is none.
+ * O(nodes + edges)
+ */
 export const findPath = (
   { previous, first, seen }: Precedence,
   from: number,
@@ -155,8 +164,8 @@ export interface Step {
   /** PROCESS, WR, WW or IMPLIED. */
   readonly relation: number
   /**
-   * For WR: the read that saw `from`. For IMPLIED: the read of `to`'s version by a transaction that had seen `from`. Else
-   * NONE.
+   * The read that justifies the edge. For WR, it is the read that saw `from`. For IMPLIED, it is a read of `to`'s version by
+   * a transaction that had seen `from`. NONE for other edges.
    */
   readonly read: number
 }
@@ -206,25 +215,25 @@ export const impliedStep = ({ from, to, read }: OrderConstraints, at: number): S
 })
 
 /**
- * Finds cycles in program order, reads-from and `pairs`. Returns up to `most` and their total. O(transactions + reads +
- * pairs)
+ * Finds cycles among program order, reads-from and the constraints in `pairs`. Returns at most `maxCycles` of them, and the
+ * total count. O(transactions + reads + constraints)
  */
 export const findCycles = (
   history: SessionHistory,
   pairs: OrderConstraints,
-  most: number,
+  maxCycles: number,
 ): { readonly cycles: readonly (readonly Step[])[]; readonly total: number } => {
   const { previous } = history
   const { cycles, total } = findShortCycles(
     buildDigraph(edgesOf(causalGraph(history), pairs)),
-    most,
+    maxCycles,
   )
   return {
     cycles: cycles.map((cycle) => {
       // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.
       const begin = cycle.findIndex((one, at) => previous[one] !== cycle.at(at - 1))
-      const turned = [...cycle.slice(begin), ...cycle.slice(0, begin)]
-      return stepsAlong(history, pairs, [...turned, turned[0]!])
+      const rotated = [...cycle.slice(begin), ...cycle.slice(0, begin)]
+      return stepsAlong(history, pairs, [...rotated, rotated[0]!])
     }),
     total,
   }

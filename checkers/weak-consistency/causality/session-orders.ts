@@ -25,24 +25,24 @@ import { causalGraph, findCycles, INITIAL, withPairs } from './session-history.t
 import { isWrite, type Sessions } from './sessions.ts'
 
 /** The maximum number of rounds spent looking for a single order that serves all sessions. */
-const ROUNDS_FOR_ALL = 8
+const MAX_FAST_PATH_ROUNDS = 8
 
-/** Violations of causal memory. @throws OutOfLimits */
+/** Finds violations of causal memory. @throws OutOfLimits */
 export const checkCausalMemory = (sessions: Sessions, meter: Meter): Found => {
   const { findings, total } = checkCausality(sessions, meter)
   if (total > 0) return { findings, total }
   return checkEachSession(sessions, () => sessions, 'cyclic-hb', 'write-hb-init-read', meter)
 }
 
-/** Violations of PRAM. Causal memory implies it. @throws OutOfLimits */
+/** Finds violations of PRAM. @throws OutOfLimits */
 export const checkPram = (sessions: Sessions, meter: Meter): Found => {
-  const thin = findThinAir(sessions)
-  if (thin.total > 0) return thin
-  return checkEachSession(sessions, readsOfOneSession(sessions), 'pram', 'pram', meter)
+  const thinAir = findThinAir(sessions)
+  if (thinAir.total > 0) return thinAir
+  return checkEachSession(sessions, makeSessionViews(sessions), 'pram', 'pram', meter)
 }
 
 /** Returns a function that restricts the history to one session's operations and the other sessions' writes. */
-const readsOfOneSession = (sessions: Sessions): ((own: number) => Sessions) => {
+const makeSessionViews = (sessions: Sessions): ((own: number) => Sessions) => {
   const { size, session } = sessions
   const { offset, items } = bucketSort(session, sessions.sessions)
   const happened = new Uint8Array(size)
@@ -74,9 +74,13 @@ const checkEachSession = (
   meter: Meter,
 ): Found => {
   const findings: Finding[] = []
-  // Fast path: a single order that explains all reads serves every session. Sequentially consistent histories have one.
+  // Fast path: look for one order that explains the reads of all sessions at once. Every sequentially consistent history has
+  // one.
   const writes = new LastWrites(sessions)
-  if (explain(sessions, undefined, ROUNDS_FOR_ALL, writes, meter) === 'explained')
+  if (
+    addConstraintsToFixedPoint(sessions, undefined, MAX_FAST_PATH_ROUNDS, writes, meter) ===
+    'explained'
+  )
     return { findings, total: 0 }
   const search = (): void => {
     for (
@@ -85,7 +89,13 @@ const checkEachSession = (
       session++
     ) {
       const own = seenBy(session)
-      const found = explain(own, session, Number.POSITIVE_INFINITY, writes, meter)
+      const found = addConstraintsToFixedPoint(
+        own,
+        session,
+        Number.POSITIVE_INFINITY,
+        writes,
+        meter,
+      )
       if (typeof found === 'string') continue
       const { pairs, begun, read, by } = found
       const steps =
@@ -102,17 +112,23 @@ const checkEachSession = (
   return { findings, total: findings.length }
 }
 
-/** Why no order explains the reads: a cycle that the constraints close, or a write before a read of the initial value. */
+/**
+ * The evidence that no order explains the reads. Either `pairs` contains a cycle, or the write `by` precedes `read`, a read
+ * of the initial value.
+ */
 interface Unexplained {
   readonly pairs: OrderConstraints
-  /** How many pairs there were when each round began. */
+  /** The number of constraints at the start of each round. */
   readonly begun: readonly number[]
   readonly read?: number
   readonly by?: number
 }
 
-/** Adds constraints up to a fixed point. @param observer the session whose reads must be explained; undefined for all sessions */
-const explain = (
+/**
+ * Adds the write orderings that the reads imply, in rounds, until nothing changes or a contradiction appears.
+ * @param observer the session whose reads must be explained; undefined for all sessions
+ */
+const addConstraintsToFixedPoint = (
   sessions: Sessions,
   observer: number | undefined,
   rounds: number,

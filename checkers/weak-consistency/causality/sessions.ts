@@ -15,22 +15,25 @@ import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { formatKeySuffix } from './describe-operation.ts'
 import { groupIntoSessions, INITIAL, type SessionHistory } from './session-history.ts'
 
-/** No operation installed the value. */
+/** The `source` of a read whose value no operation wrote. */
 export const THIN_AIR = -3
-/** More than one operation installed the value. */
+/** The `source` of a read whose value several operations wrote. */
 const AMBIGUOUS = -4
 
 /**
- * Each operation is its own transaction with at most one read, so `source` has one entry per operation (possibly THIN_AIR or
- * NONE).
+ * A register history in the form that the causal checkers take. Each operation counts as a transaction with at most one
+ * read, so `source` has one entry per operation.
  */
 export interface Sessions extends SessionHistory {
   readonly registers: RegisterColumns
   /** The number of operations. */
   readonly size: number
-  /** The number of each operation in `registers`. */
+  /** For each operation: its number in `registers`. */
   readonly row: Int32Array
-  /** Set if reads were dropped, which may hide violations; gives the reason. */
+  /**
+   * Set if some reads could not be used, e.g. because their value was written twice. A history without violations is then
+   * unknown, for this reason.
+   */
   readonly hidden: UnknownReason | undefined
 }
 
@@ -38,33 +41,37 @@ export interface Sessions extends SessionHistory {
 export const isWrite = ({ firstWrite }: SessionHistory, op: number): boolean =>
   firstWrite[op] !== firstWrite[op + 1]
 
-/** O(n). */
+/** Groups the operations of a register history into sessions, and finds the write that each read saw. O(n) */
 export const sessionsOf = (registers: RegisterColumns): Sessions => {
-  const sources = sourcesOf(registers)
-  const happened = happenedOf(registers, sources)
-  const hidden = leaveOut(registers, sources, happened)
+  const sources = findSources(registers)
+  const happened = markEffective(registers, sources)
+  const hidden = dropAmbiguousReads(registers, sources, happened)
   const rows = new Int32Array(registers.size)
   let size = 0
   for (let row = 0; row < registers.size; row++)
     if (happened[row] === 1 && (registers.installed[row] !== NONE || sources[row] !== NONE))
       rows[size++] = row
   const kept = rows.subarray(0, size)
-  return sessionsWith(registers, kept, kept, sources, hidden)
+  return buildSessions(registers, kept, kept, sources, hidden)
 }
 
 /**
- * Restricts the sessions to the operations in `some`, which must be ascending. Drops indeterminate operations that no
- * remaining read proves to have taken effect, and ignores reads whose source is gone. O(n)
+ * Keeps only the operations in `some`, which must be sorted. An indeterminate operation is dropped unless a remaining read
+ * saw it. A read whose write is gone no longer counts as a read. O(n)
  */
 export const restrict = (sessions: Sessions, some: readonly number[]): Sessions => {
   const { registers, source, hidden } = sessions
-  const kept = Int32Array.from(withoutUnseen(sessions, some))
+  const kept = Int32Array.from(dropUnobservedIndeterminate(sessions, some))
   const rows = kept.map((op) => sessions.row[op]!)
-  return sessionsWith(registers, rows, kept, source, hidden)
+  return buildSessions(registers, rows, kept, source, hidden)
 }
 
-/** @param kept the old number of each operation @param sources by old numbers */
-const sessionsWith = (
+/**
+ * Builds `Sessions` from a subset of operations, renumbered from 0.
+ * @param kept the old number of each operation
+ * @param sources the source of each read, in the old numbering
+ */
+const buildSessions = (
   registers: RegisterColumns,
   row: Int32Array,
   kept: Int32Array,
@@ -111,7 +118,10 @@ const sessionsWith = (
 export const isIndeterminate = ({ registers, row }: Sessions, op: number): boolean =>
   registers.end[row[op]!] === NEVER
 
-const withoutUnseen = (sessions: Sessions, some: readonly number[]): readonly number[] => {
+const dropUnobservedIndeterminate = (
+  sessions: Sessions,
+  some: readonly number[],
+): readonly number[] => {
   const among = new Set(some)
   const happened = new Set<number>()
   for (const op of some) {
@@ -122,10 +132,13 @@ const withoutUnseen = (sessions: Sessions, some: readonly number[]): readonly nu
   return happened.size === some.length ? some : some.filter((op) => happened.has(op))
 }
 
-/** By row: the row that wrote the observed value, or INITIAL, THIN_AIR, AMBIGUOUS or NONE. */
-const sourcesOf = (registers: RegisterColumns): Int32Array => {
+/**
+ * For each operation: the operation that wrote the value that it read, or INITIAL, THIN_AIR or AMBIGUOUS. NONE if it read
+ * nothing.
+ */
+const findSources = (registers: RegisterColumns): Int32Array => {
   const { observed, installed, versions, size } = registers
-  const uncounted = reinstalled(registers)
+  const uncounted = findRewrittenVersions(registers)
   /** The first two writers of each version, and whether there are more; the initial state counts as one. */
   const writer = new Int32Array(versions.size).fill(NONE)
   const second = new Int32Array(versions.size).fill(NONE)
@@ -154,10 +167,10 @@ const sourcesOf = (registers: RegisterColumns): Int32Array => {
 }
 
 /**
- * The versions written by indeterminate compare-and-sets from a value to itself. `RegisterColumns` omits these operations because
- * they change nothing in a total order, but under weak consistency they count as writes.
+ * Finds the values that an indeterminate cas(v, v) may have written again. `RegisterColumns` omits such operations, because they
+ * change nothing in a total order. Under weak consistency they count as a second write of v.
  */
-const reinstalled = ({ history, versions }: RegisterColumns): number[] => {
+const findRewrittenVersions = ({ history, versions }: RegisterColumns): number[] => {
   const { columns, fs, keys, length } = history
   const found: number[] = []
   const cas = fs.indexOf('cas')
@@ -174,8 +187,11 @@ const reinstalled = ({ history, versions }: RegisterColumns): number[] => {
   return found
 }
 
-/** Removes ambiguous reads from `sources`. Returns the reason why violations may be hidden, if there is one. */
-const leaveOut = (
+/**
+ * Removes reads with several possible writers from `sources`. If the check is incomplete as a result, returns the reason for
+ * an unknown verdict.
+ */
+const dropAmbiguousReads = (
   registers: RegisterColumns,
   sources: Int32Array,
   happened: Uint8Array,
@@ -185,12 +201,15 @@ const leaveOut = (
     if (sources[row] !== AMBIGUOUS) continue
     sources[row] = NONE
     if (happened[row] === 1)
-      hidden ??= { code: 'duplicate-writes', reason: repeated(registers, registers.observed[row]!) }
+      hidden ??= {
+        code: 'duplicate-writes',
+        reason: describeRepeatedWrite(registers, registers.observed[row]!),
+      }
   }
-  return hidden ?? untold(registers)
+  return hidden ?? describeUninformativeCas(registers)
 }
 
-const repeated = (registers: RegisterColumns, version: number): string => {
+const describeRepeatedWrite = (registers: RegisterColumns, version: number): string => {
   const { versions } = registers
   const value = show(versions.value(version)) + formatKeySuffix(registers, versions.key(version))
   return version < versions.keys
@@ -198,8 +217,11 @@ const repeated = (registers: RegisterColumns, version: number): string => {
     : `${value} was written more than once: a read of it may have come from any of them`
 }
 
-/** A failed compare-and-set that did not return what it saw may have seen one of many values. */
-const untold = (registers: RegisterColumns): string | undefined => {
+/**
+ * Returns a reason for an unknown verdict if a failed compare-and-set did not report the value that it saw. Such a read
+ * cannot be checked.
+ */
+const describeUninformativeCas = (registers: RegisterColumns): string | undefined => {
   for (const [row, version] of registers.differs) {
     const index = registers.history.columns.index[registers.start[row]!]!
     return (
@@ -210,8 +232,11 @@ const untold = (registers: RegisterColumns): string | undefined => {
   return undefined
 }
 
-/** Marks the operations that took effect: the completed ones, and the indeterminate ones that a marked operation observed. */
-const happenedOf = ({ size, end }: RegisterColumns, sources: Int32Array): Uint8Array => {
+/**
+ * Marks the operations that took effect. Those are the completed operations, plus each indeterminate one whose value a
+ * marked operation read.
+ */
+const markEffective = ({ size, end }: RegisterColumns, sources: Int32Array): Uint8Array => {
   const happened = new Uint8Array(size)
   for (let row = 0; row < size; row++) {
     if (end[row] === NEVER) continue
@@ -222,7 +247,7 @@ const happenedOf = ({ size, end }: RegisterColumns, sources: Int32Array): Uint8A
 }
 
 /**
- * Adds to `ops` the reads that prove that its indeterminate operations took effect. The result is sorted and has no
+ * Extends `ops` with reads that prove that its indeterminate operations took effect. The result is sorted and has no
  * duplicates.
  */
 export const withWitnesses = (sessions: Sessions, ops: readonly number[]): number[] => {
@@ -231,12 +256,15 @@ export const withWitnesses = (sessions: Sessions, ops: readonly number[]): numbe
     ops.some((other) => sessions.source[other] === op && !isIndeterminate(sessions, other))
   for (const op of ops)
     if (isIndeterminate(sessions, op) && !isSeen(op))
-      for (const witness of witnesses(sessions, op)) all.add(witness)
+      for (const witness of findWitnessChain(sessions, op)) all.add(witness)
   return [...all].sort((a, b) => a - b)
 }
 
-/** The chain of reads from an indeterminate operation to one that is known to have happened. O(n) */
-const witnesses = (sessions: Sessions, op: number): number[] => {
+/**
+ * Finds a chain of reads that proves that an indeterminate operation took effect. The chain ends at an operation with a
+ * known outcome. O(n)
+ */
+const findWitnessChain = (sessions: Sessions, op: number): number[] => {
   const { size, source } = sessions
   const from = new Map<number, number>()
   let frontier = [op]

@@ -1,6 +1,6 @@
 /**
- * Collects violations of eventual consistency by cell. Each anomaly type is reported once, with a short proof for one
- * example cell.
+ * Collects and formats violations of eventual consistency. They are recorded per cell, which is a register or one element of
+ * a set. Each anomaly type is reported once, with a short proof for one example.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -8,9 +8,9 @@ import { abbreviateList, makeAnomaly } from '../../shared/format.ts'
 import type { ReplicaReads } from '../../shared/quiescence.ts'
 import type { Cells } from './cells.ts'
 
-/** The last state of a cell at one replica. */
+/** The final state of a register or set element at one replica. */
 export interface ReplicaState {
-  readonly site: ReplicaReads
+  readonly replica: ReplicaReads
   readonly state: number
 }
 
@@ -19,16 +19,16 @@ interface Divergence {
   readonly pair: readonly [ReplicaState, ReplicaState]
 }
 
-interface Wrong {
+interface WrongState {
   readonly cell: number
   readonly state: number
-  readonly site: ReplicaReads
-  readonly sites: number
+  readonly replica: ReplicaReads
+  readonly replicas: number
 }
 
 export class EventualAnomalies {
   private readonly divergences: Divergence[] = []
-  private readonly wrong = new Map<string, Wrong[]>()
+  private readonly wrong = new Map<string, WrongState[]>()
 
   constructor(private readonly cells: Cells) {}
 
@@ -37,19 +37,19 @@ export class EventualAnomalies {
   }
 
   /** Records that these replicas agree on a state that no order of the updates produces. */
-  noteWrongState(cell: number, state: number, sites: readonly ReplicaReads[]): void {
+  noteWrongState(cell: number, state: number, replicas: readonly ReplicaReads[]): void {
     const { type } = this.cells.contradiction(cell, state) ?? {}
-    // A state that no update produces is reported as a phantom instead.
+    // If no update could have produced the state, skip it here: it is reported as a phantom.
     if (type === undefined) return
-    appendTo(this.wrong, type, { cell, state, site: sites[0]!, sites: sites.length })
+    appendTo(this.wrong, type, { cell, state, replica: replicas[0]!, replicas: replicas.length })
   }
 
   formatAnomalies(): readonly (Anomaly | undefined)[] {
     return [
       this.formatDivergence(),
       ...['lost', 'resurrected'].map((type) => this.formatWrongState(type)),
-      this.phantom(),
-      this.duplicated(),
+      this.formatPhantom(),
+      this.formatDuplicated(),
     ]
   }
 
@@ -68,12 +68,12 @@ export class EventualAnomalies {
     const [example] = this.divergences
     if (example === undefined) return undefined
     const { cell, pair } = example
-    const reads = pair.map(({ site }) => site.last.at(-1)!)
-    const told = pair.map(
-      ({ site, state }, at) =>
-        `${site.name} ${cells.describeState(cell, state)} ${this.at(reads[at]!)}`,
+    const reads = pair.map(({ replica }) => replica.last.at(-1)!)
+    const states = pair.map(
+      ({ replica, state }, at) =>
+        `${replica.name} ${cells.describeState(cell, state)} ${this.formatRead(reads[at]!)}`,
     )
-    const summary = `the replicas differ in the end about ${this.list(this.divergences)}: ${told.join(', ')}`
+    const summary = `the replicas differ in the end about ${this.formatCells(this.divergences)}: ${states.join(', ')}`
     return this.anomaly('divergence', summary, this.divergences, reads)
   }
 
@@ -81,33 +81,33 @@ export class EventualAnomalies {
     const [example, ...others] = this.wrong.get(type) ?? []
     if (example === undefined) return undefined
     const { cells } = this
-    const { cell, state, site, sites } = example
+    const { cell, state, replica, replicas } = example
     const { updates, why } = cells.contradiction(cell, state)!
-    const read = site.last.at(-1)!
-    const who = sites === 1 ? site.name : `all ${sites} replicas agree and ${site.name}`
+    const read = replica.last.at(-1)!
+    const who = replicas === 1 ? replica.name : `all ${replicas} replicas agree and ${replica.name}`
     const summary =
-      `${this.list([example, ...others])} ${others.length === 0 ? 'is' : 'are'} ${type}: ` +
-      `${who} ${cells.describeState(cell, state)} ${this.at(read)}, but ${why}`
+      `${this.formatCells([example, ...others])} ${others.length === 0 ? 'is' : 'are'} ${type}: ` +
+      `${who} ${cells.describeState(cell, state)} ${this.formatRead(read)}, but ${why}`
     return this.anomaly(type, summary, [example, ...others], [read], updates)
   }
 
-  private phantom(): Anomaly | undefined {
+  private formatPhantom(): Anomaly | undefined {
     const { phantoms } = this.cells
     const [example] = phantoms
     if (example === undefined) return undefined
     const { cell, state, read, why } = example
     const summary =
-      `${this.list(phantoms)}: ${this.who(read)} saw that the replica ` +
+      `${this.formatCells(phantoms)}: ${this.formatReader(read)} saw that the replica ` +
       `${this.cells.describeState(cell, state)}, but ${why}`
     return this.anomaly('phantom', summary, phantoms, [read])
   }
 
-  private duplicated(): Anomaly | undefined {
+  private formatDuplicated(): Anomaly | undefined {
     const { duplicates } = this.cells
     const [example] = duplicates
     if (example === undefined) return undefined
     const summary =
-      `${this.list(duplicates)} more than once in a read: ${this.who(example.read)} ` +
+      `${this.formatCells(duplicates)} more than once in a read: ${this.formatReader(example.read)} ` +
       `read ${this.cells.name(example.cell)} more than once`
     return this.anomaly('duplicated', summary, duplicates, [example.read])
   }
@@ -120,33 +120,33 @@ export class EventualAnomalies {
     updates: readonly number[] = [],
   ): Anomaly {
     const positions = [...updates, ...reads.map((read) => this.cells.reads[read]!.start)]
-    const elements = distinct(cells)
+    const elements = distinctCells(cells)
       .slice(0, 1000)
       .map((cell) => this.cells.label(cell))
     return { ...makeAnomaly(this.cells.history, type, summary, positions), elements }
   }
 
-  private list(some: readonly { readonly cell: number }[]): string {
-    const cells = distinct(some)
+  private formatCells(some: readonly { readonly cell: number }[]): string {
+    const cells = distinctCells(some)
     if (cells.length === 1) return this.cells.name(cells[0]!)
     const names = cells.map((cell) => String(this.cells.label(cell)))
     return `${cells.length} (${abbreviateList(names)})`
   }
 
-  /** `(process 3's read of 12.410 s)` */
-  private at(read: number): string {
+  /** Identifies a read, e.g. "(process 3's read of 12.410 s)". */
+  private formatRead(read: number): string {
     const { history, reads } = this.cells
     const { start } = reads[read]!
     return `(process ${history.columns.process[start]}'s read of ${history.moment(start)})`
   }
 
-  private who(read: number): string {
+  private formatReader(read: number): string {
     const { history, reads } = this.cells
     const { start, end } = reads[read]!
     return `process ${history.columns.process[start]}, reading at ${history.moment(end)},`
   }
 }
 
-const distinct = (some: readonly { readonly cell: number }[]): readonly number[] => [
+const distinctCells = (some: readonly { readonly cell: number }[]): readonly number[] => [
   ...new Set(some.map(({ cell }) => cell)),
 ]

@@ -1,7 +1,7 @@
 /**
- * A cell is the smallest unit with its own state: a register, or one element of a set (absent or present). A final state is
- * legal if it results from some order of all acknowledged updates and any subset of the indeterminate ones. The `order`
- * option restricts that order:
+ * Decides which final states are legal, one cell at a time. A cell is a register, or one element of a set (absent or
+ * present). A final state is legal if it results from some order of all acknowledged updates and any subset of the
+ * indeterminate ones. The `order` option restricts that order:
  * - `realtime`: updates that did not overlap keep their order.
  * - `any`: no restriction (the arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5).
  * - `session`: a register write follows the values that its process had read or written. For sets it is the same as `any`.
@@ -12,10 +12,10 @@ import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 
 export type Order = 'realtime' | 'session' | 'any'
 
-/** The state of a cell if concurrent last reads of the replica differ. */
+/** Marks a cell whose final state at a replica is unclear, because the replica's last reads were concurrent and disagree. */
 export const UNSETTLED = -1
 
-/** Values of `end` for states that no update produces, and for initial states. */
+/** Special values of `Cells.end`: UNWRITTEN for a state that no update produces, INITIAL for an initial state. */
 const UNWRITTEN = -2
 const INITIAL = -1
 
@@ -28,36 +28,42 @@ export interface Phantom {
 
 export interface Contradiction {
   readonly type: 'lost' | 'resurrected'
-  /** Positions of the invocations that rule the state out. */
+  /** The history positions of the updates that make the state illegal. */
   readonly updates: readonly number[]
   readonly why: string
 }
 
-/** States of different cells have different numbers. */
+/**
+ * The updates and reads of a history, per cell (a register or set element). Each pair of a cell and a value is a numbered
+ * state.
+ */
 export abstract class Cells {
   /** All ok reads, in the order of their completions. */
   abstract readonly reads: readonly CompletedRead[]
-  /** Number of keys, with one more for operations without a key. */
+  /** The number of keys, plus one for operations that have no key. */
   readonly keys: number
   readonly phantoms: Phantom[] = []
   readonly duplicates: { readonly cell: number; readonly read: number }[] = []
   attempted = 0
   acknowledged = 0
-  /** By cell: the invocation of the acknowledged update that was invoked last, or NONE. */
+  /** For each cell: the invocation position of its last acknowledged update, or NONE. */
   protected readonly acked: Int32Array
-  /** By state: the latest completion of an update that produces it (`end`), and that update's invocation or NONE (`last`). */
+  /**
+   * For each state: when the last update that produces it completed (`end`), and when that update was invoked (`last`, or
+   * NONE).
+   */
   private readonly end: Int32Array
   protected readonly last: Int32Array
-  /** By state: the invocation of its first update, or NONE. */
+  /** For each state: the invocation position of the first update that produces it, or NONE. */
   protected readonly first: Int32Array
-  /** By state: the number of updates that produce it (`updates`), and how many of them are indeterminate (`open`). */
+  /** For each state: how many updates produce it (`updates`), and how many of those are indeterminate (`open`). */
   protected readonly updates: Int32Array
   private readonly open: Int32Array
-  /** By state: whether a read returned it before the history became quiescent. */
+  /** For each state: 1 if a read returned it before the history became quiescent. */
   protected readonly early: Uint8Array
   private readonly updatedKeys: Uint8Array
 
-  /** @param initial the initial states */
+  /** @param initial the state in which each cell starts */
   constructor(
     readonly history: History,
     private readonly order: Order,
@@ -78,11 +84,11 @@ export abstract class Cells {
     this.early = new Uint8Array(states)
   }
 
-  updated(key: number): boolean {
+  isUpdated(key: number): boolean {
     return this.updatedKeys[key] === 1
   }
 
-  possible(cell: number, state: number): boolean {
+  isLegalFinalState(cell: number, state: number): boolean {
     const end = this.end[state]!
     if (end === UNWRITTEN || this.acked[cell] === NONE) return end !== UNWRITTEN
     return this.order === 'realtime' ? end >= this.acked[cell]! : end !== INITIAL
@@ -90,29 +96,32 @@ export abstract class Cells {
 
   /** Whether an indeterminate update may have produced the state after the history became quiescent. */
   late(cell: number, state: number): boolean {
-    return this.open[state]! > 0 && (this.early[state] === 0 || this.mayReturn(cell, state))
+    return this.open[state]! > 0 && (this.early[state] === 0 || this.mayRecur(cell, state))
   }
 
   /** Whether a state that was already read may have been overwritten and then produced again. */
-  protected abstract mayReturn(cell: number, state: number): boolean
-  /** The cells of a key that an update or a last read contains. */
+  protected abstract mayRecur(cell: number, state: number): boolean
+  /** Lists the cells of a key: the register itself, or the elements of the set. */
   abstract cellsOf(key: number): Iterable<number>
   /** Selects the key and the replicas that later calls of `state` and `differs` refer to. */
-  abstract visit(key: number, sites: readonly ReplicaReads[]): void
-  /** The last state of a cell at a selected replica, or UNSETTLED. */
-  abstract state(cell: number, site: number): number
+  abstract visit(key: number, replicas: readonly ReplicaReads[]): void
+  /** The final state of a cell at one of the selected replicas. UNSETTLED if that replica's last reads disagree. */
+  abstract state(cell: number, replica: number): number
   /** Whether a read differs from the state that the selected replicas agree on. */
   abstract differs(key: number, read: number): boolean
-  /** `element 3` or `x`. */
+  /** Names a cell in messages, e.g. "element 3" or "x". */
   abstract name(cell: number): string
-  /** The element or key alone, for lists. */
+  /** The bare element or key of a cell, for use in lists. */
   abstract label(cell: number): string | number
-  /** `holds element 3` or `x = 7`. */
+  /** Describes a state in messages, e.g. "holds element 3" or "x = 7". */
   abstract describeState(cell: number, state: number): string
-  /** Why the updates rule out a last state; undefined if no update could lead to it. */
+  /** Explains why a final state is illegal. Undefined if no update produces the state, which makes it a phantom instead. */
   abstract contradiction(cell: number, state: number): Contradiction | undefined
 
-  /** Must be called in invocation order. @param end NEVER if the update is indeterminate */
+  /**
+   * Records an update that sets a cell to a state. Call it in invocation order. @param end NEVER if the update is
+   * indeterminate
+   */
   protected noteUpdate(key: number, cell: number, state: number, start: number, end: number): void {
     this.attempted++
     this.updatedKeys[key] = 1

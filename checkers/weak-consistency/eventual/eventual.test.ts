@@ -10,8 +10,8 @@ import { eventual, eventualWith } from './index.ts'
 const numRuns = propertyRuns(2500)
 const seed = 20261121
 
-/** `NODE PROCESS TYPE F[@KEY] VALUE`, as JSON. */
-const at = (...text: readonly string[]): History =>
+/** Parses a history from lines of the form `NODE PROCESS TYPE F[@KEY] VALUE`, where VALUE is JSON. Events are 100 ms apart. */
+const parseHistory = (...text: readonly string[]): History =>
   History.from(
     text.map((line, position): EventInput => {
       const [, node, process, type, f, key, value] =
@@ -27,7 +27,7 @@ const at = (...text: readonly string[]): History =>
       }
     }),
   )
-const done = (node: string, process: number, f: string, value: unknown): string[] => [
+const completed = (node: string, process: number, f: string, value: unknown): string[] => [
   `${node} ${process} invoke ${f} ${JSON.stringify(value)}`,
   `${node} ${process} ok ${f} ${JSON.stringify(value)}`,
 ]
@@ -35,25 +35,29 @@ const read = (node: string, process: number, value: unknown, key = ''): string[]
   `${node} ${process} invoke read${key}`,
   `${node} ${process} ok read${key} ${JSON.stringify(value)}`,
 ]
-const found = (verdict: Verdict): readonly Anomaly[] =>
+const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
-const judge = (...text: readonly string[]): Verdict => eventual(at(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => eventual(parseHistory(...text), unlimited)
 
 test('statistics count each type of anomaly under its name', () => {
-  const { stats } = judge(...done('n1', 0, 'add', 1), ...read('n1', 1, [1, 1, 2]))
+  const { stats } = judge(...completed('n1', 0, 'add', 1), ...read('n1', 1, [1, 1, 2]))
   expect(stats).toMatchObject({ divergent: 0, lost: 0, resurrected: 0, phantom: 1, duplicated: 1 })
 })
 
 describe('replicas are eventually consistent when', () => {
   test('stale reads occur only before quiescence, and the final reads agree', () => {
-    const text = [...done('n1', 0, 'add', 1), ...read('n2', 1, []), ...done('n1', 0, 'add', 2)]
+    const text = [
+      ...completed('n1', 0, 'add', 1),
+      ...read('n2', 1, []),
+      ...completed('n1', 0, 'add', 2),
+    ]
     const final = [...read('n1', 0, [1, 2]), ...read('n2', 1, [2, 1])]
     expect(judge(...text, ...final)).toMatchObject({ valid: true, stats: { convergenceMs: 0 } })
   })
 
-  // Vogels 2009, "Eventually Consistent", §Client-side consistency: the inconsistency window.
+  // Vogels calls this lag the inconsistency window ("Eventually Consistent", 2009).
   test('a lagging replica has caught up by its last read', () => {
-    const text = [...done('n1', 0, 'write', 5), ...read('n2', 1, null), ...read('n1', 0, 5)]
+    const text = [...completed('n1', 0, 'write', 5), ...read('n2', 1, null), ...read('n1', 0, 5)]
     expect(judge(...text, ...read('n2', 1, 5))).toMatchObject({
       valid: true,
       stats: { convergenceMs: 100 },
@@ -61,7 +65,7 @@ describe('replicas are eventually consistent when', () => {
   })
 
   test('an element was removed and is absent everywhere', () => {
-    const text = [...done('n1', 0, 'add', 1), ...done('n2', 1, 'remove', 1)]
+    const text = [...completed('n1', 0, 'add', 1), ...completed('n2', 1, 'remove', 1)]
     expect(judge(...text, ...read('n1', 0, []), ...read('n2', 1, [])).valid).toBe(true)
   })
 
@@ -77,18 +81,18 @@ describe('replicas are eventually consistent when', () => {
   })
 
   test('the earlier write wins and the order option is "any"', () => {
-    const text = [...done('n1', 0, 'write', 1), ...done('n2', 1, 'write', 2)]
-    const history = at(...text, ...read('n1', 0, 1), ...read('n2', 1, 1))
+    const text = [...completed('n1', 0, 'write', 1), ...completed('n2', 1, 'write', 2)]
+    const history = parseHistory(...text, ...read('n1', 0, 1), ...read('n2', 1, 1))
     expect(eventualWith({ order: 'any' })(history, unlimited).valid).toBe(true)
-    expect(found(eventual(history, unlimited))[0]?.type).toBe('lost')
+    expect(anomaliesIn(eventual(history, unlimited))[0]?.type).toBe('lost')
   })
 })
 
 describe('replicas are not eventually consistent when', () => {
-  // DeCandia et al., "Dynamo", SOSP 2007, §4.4: a deleted item of the shopping cart comes back.
+  // As in Dynamo (DeCandia et al., SOSP 2007, §4.4), where an item that was deleted from a shopping cart comes back.
   test('a removed element reappears (resurrected)', () => {
-    const text = [...done('n1', 0, 'add', 1), ...done('n2', 1, 'remove', 1)]
-    const [anomaly] = found(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
+    const text = [...completed('n1', 0, 'add', 1), ...completed('n2', 1, 'remove', 1)]
+    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'resurrected', ops: [0, 2, 4], elements: [1] })
     expect(anomaly?.summary).toBe(
       "element 1 is resurrected: all 2 replicas agree and n1 holds element 1 (process 0's read of " +
@@ -97,16 +101,16 @@ describe('replicas are not eventually consistent when', () => {
     )
   })
 
-  // Kingsbury, "Call me maybe: Cassandra" (2013): acknowledged writes that no replica shows in the end.
+  // As in Kingsbury's "Call me maybe: Cassandra" (2013), where acknowledged writes were missing from every replica.
   test('every replica lacks an acknowledged element (lost)', () => {
-    const text = [...done('n1', 0, 'add', 1), ...done('n1', 0, 'add', 2)]
-    const [anomaly] = found(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
+    const text = [...completed('n1', 0, 'add', 1), ...completed('n1', 0, 'add', 2)]
+    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 4], elements: [2] })
   })
 
   test('all replicas revert to an overwritten value (lost)', () => {
-    const text = [...done('n1', 0, 'write', 1), ...done('n2', 1, 'write', 2)]
-    const [anomaly] = found(judge(...text, ...read('n1', 0, 1), ...read('n2', 1, 1)))
+    const text = [...completed('n1', 0, 'write', 1), ...completed('n2', 1, 'write', 2)]
+    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, 1), ...read('n2', 1, 1)))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [0, 2, 4], elements: ['the register'] })
     expect(anomaly?.summary).toContain(
       "the register = 1 (process 0's read of 0.400 s), but process 1's write of 2 was acknowledged " +
@@ -116,8 +120,8 @@ describe('replicas are not eventually consistent when', () => {
 
   // Terry et al., "Managing Update Conflicts in Bayou", SOSP 1995, §1: replicas must converge.
   test('the final reads of two replicas differ (divergence)', () => {
-    const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
-    const [anomaly, ...others] = found(judge(...text))
+    const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
+    const [anomaly, ...others] = anomaliesIn(judge(...text))
     expect(others).toEqual([])
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [2, 4], elements: [1] })
     expect(anomaly?.summary).toBe(
@@ -127,28 +131,28 @@ describe('replicas are not eventually consistent when', () => {
   })
 
   test('a third replica diverges, although an indeterminate write explains the difference between the other two', () => {
-    const text = [...done('n0', 0, 'write', 2), 'n0 0 invoke write 3', 'n0 0 info write 3']
+    const text = [...completed('n0', 0, 'write', 2), 'n0 0 invoke write 3', 'n0 0 info write 3']
     const late = [...read('n0', 1, 3), ...read('n2', 3, 2)]
     expect(judge(...text, ...late).valid).toBe('unknown')
-    const [anomaly] = found(judge(...text, ...late, ...read('n1', 2, null)))
+    const [anomaly] = anomaliesIn(judge(...text, ...late, ...read('n1', 2, null)))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [4, 8] })
   })
 
-  test('two replicas differ while a third one has not settled', () => {
+  test('two replicas differ, even if the last reads of a third replica disagree with each other', () => {
     const unsettled = [
       'n3 3 invoke read',
       'n3 4 invoke read',
       'n3 3 ok read []',
       'n3 4 ok read [1]',
     ]
-    const text = [...done('n1', 0, 'add', 1), ...unsettled, ...read('n1', 0, [1])]
+    const text = [...completed('n1', 0, 'add', 1), ...unsettled, ...read('n1', 0, [1])]
     expect(judge(...text).valid).toBe('unknown')
-    expect(found(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
+    expect(anomaliesIn(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
   })
 
   test('a read returns an element that was never added (phantom), or one element twice (duplicated)', () => {
-    const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1, 1, 7])]
-    expect(found(judge(...text))).toMatchObject([
+    const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1, 1, 7])]
+    expect(anomaliesIn(judge(...text))).toMatchObject([
       { type: 'phantom', ops: [2], elements: [7] },
       { type: 'duplicated', ops: [2], elements: [1] },
     ])
@@ -157,29 +161,29 @@ describe('replicas are not eventually consistent when', () => {
   test('a write to one of several keys is lost; only that key is reported', () => {
     const write = (key: string) => [`n1 0 invoke write@${key} 1`, `n1 0 ok write@${key} 1`]
     const text = [...write('x'), ...write('y'), ...read('n1', 0, 1, '@x')]
-    const [anomaly] = found(judge(...text, ...read('n1', 0, null, '@y')))
+    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, null, '@y')))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 6], elements: ['y'] })
   })
 })
 
 describe('with the order "session", a register', () => {
   const inSessions = (...text: readonly string[]) =>
-    eventualWith({ order: 'session' })(at(...text), unlimited)
-  const [first, second] = [done('n1', 0, 'write', 1), done('n1', 1, 'write', 2)]
+    eventualWith({ order: 'session' })(parseHistory(...text), unlimited)
+  const [first, second] = [completed('n1', 0, 'write', 1), completed('n1', 1, 'write', 2)]
 
   test('may end with the earlier of two writes whose processes did not see each other', () => {
     expect(inSessions(...first, ...second, ...read('n1', 2, 1)).valid).toBe(true)
   })
 
-  test('has lost a write if it ends with a value that the writer had read or written before', () => {
-    for (const before of [[...first, ...read('n1', 1, 1)], done('n1', 1, 'write', 1)])
-      expect(found(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([
+  test('has lost a write if it ends with a value that the writing process had seen before that write', () => {
+    for (const before of [[...first, ...read('n1', 1, 1)], completed('n1', 1, 'write', 1)])
+      expect(anomaliesIn(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([
         { type: 'lost' },
       ])
   })
 
-  test('may end with a value that was written again', () => {
-    const again = done('n1', 1, 'write', 1)
+  test('may end with an overwritten value if that value was written a second time', () => {
+    const again = completed('n1', 1, 'write', 1)
     expect(inSessions(...again, ...second, ...again, ...read('n1', 2, 1)).valid).toBe(true)
   })
 })
@@ -192,23 +196,26 @@ describe('the verdict is unknown when', () => {
     value: { phase: 'inject', episode: 1, planned: null },
   }
   const reasons: Record<string, readonly [readonly string[], string]> = {
-    'nothing was read': [done('n1', 0, 'add', 1), 'nothing was ever read'],
-    'a replica was not read in the end': [
-      [...read('n2', 1, []), ...done('n1', 0, 'add', 1), ...read('n1', 0, [1])],
+    'nothing was read': [completed('n1', 0, 'add', 1), 'nothing was ever read'],
+    'a replica has no final read': [
+      [...read('n2', 1, []), ...completed('n1', 0, 'add', 1), ...read('n1', 0, [1])],
       'not read in the end: at n2',
     ],
     'concurrent last reads of a replica differ': [
       [
-        ...done('n1', 0, 'add', 1),
-        ...['n1 0 invoke read', 'n1 1 invoke read', 'n1 0 ok read [1]', 'n1 1 ok read []'],
+        ...completed('n1', 0, 'add', 1),
+        'n1 0 invoke read',
+        'n1 1 invoke read',
+        'n1 0 ok read [1]',
+        'n1 1 ok read []',
       ],
       'concurrent last reads of one replica differ: element 1',
     ],
-    'an update of unknown outcome may have come between the reads': [
+    'an indeterminate update may have taken effect between two reads that differ': [
       ['n1 0 invoke add 1', 'n1 0 info add 1', ...read('n2', 1, []), ...read('n1', 2, [1])],
       'updates of unknown outcome may have come between reads that differ: element 1',
     ],
-    'the operations are those of something else': [
+    'the operations belong to neither a register nor a set': [
       ['n1 0 invoke enqueue 1'],
       'eventual cannot read this history: operation 0: f "enqueue": expected read, write, cas or delete',
     ],
@@ -219,7 +226,7 @@ describe('the verdict is unknown when', () => {
     })
 
   test('a fault was not healed', () => {
-    const reads = at(...read('n1', 0, []))
+    const reads = parseHistory(...read('n1', 0, []))
     const history = History.from([fault, ...[...reads].map(({ index: _, ...event }) => event)])
     expect(eventual(history, unlimited)).toMatchObject({
       reason: 'the fault partition #2 was not healed',
@@ -227,23 +234,25 @@ describe('the verdict is unknown when', () => {
   })
 
   test('the last reads come before the grace period ends', () => {
-    const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
+    const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
     const graceful = eventualWith({ graceMs: 1000 })
-    expect(graceful(at(...text), unlimited)).toMatchObject({
+    expect(graceful(parseHistory(...text), unlimited)).toMatchObject({
       reason: 'not read in the end: at n1, at n2',
     })
   })
 
   test('a limit is exceeded', () => {
     const limits = { exceeded: () => 'beyond the memory limit' }
-    expect(eventual(at(...read('n1', 0, [])), limits)).toMatchObject({
+    expect(eventual(parseHistory(...read('n1', 0, [])), limits)).toMatchObject({
       reason: 'beyond the memory limit',
     })
   })
 })
 
-const departuresFound = (verdict: Verdict): readonly string[] =>
-  found(verdict).flatMap(({ type, elements }) => elements!.map((element) => `${type} ${element}`))
+const listAnomalyElements = (verdict: Verdict): readonly string[] =>
+  anomaliesIn(verdict).flatMap(({ type, elements }) =>
+    elements!.map((element) => `${type} ${element}`),
+  )
 
 const orders = fc.constantFrom('any' as const, 'realtime' as const)
 
@@ -254,7 +263,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
         const verdict = eventualWith({ order })(history, unlimited)
         const expected = eventualAnomalies(history, order)
         const certain = expected.filter((one) => one !== 'unknown')
-        expect(departuresFound(verdict).toSorted()).toEqual(certain)
+        expect(listAnomalyElements(verdict).toSorted()).toEqual(certain)
         if (certain.length === 0)
           expect(verdict.valid).toBe(
             expected.length > 0 || ![...history.operations()].some(isOkRead) ? 'unknown' : true,
@@ -267,13 +276,14 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
   test('every proof is a violation by itself, and is minimal', () => {
     fc.assert(
       fc.property(replicaHistories(kind), (history) => {
-        for (const { type, ops } of found(eventual(history, unlimited))) {
-          const departs = (some: readonly number[]): boolean =>
+        for (const { type, ops } of anomaliesIn(eventual(history, unlimited))) {
+          const showsAnomaly = (some: readonly number[]): boolean =>
             eventualAnomalies(restrictToOperations(history, some)).some((one) =>
               one.startsWith(type),
             )
-          expect(departs(ops)).toBe(true)
-          for (const op of ops) expect(departs(ops.filter((other) => other !== op))).toBe(false)
+          expect(showsAnomaly(ops)).toBe(true)
+          for (const op of ops)
+            expect(showsAnomaly(ops.filter((other) => other !== op))).toBe(false)
         }
       }),
       { numRuns, seed },

@@ -45,41 +45,50 @@ export interface EventualOptions {
   /** How long the system may take to converge; earlier reads do not count. Defaults to 0. */
   readonly graceMs?: number | undefined
   /**
-   * Whether updates that did not overlap take effect in real-time order (the default), or in `any` order, as when replica
-   * clocks order them. `session`: a write to a register follows only what its own process had seen.
+   * Which orders of the updates are legal. `realtime` (the default): updates that did not overlap keep their order. `any`:
+   * all orders, as when replica clocks decide. `session`: a register write must follow only the values that its own process
+   * had seen.
    */
   readonly order?: Order | undefined
 }
 
 export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
   defineChecker('eventual', (history, meter) => {
-    const rest = findQuiescence(history)
+    const quiescentFrom = findQuiescence(history)
     const cells: Cells = isSet(history)
-      ? new SetCells(history, rest, order, meter)
-      : new RegisterCells(history, rest, order, meter)
+      ? new SetCells(history, quiescentFrom, order, meter)
+      : new RegisterCells(history, quiescentFrom, order, meter)
     const { time } = history.columns
-    const from = (rest < 0 ? 0 : time[rest]!) + graceMs * 1e6
-    const sites = findFinalReads(
+    const from = (quiescentFrom < 0 ? 0 : time[quiescentFrom]!) + graceMs * 1e6
+    const replicas = findFinalReads(
       history,
       cells.reads,
-      ({ start }) => start > rest && time[start]! >= from,
+      ({ start }) => start > quiescentFrom && time[start]! >= from,
     )
     const findings = new EventualAnomalies(cells)
-    const open = explainMissingQuiescence(history)
-    const settled = new ReplicaComparison(cells, listNodes(history), findings, meter)
-    if (open === undefined)
-      for (let key = 0; key < cells.keys; key++) settled.visit(key, sites.get(key))
+    const unsettledReason = explainMissingQuiescence(history)
+    const comparison = new ReplicaComparison(cells, listNodes(history), findings, meter)
+    if (unsettledReason === undefined)
+      for (let key = 0; key < cells.keys; key++) comparison.visit(key, replicas.get(key))
     const stats = {
       ...makeStats(cells, findings),
-      ...measureConvergence(cells, settled.agreeing, rest),
+      ...measureConvergence(cells, comparison.agreeing, quiescentFrom),
     }
     const vacuous = cells.reads.length === 0 ? 'nothing was ever read' : undefined
-    return makeVerdict(findings.formatAnomalies(), [open, ...settled.reasons()], stats, vacuous)
+    return makeVerdict(
+      findings.formatAnomalies(),
+      [unsettledReason, ...comparison.reasons()],
+      stats,
+      vacuous,
+    )
   })
 
 export const eventual: Checker = eventualWith({})
 
-/** Whether this is a set history, judging by its updates or, if there are none, by whether reads return lists. */
+/**
+ * Whether the history is about sets rather than registers. The update types decide; without updates, it is a set if reads
+ * return lists.
+ */
 const isSet = ({ fs, columns: { type, value, process } }: History): boolean =>
   fs.includes('add') ||
   fs.includes('remove') ||
@@ -101,17 +110,17 @@ class ReplicaComparison {
     private readonly meter: Meter,
   ) {}
 
-  visit(key: number, sites: readonly ReplicaReads[] | undefined): void {
+  visit(key: number, replicas: readonly ReplicaReads[] | undefined): void {
     const { cells } = this
-    this.noteUnread(key, sites ?? [])
-    if (sites === undefined) return
-    cells.visit(key, sites)
+    this.noteUnread(key, replicas ?? [])
+    if (replicas === undefined) return
+    cells.visit(key, replicas)
     let agree = true
     for (const cell of cells.cellsOf(key)) {
       this.meter.step()
-      if (!this.compare(cell, sites)) agree = false
+      if (!this.compare(cell, replicas)) agree = false
     }
-    if (agree) this.agreeing.set(key, sites)
+    if (agree) this.agreeing.set(key, replicas)
   }
 
   reasons(): readonly (UnknownReason | undefined)[] {
@@ -125,42 +134,42 @@ class ReplicaComparison {
     ]
   }
 
-  private noteUnread(key: number, sites: readonly ReplicaReads[]): void {
-    if (!this.cells.updated(key)) return
+  private noteUnread(key: number, replicas: readonly ReplicaReads[]): void {
+    if (!this.cells.isUpdated(key)) return
     const name = this.cells.history.keys[key]
     const of = name === undefined ? '' : `${name} `
-    if (this.nodes.length === 0 && sites.length === 0) this.unread.push(`${of}at any replica`)
+    if (this.nodes.length === 0 && replicas.length === 0) this.unread.push(`${of}at any replica`)
     for (const node of this.nodes)
-      if (!sites.some((site) => site.name === node)) this.unread.push(`${of}at ${node}`)
+      if (!replicas.some((replica) => replica.name === node)) this.unread.push(`${of}at ${node}`)
   }
 
-  private compare(cell: number, sites: readonly ReplicaReads[]): boolean {
+  private compare(cell: number, replicas: readonly ReplicaReads[]): boolean {
     const { cells, findings } = this
     const first = cells.state(cell, 0)
-    for (let site = 0; site < sites.length; site++) {
-      const state = cells.state(cell, site)
+    for (let replica = 0; replica < replicas.length; replica++) {
+      const state = cells.state(cell, replica)
       if (state !== UNSETTLED && state === first) continue
-      this.compareInPairs(cell, sites)
+      this.compareInPairs(cell, replicas)
       return false
     }
-    if (!cells.possible(cell, first)) findings.noteWrongState(cell, first, sites)
+    if (!cells.isLegalFinalState(cell, first)) findings.noteWrongState(cell, first, replicas)
     return true
   }
 
   /** Compares the settled replicas pairwise, so that an unsettled replica cannot hide a divergence between two others. */
-  private compareInPairs(cell: number, sites: readonly ReplicaReads[]): void {
+  private compareInPairs(cell: number, replicas: readonly ReplicaReads[]): void {
     const { cells, findings } = this
-    const settled = sites
-      .map((site, at): ReplicaState => ({ site, state: cells.state(cell, at) }))
+    const settled = replicas
+      .map((replica, at): ReplicaState => ({ replica, state: cells.state(cell, at) }))
       .filter(({ state }) => state !== UNSETTLED)
     const pair = this.contradictoryPair(cell, settled)
     if (pair !== undefined) {
       findings.noteDivergence(cell, pair)
       return
     }
-    const wrong = settled.find(({ state }) => !cells.possible(cell, state))
-    if (wrong !== undefined) findings.noteWrongState(cell, wrong.state, [wrong.site])
-    else if (settled.length < sites.length) this.unsettled.push(cells.name(cell))
+    const wrong = settled.find(({ state }) => !cells.isLegalFinalState(cell, state))
+    if (wrong !== undefined) findings.noteWrongState(cell, wrong.state, [wrong.replica])
+    else if (settled.length < replicas.length) this.unsettled.push(cells.name(cell))
     else this.unresolved.push(cells.name(cell))
   }
 
@@ -170,13 +179,16 @@ class ReplicaComparison {
     settled: readonly ReplicaState[],
   ): readonly [ReplicaState, ReplicaState] | undefined {
     const { cells } = this
-    const possible = ({ state }: ReplicaState): boolean => cells.possible(cell, state)
+    const isLegalFinalState = ({ state }: ReplicaState): boolean =>
+      cells.isLegalFinalState(cell, state)
     const late = ({ state }: ReplicaState): boolean => cells.late(cell, state)
     for (const [at, one] of settled.entries()) {
       const other = settled
         .slice(at + 1)
         .filter(({ state }) => state !== one.state)
-        .find((two) => !possible(one) || !possible(two) || !(late(one) || late(two)))
+        .find(
+          (two) => !isLegalFinalState(one) || !isLegalFinalState(two) || !(late(one) || late(two)),
+        )
       if (other !== undefined) return [one, other]
     }
     return undefined
@@ -215,22 +227,22 @@ export default {
 } satisfies CheckerPlugin
 
 /**
- * A lower bound on the convergence time: from quiescence to the invocation of the last read that did not return the final
- * state.
+ * Measures a lower bound on the convergence time. It runs from quiescence until the last stale read began, where stale means
+ * different from the final state.
  */
 export const measureConvergence = (
   cells: Cells,
   agreeing: ReadonlyMap<number, readonly ReplicaReads[]>,
-  rest: number,
+  quiescentFrom: number,
 ): Stats => {
   const { time } = cells.history.columns
   if (!cells.history.timed || agreeing.size === 0) return {}
   const byKey = new Map<number, number[]>()
   cells.reads.forEach(({ start, key }, read) => {
-    if (start <= rest || !agreeing.has(key)) return
+    if (start <= quiescentFrom || !agreeing.has(key)) return
     appendTo(byKey, key, read)
   })
-  const from = rest < 0 ? 0 : time[rest]!
+  const from = quiescentFrom < 0 ? 0 : time[quiescentFrom]!
   let until = from
   for (const [key, reads] of byKey) {
     cells.visit(key, agreeing.get(key)!)

@@ -1,4 +1,7 @@
-/** Registers as cells. A value may be final only if no acknowledged write is known to follow its write. */
+/**
+ * Eventual consistency for registers, with one cell per register. A value may be final only if no acknowledged write must
+ * come after it.
+ */
 import { type History, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -10,17 +13,17 @@ import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
 
 const settings = { initial: null, failedCas: 'drop', cas: true } as const
 
-/** The states are the versions of the registers. */
+/** One cell per register. Each value of a register is one state. */
 export class RegisterCells extends Cells {
   readonly reads: readonly CompletedRead[]
   private readonly all: RegisterColumns
   /** The version that each of `reads` returned. */
   private readonly saw: Int32Array
   private states: readonly number[] = []
-  /** With the order `session`: the versions that cannot be the last one. */
+  /** Used if `order` is `session`: the versions that a process saw and then overwrote, and that therefore cannot be final. */
   private readonly replaced: ReadonlyMap<number, Replacement>
 
-  constructor(history: History, restsFrom: number, order: Order, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: Order, meter: Meter) {
     const all = toRegisterColumns(history, settings)
     const { start, end, key, observed, installed, versions } = all
     super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
@@ -40,7 +43,7 @@ export class RegisterCells extends Cells {
     this.reads.forEach((read, at) => {
       meter.step()
       const state = this.saw[at]!
-      if (read.end <= restsFrom) this.early[state] = 1
+      if (read.end <= quiescentFrom) this.early[state] = 1
       const first = this.first[state]!
       if (state < this.keys || (first !== NONE && first < read.end)) return
       const why = first === NONE ? 'it was never written' : 'its write began only later'
@@ -48,11 +51,14 @@ export class RegisterCells extends Cells {
     })
   }
 
-  override possible(cell: number, state: number): boolean {
-    return super.possible(cell, state) && this.findReplacement(state) === undefined
+  override isLegalFinalState(cell: number, state: number): boolean {
+    return super.isLegalFinalState(cell, state) && this.findReplacement(state) === undefined
   }
 
-  /** A value that was written more than once may have been restored, so it never counts as replaced. */
+  /**
+   * Returns the write that overwrote this value, if any. A value that was written more than once is exempt, because it may
+   * have been restored.
+   */
   private findReplacement(state: number): Replacement | undefined {
     return this.updates[state] === 1 && state >= this.keys ? this.replaced.get(state) : undefined
   }
@@ -61,18 +67,18 @@ export class RegisterCells extends Cells {
     return [key]
   }
 
-  visit(_: number, sites: readonly ReplicaReads[]): void {
-    this.states = sites.map(({ last }) => {
+  visit(_: number, replicas: readonly ReplicaReads[]): void {
+    this.states = replicas.map(({ last }) => {
       const first = this.saw[last[0]!]!
       return last.every((read) => this.saw[read] === first) ? first : UNSETTLED
     })
   }
 
-  state(_: number, site: number): number {
-    return this.states[site]!
+  state(_: number, replica: number): number {
+    return this.states[replica]!
   }
 
-  protected mayReturn(_: number, state: number): boolean {
+  protected mayRecur(_: number, state: number): boolean {
     return this.updates[state]! > 1
   }
 
@@ -123,7 +129,10 @@ export class RegisterCells extends Cells {
   }
 }
 
-/** Two operations of one process, as rows of `RegisterColumns`: `knew` read or wrote a version, and `write` overwrote it. */
+/**
+ * Evidence that a version was overwritten: one process read or wrote it in operation `knew`, and later overwrote it in
+ * operation `write`.
+ */
 interface Replacement {
   readonly knew: number
   readonly write: number
@@ -133,7 +142,7 @@ interface Replacement {
 const findReplaced = (all: RegisterColumns, meter: Meter): ReadonlyMap<number, Replacement> => {
   const { key, process, end, observed, installed, versions } = all
   const replaced = new Map<number, Replacement>()
-  /** By process and key: the next acknowledged write. */
+  /** For each process and key: its next acknowledged write. The scan runs backwards. */
   const nextWrites = new Map<number, number>()
   for (let op = all.size - 1; op >= 0; op--) {
     meter.step()

@@ -1,8 +1,10 @@
 /**
- * Elements of sets as cells. An element may be absent in the end if no add of it was acknowledged, or if a
- * remove may follow every acknowledged add. It may be present if an add may follow every acknowledged remove. A
- * remove affects every add that it certainly followed; if it removes only what its replica had observed, use
- * `strong-eventual` with `or-set`.
+ * Eventual consistency for sets, with one cell per element. An element may end up absent if no add of it was acknowledged,
+ * or if a remove could have come after every acknowledged add. It may end up present if an add could have come after every
+ * acknowledged remove.
+ *
+ * A remove must cancel every add that finished before it began. If a remove cancels only the adds that its replica had
+ * observed, use `strong-eventual` with `or-set` instead.
  */
 import { FAIL, type History, NONE, OK } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
@@ -14,7 +16,7 @@ import type { VersionTable } from '../../shared/registers/versions.ts'
 import { readSetHistory } from '../../shared/set-history.ts'
 import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
 
-/** Each element has two states, with consecutive numbers. */
+/** Numbers the two states of an element: 2n for absent and 2n + 1 for present. */
 const absent = (cell: number): number => cell * 2
 const present = (cell: number): number => cell * 2 + 1
 const isPresent = (state: number): boolean => state % 2 === 1
@@ -26,14 +28,14 @@ export class SetCells extends Cells {
   private readonly cellsByKey: readonly number[][]
   /** Elements with at least one failed add. */
   private readonly failed = new Set<number>()
-  /** By selected replica: how many of its last reads hold each cell. */
+  /** For each selected replica and each element: how many of the replica's last reads contain the element. */
   private counts: Int32Array[] = []
-  private sites: readonly ReplicaReads[] = []
-  /** Number of cells of the selected key that all replicas hold. */
+  private replicas: readonly ReplicaReads[] = []
+  /** The size of the set that the selected replicas agree on. */
   private agreed = 0
   private readonly meter: Meter
 
-  constructor(history: History, restsFrom: number, order: Order, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: Order, meter: Meter) {
     const { elements, updates, reads } = readSetHistory(history, ['add', 'remove'], meter)
     const { size } = elements
     const cells = Array.from({ length: size }, (_, cell) => cell)
@@ -44,7 +46,7 @@ export class SetCells extends Cells {
     this.held = reads.map((read) => read.elements)
     meter.bytes += size * 60
     for (const { element, start } of updates) this.readUpdate(element, start)
-    this.noteReads(restsFrom)
+    this.noteReads(quiescentFrom)
     this.cellsByKey = Array.from({ length: this.keys }, (): number[] => [])
     for (const cell of cells) this.cellsByKey[elements.key(cell)]!.push(cell)
   }
@@ -53,14 +55,14 @@ export class SetCells extends Cells {
     return this.cellsByKey[key]!
   }
 
-  visit(key: number, sites: readonly ReplicaReads[]): void {
-    this.sites = sites
-    while (this.counts.length < sites.length) {
+  visit(key: number, replicas: readonly ReplicaReads[]): void {
+    this.replicas = replicas
+    while (this.counts.length < replicas.length) {
       this.counts.push(new Int32Array(this.elements.size))
       this.meter.hold(this.elements.size * 4)
     }
     const cells = this.cellsOf(key)
-    sites.forEach(({ last }, at) => {
+    replicas.forEach(({ last }, at) => {
       const count = this.counts[at]!
       for (const cell of cells) count[cell] = 0
       for (const read of last)
@@ -73,13 +75,13 @@ export class SetCells extends Cells {
     for (const cell of cells) if (this.state(cell, 0) === present(cell)) this.agreed++
   }
 
-  state(cell: number, site: number): number {
-    const holding = this.counts[site]![cell]!
+  state(cell: number, replica: number): number {
+    const holding = this.counts[replica]![cell]!
     if (holding === 0) return absent(cell)
-    return holding === this.sites[site]!.last.length ? present(cell) : UNSETTLED
+    return holding === this.replicas[replica]!.last.length ? present(cell) : UNSETTLED
   }
 
-  protected mayReturn(cell: number): boolean {
+  protected mayRecur(cell: number): boolean {
     return this.updates[absent(cell)]! > 0
   }
 
@@ -132,8 +134,8 @@ export class SetCells extends Cells {
     this.noteUpdate(this.elements.key(cell), cell, state, start, end)
   }
 
-  /** Finds phantoms and duplicates, and removes the latter from the reads. */
-  private noteReads(restsFrom: number): void {
+  /** Records phantom and duplicate elements in the reads, and removes the duplicates from `held`. */
+  private noteReads(quiescentFrom: number): void {
     const seenBy = new Int32Array(this.elements.size).fill(NONE)
     this.held.forEach((cells, read) => {
       const { end } = this.reads[read]!
@@ -147,7 +149,7 @@ export class SetCells extends Cells {
         seenBy[cell] = read
         cells[kept++] = cell
         const state = present(cell)
-        if (end <= restsFrom) this.early[state] = 1
+        if (end <= quiescentFrom) this.early[state] = 1
         const first = this.first[state]!
         if (first !== NONE && first <= end) continue
         const never = this.failed.has(cell) ? 'every add of it failed' : 'nobody ever added it'

@@ -18,7 +18,7 @@ describe('a level that is undecided because of repeated values', () => {
     for (const { name } of levels)
       expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
   })
-  test('is valid if the history is linearizable, even if the level is not on the spectrum', () => {
+  test('is valid if the history is linearizable, even for bounded staleness, which has no place in the hierarchy', () => {
     const checker = atLevel('bounded-staleness', boundedStaleness({}))
     const history = lines(...twice, '0 invoke read', '0 ok read 2')
     expect(checker(history, unlimited).valid).toBe(true)
@@ -35,7 +35,7 @@ test('with repeated values, the verdicts respect the implications between levels
   const histories = weakHistories({ operations: 7, unique: false, indeterminate: 2 })
   fc.assert(
     fc.property(histories, (history) => {
-      const said = new Map(
+      const verdicts = new Map(
         levels.map(({ name, plugin }) => [
           name,
           atLevel(name, plugin.check)(history, unlimited).valid,
@@ -43,8 +43,8 @@ test('with repeated values, the verdicts respect the implications between levels
       )
       for (const { name, implies } of levels)
         for (const weaker of implies) {
-          if (said.get(name) === true) expect(said.get(weaker)).toBe(true)
-          if (said.get(weaker) === false) expect(said.get(name)).toBe(false)
+          if (verdicts.get(name) === true) expect(verdicts.get(weaker)).toBe(true)
+          if (verdicts.get(weaker) === false) expect(verdicts.get(name)).toBe(false)
         }
     }),
     { seed: 20261121, numRuns: Number(process.env.SCHISM_RUNS ?? 300) },

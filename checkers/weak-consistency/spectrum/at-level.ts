@@ -9,18 +9,25 @@ import casRegister from '../../models/cas-register.ts'
 import { limitPolls } from '../../strong-consistency/sequential/decide-sequential.ts'
 import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
 
-/** The budget for each other level, counted in limit checks: about ten seconds. */
-const POLLS = 1000
+/** Limits the time spent on each fallback level, counted in polls of the limits. This is about ten seconds. */
+const MAX_POLLS = 1000
 
-export const atLevel = (name: string, own: Checker, model: Model = casRegister as Model): Checker =>
+export const atLevel = (
+  name: string,
+  check: Checker,
+  model: Model = casRegister as Model,
+): Checker =>
   Object.assign((history: History, limits: Limits): Verdict => {
-    const verdict = own(history, limits)
+    const verdict = check(history, limits)
     if (verdict.valid !== 'unknown' || verdict.code === 'vacuous') return verdict
-    return byOthers(name, model, history, limits) ?? verdict
-  }, own)
+    return inferFromOtherLevels(name, model, history, limits) ?? verdict
+  }, check)
 
-/** The verdict that the other levels imply, if any. Tries the cheap levels first. */
-const byOthers = (
+/**
+ * Infers a verdict from the other levels: invalid if a weaker level is violated, valid if a stronger level holds. The
+ * weakest levels are tried first, because they are cheapest.
+ */
+const inferFromOtherLevels = (
   name: string,
   model: Model,
   history: History,
@@ -28,7 +35,7 @@ const byOthers = (
 ): Verdict | undefined => {
   const judge = ({ plugin }: Level): Verdict | undefined => {
     const checker = plugin.against(model)
-    return typeof checker === 'string' ? undefined : checker(history, limitPolls(limits, POLLS))
+    return typeof checker === 'string' ? undefined : checker(history, limitPolls(limits, MAX_POLLS))
   }
   const level = levels.find((one) => one.name === name)
   const weakerOnes = level === undefined ? [] : weakerThan(level)
@@ -41,7 +48,7 @@ const byOthers = (
     }))
     return { ...verdict, anomalies: [first!, ...rest] }
   }
-  // The strongest level also implies levels that are not on the spectrum.
+  // For a level outside the hierarchy, such as bounded staleness, try only linearizability, which implies every level.
   for (const stronger of level === undefined ? levels.slice(0, 1) : strongerThan(level)) {
     const verdict = judge(stronger)
     if (verdict?.valid === true) return { valid: true, stats: { impliedBy: stronger.name } }

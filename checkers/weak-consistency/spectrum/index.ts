@@ -1,7 +1,7 @@
 /**
- * Places a history of registers on the spectrum of consistency levels: the strongest levels that it satisfies
- * and the weakest that it violates, each with a proof. A verdict on one level also decides those that it
- * implies, so the strongest level is checked first, then the weakest and cheapest.
+ * Finds the strongest consistency levels that a register history satisfies, and the weakest that it violates, with a proof
+ * of each violation. One verdict often decides other levels too. The checker therefore tries linearizability first, and then
+ * works upwards from the weakest and cheapest level.
  */
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -10,18 +10,18 @@ import casRegister from '../../models/cas-register.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
 
-/** The checker, or why the model has none. */
+/** Returns the checker for a register model, or an error message for any other model. */
 const spectrum = (model: Model): Checker | string =>
   model.registers === undefined
     ? `only histories of registers can be placed, and the model ${model.name} is none`
-    : placed(model)
+    : makeSpectrumChecker(model)
 
-const placed =
+const makeSpectrumChecker =
   (model: Model): Checker =>
   (history, limits) =>
-    new Placement(model, history, limits).verdict()
+    new SpectrumCheck(model, history, limits).verdict()
 
-class Placement {
+class SpectrumCheck {
   private readonly known = new Map<string, Verdict['valid']>()
   /** The verdicts of the levels that were checked directly rather than inferred. */
   private readonly verdicts = new Map<string, Verdict>()
@@ -103,6 +103,6 @@ class Placement {
 export default {
   summary:
     'the strongest consistency levels that the history satisfies, and the weakest that it violates',
-  check: placed(casRegister),
+  check: makeSpectrumChecker(casRegister),
   against: spectrum,
 } satisfies CheckerPlugin

@@ -1,7 +1,7 @@
 /**
- * The consistency levels of registers, from strong to weak, and which implies which: Herlihy and Wing 1990;
- * Lamport 1979; Bouajjani et al. 2017 for the causal ones; Lipton and Sandberg 1988 for PRAM; Terry et al.
- * 1994 and 2013 for the session guarantees and consistent prefix, each as the header of its file defines it.
+ * The consistency levels of registers, from strong to weak, and the implications between them. Sources: Herlihy and Wing
+ * 1990 (linearizability), Lamport 1979 (sequential), Bouajjani et al. 2017 (causal), Lipton and Sandberg 1988 (PRAM), Terry
+ * et al. 1994 and 2013 (session guarantees, consistent prefix). Each level's file has its exact definition.
  */
 import type { CheckerPlugin } from '../../core/checker.ts'
 import linearizable from '../../strong-consistency/linearizable/index.ts'
@@ -26,7 +26,7 @@ export interface Level {
   readonly implies: readonly string[]
 }
 
-/** From strong to weak; the first implies all others. */
+/** All levels, from strong to weak. The first, linearizability, implies all others. */
 export const levels: readonly Level[] = [
   { name: 'linearizable', plugin: linearizable, implies: ['sequential'] },
   {
@@ -44,7 +44,7 @@ export const levels: readonly Level[] = [
     plugin: causalConvergence,
     implies: ['causal', 'writes-follow-reads', 'monotonic-writes'],
   },
-  // Does not imply monotonic reads: a session may alternate between two concurrent writes.
+  // Causal consistency does not imply monotonic reads, because a session may alternate between two concurrent writes.
   { name: 'causal', plugin: causal, implies: ['read-your-writes'] },
   {
     name: 'pram',
@@ -58,16 +58,16 @@ export const levels: readonly Level[] = [
   { name: 'read-your-writes', plugin: readYourWrites, implies: [] },
 ]
 
-/** Every level that a level implies. */
+/** All levels that the given level implies, directly or transitively. */
 export const weakerThan = (level: Level): readonly Level[] => {
-  const found = new Set(named(level.implies))
-  for (const weaker of found) for (const next of named(weaker.implies)) found.add(next)
+  const found = new Set(levelsNamed(level.implies))
+  for (const weaker of found) for (const next of levelsNamed(weaker.implies)) found.add(next)
   return [...found]
 }
 
-/** Every level that implies a level. */
+/** All levels that imply the given level, directly or transitively. */
 export const strongerThan = (level: Level): readonly Level[] =>
   levels.filter((stronger) => weakerThan(stronger).includes(level))
 
-const named = (names: readonly string[]): readonly Level[] =>
+const levelsNamed = (names: readonly string[]): readonly Level[] =>
   levels.filter(({ name }) => names.includes(name))

@@ -21,7 +21,7 @@ const valid = ({ plugin }: Level, history: History) => plugin.check(history, unl
 const names = (of: readonly Level[]) => of.map(({ name }) => name)
 
 describe('the spectrum', () => {
-  test('never has a satisfied level that implies a violated one', () => {
+  test('is consistent: if a level holds on a random history, no weaker level is violated', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const broken = levels.filter((level) => valid(level, history) === false)
@@ -62,8 +62,14 @@ describe('the spectrum', () => {
   test('shows a proof for each of the weakest violated levels', () => {
     const verdict = spectrum.check(
       lines(
-        ...['0 invoke write@x 1', '0 ok write@x 1', '0 invoke read@x', '0 ok read@x null'],
-        ...['1 invoke read@x', '1 ok read@x 1', '1 invoke read@x', '1 ok read@x null'],
+        '0 invoke write@x 1',
+        '0 ok write@x 1',
+        '0 invoke read@x',
+        '0 ok read@x null',
+        '1 invoke read@x',
+        '1 ok read@x 1',
+        '1 invoke read@x',
+        '1 ok read@x null',
       ),
       unlimited,
     )
@@ -71,8 +77,8 @@ describe('the spectrum', () => {
       strongest: 'none',
       weakestBroken: 'consistent-prefix, monotonic-reads, read-your-writes',
     })
-    const told = verdict.valid === false ? verdict.anomalies.map(({ summary }) => summary) : []
-    expect(told.map((summary) => summary.split(':')[0])).toEqual([
+    const summaries = verdict.valid === false ? verdict.anomalies.map(({ summary }) => summary) : []
+    expect(summaries.map((summary) => summary.split(':')[0])).toEqual([
       'not read-your-writes',
       'not consistent-prefix',
       'not monotonic-reads',
@@ -82,9 +88,16 @@ describe('the spectrum', () => {
   test('does not infer monotonic reads from causal consistency', () => {
     const verdict = spectrum.check(
       lines(
-        ...['0 invoke write@x 1', '0 ok write@x 1', '1 invoke write@x 2', '1 ok write@x 2'],
-        ...['2 invoke read@x', '2 ok read@x 1', '2 invoke read@x', '2 ok read@x 2'],
-        ...['2 invoke read@x', '2 ok read@x 1'],
+        '0 invoke write@x 1',
+        '0 ok write@x 1',
+        '1 invoke write@x 2',
+        '1 ok write@x 2',
+        '2 invoke read@x',
+        '2 ok read@x 1',
+        '2 invoke read@x',
+        '2 ok read@x 2',
+        '2 invoke read@x',
+        '2 ok read@x 1',
       ),
       unlimited,
     )
@@ -100,7 +113,7 @@ describe('the spectrum', () => {
   })
 })
 
-describe('a simulated store satisfies its promised level, but not other levels', () => {
+describe('a simulated store of kind', () => {
   const promises: Readonly<Record<StoreKind, readonly string[]>> = {
     atomic: ['linearizable'],
     sequential: ['sequential'],
@@ -113,15 +126,18 @@ describe('a simulated store satisfies its promised level, but not other levels',
     { operations: 60, processes: 3, keys: 2 },
     { operations: 400, processes: 6, keys: 5 },
   ]
-  test.each(Object.entries(promises))('%s: %s', (kind, promised) => {
-    for (const size of sizes)
-      for (let seed = 0; seed < runs.numRuns >> 5; seed++) {
-        const history = storeHistory(kind as StoreKind, seed, size)
-        for (const level of levels.filter(({ name }) => promised.includes(name)))
-          for (const kept of [level, ...weakerThan(level)])
-            expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
-      }
-  })
+  test.each(Object.entries(promises))(
+    '%s always satisfies %s and every weaker level',
+    (kind, promised) => {
+      for (const size of sizes)
+        for (let seed = 0; seed < runs.numRuns >> 5; seed++) {
+          const history = storeHistory(kind as StoreKind, seed, size)
+          for (const level of levels.filter(({ name }) => promised.includes(name)))
+            for (const kept of [level, ...weakerThan(level)])
+              expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
+        }
+    },
+  )
 
   test.each([
     ['sequential', 'linearizable'],

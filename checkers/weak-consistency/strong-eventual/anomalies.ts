@@ -1,6 +1,6 @@
 /**
- * Describes each type of strong eventual consistency anomaly in one sentence, with a short proof. The proof of a wrong state
- * is the read and all the updates that it lists, so the read with the fewest updates is shown.
+ * Formats the anomalies of strong eventual consistency. Each type gets one sentence and a short proof. A proof of a wrong
+ * state includes every update that the read lists, so the read with the fewest updates is chosen.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { canonical, show } from '../../core/model.ts'
@@ -19,7 +19,7 @@ export class AnomalyFormatter {
     const which = one.ids === undefined ? one.version : `{${abbreviateList(this.names(one))}}`
     const summary =
       `${pluralize(found.length, 'read')} of the same updates as an earlier one ${found.length === 1 ? 'shows' : 'show'} ` +
-      `another state: with ${which}, ${this.saw(one)}, and ${this.saw(other)}`
+      `another state: with ${which}, ${this.formatRead(one)}, and ${this.formatRead(other)}`
     return makeAnomaly(this.replicas.history, 'divergence', summary, [one.start, other.start])
   }
 
@@ -30,7 +30,7 @@ export class AnomalyFormatter {
     const why =
       this.replicas.startOf(id) < 0 ? 'no update with that id was ever made' : 'it began only later'
     const summary =
-      `${pluralize(found.length, 'read')} with an update that was not there: ${this.who(read)} named ` +
+      `${pluralize(found.length, 'read')} with an update that was not there: ${this.formatReader(read)} named ` +
       `${show(this.replicas.name(id))}, but ${why}`
     return makeAnomaly(this.replicas.history, 'phantom', summary, [read.start])
   }
@@ -41,7 +41,7 @@ export class AnomalyFormatter {
     const expected = crdt.expected(this.replicas.knownUpdates(read)!)
     const starts = Array.from(read.ids!, (id) => this.replicas.startOf(id))
     const summary =
-      `${pluralize(found.length, 'read')} of a state that the updates do not lead to: ${this.saw(read)}, but ` +
+      `${pluralize(found.length, 'read')} of a state that the updates do not lead to: ${this.formatRead(read)}, but ` +
       `with the updates {${abbreviateList(this.names(read))}} the ${crdt.name} is ${expected.description}`
     return makeAnomaly(this.replicas.history, 'wrong-state', summary, [...starts, read.start])
   }
@@ -55,7 +55,7 @@ export class AnomalyFormatter {
     const summary =
       `${pluralize(found.length, 'acknowledged update')} not delivered to a replica in the end: process ` +
       `${process[start]}'s ${history.fs[f[start]!]} was acknowledged at ${history.moment(partner[start]!)}, and ` +
-      `${this.who(read)} did not name it`
+      `${this.formatReader(read)} did not name it`
     return makeAnomaly(this.replicas.history, 'undelivered', summary, [start, read.start])
   }
 
@@ -80,11 +80,11 @@ export class AnomalyFormatter {
     return Array.from(ids!, (id) => show(this.replicas.name(id)))
   }
 
-  private saw(read: Snapshot): string {
-    return `${this.who(read)} read ${canonical(read.state)}`
+  private formatRead(read: Snapshot): string {
+    return `${this.formatReader(read)} read ${canonical(read.state)}`
   }
 
-  private who({ start, end }: Snapshot): string {
+  private formatReader({ start, end }: Snapshot): string {
     const { history } = this.replicas
     const node = history.nodeName(start)
     return (

@@ -14,17 +14,17 @@ export interface Update {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** The states that a set of updates may lead to; several if timestamps are equal. */
+/** The states that a set of updates may produce. There can be several if timestamps are tied. */
 export interface Expected {
-  /** @param state the state that the read returned */
+  /** Whether a read may return this state. */
   readonly allows: (state: unknown) => boolean
-  /** `{1, 2}` */
+  /** The expected state as text for messages, e.g. "{1, 2}". */
   readonly description: string
 }
 
 export interface Crdt {
   readonly name: string
-  /** By kind of update: its required fields beside `id`. */
+  /** Maps each update type (such as `add`) to the fields that it requires besides `id`. */
   readonly updates: Readonly<Record<string, readonly string[]>>
   /** Serializes a state so that equal states give equal strings. */
   readonly canonical: (state: unknown) => string
@@ -42,7 +42,7 @@ const expectOnly = (state: unknown, asText: (state: unknown) => string): Expecte
   return { allows: (other) => asText(other) === text, description: text }
 }
 
-/** The ids of the updates that an update had observed. */
+/** Reads an update's `observed` field: the IDs of the updates that its replica had seen. */
 const readObserved = ({ fields }: Update): readonly Primitive[] =>
   Array.isArray(fields.observed) ? fields.observed.map(primitive) : []
 
@@ -59,16 +59,18 @@ export const compareTimestamps = (a: unknown, b: unknown): number => {
   return left.length - right.length
 }
 
-/** The updates with the latest timestamp; several if it is shared. */
+/** Finds the updates with the latest timestamp. It returns more than one if there is a tie. */
 const findLatest = (updates: readonly Update[]): readonly Update[] => {
-  let most: Update[] = []
+  let latest: Update[] = []
   for (const update of updates) {
     const order =
-      most.length === 0 ? 1 : compareTimestamps(update.fields.timestamp, most[0]!.fields.timestamp)
-    if (order > 0) most = [update]
-    else if (order === 0) most.push(update)
+      latest.length === 0
+        ? 1
+        : compareTimestamps(update.fields.timestamp, latest[0]!.fields.timestamp)
+    if (order > 0) latest = [update]
+    else if (order === 0) latest.push(update)
   }
-  return most
+  return latest
 }
 
 const formatValue = (value: unknown): string => show(primitive(value))
@@ -88,8 +90,8 @@ const counter = (name: string, ...fs: readonly string[]): Crdt => ({
   },
 })
 
-/** A type whose state is the list of some updates' values, in any order. */
-const listOf = (
+/** Defines a CRDT whose state is an unordered list: the values of the updates that `choose` selects. */
+const setLikeCrdt = (
   name: string,
   updates: Crdt['updates'],
   choose: (updates: readonly Update[]) => readonly Update[],
@@ -104,22 +106,22 @@ const listOf = (
     ),
 })
 
-/** Returns a predicate that is true for the updates that no update of type `kind` had observed. */
-const isLeft = (all: readonly Update[], kind: string): ((update: Update) => boolean) => {
-  const gone = new Set(all.filter(({ f }) => f === kind).flatMap(readObserved))
-  return ({ id }) => !gone.has(id)
+/** Returns a filter that drops each update that appears in the `observed` field of an update of type `kind`. */
+const notObservedBy = (all: readonly Update[], kind: string): ((update: Update) => boolean) => {
+  const observed = new Set(all.filter(({ f }) => f === kind).flatMap(readObserved))
+  return ({ id }) => !observed.has(id)
 }
 
 export const crdts: readonly Crdt[] = [
   counter('g-counter', 'increment'),
   counter('pn-counter', 'increment', 'decrement', 'add'),
   // An element is present if it has an add that no remove observed (§3.3.5).
-  listOf('or-set', { add: ['value'], remove: ['observed'] }, (all) =>
-    all.filter(({ f }) => f === 'add').filter(isLeft(all, 'remove')),
+  setLikeCrdt('or-set', { add: ['value'], remove: ['observed'] }, (all) =>
+    all.filter(({ f }) => f === 'add').filter(notObservedBy(all, 'remove')),
   ),
-  // Keeps every write that no other write had observed (§3.2.2).
-  listOf('mv-register', { write: ['value', 'observed'] }, (all) =>
-    all.filter(isLeft(all, 'write')),
+  // A multi-value register keeps every write that no other write had observed (§3.2.2).
+  setLikeCrdt('mv-register', { write: ['value', 'observed'] }, (all) =>
+    all.filter(notObservedBy(all, 'write')),
   ),
   // The latest write wins, by timestamp (§3.2.1). On a tie, either write may win.
   {
@@ -146,7 +148,7 @@ export const crdts: readonly Crdt[] = [
       for (const update of updates) appendTo(byEntry, String(update.fields.entry), update)
       const winners = [...byEntry].map(([entry, some]) => [entry, findLatest(some)] as const)
       return {
-        allows: (state) => isAllowed(state, winners),
+        allows: (state) => isAllowedMapState(state, winners),
         description: `{${winners.flatMap(([entry, some]) => formatEntry(entry, some)).join(', ')}}`,
       }
     },
@@ -155,7 +157,7 @@ export const crdts: readonly Crdt[] = [
 
 type Winners = readonly (readonly [entry: string, winners: readonly Update[]])[]
 
-const isAllowed = (state: unknown, winners: Winners): boolean => {
+const isAllowedMapState = (state: unknown, winners: Winners): boolean => {
   if (typeof state !== 'object' || state === null) return false
   const map = state as Readonly<Record<string, unknown>>
   const known = new Set(winners.flatMap(([entry]) => listFieldNames(entry)))

@@ -3,9 +3,9 @@
  * definition 2.3): replicas that have received the same updates have the same state at every moment, and every acknowledged
  * update is delivered to all of them eventually.
  *
- * An update is any operation but `read`. Its value is its id, or an object with one (`{"id": 7, "value": "a"}`), to which
- * its completion may add what the replica chose, such as a timestamp. A read completes with `{"updates": …, "state": …}`:
- * the delivered updates, as a list of ids or a version vector (an object), and the state.
+ * Every operation other than `read` is an update. Its value is either its ID or an object with an `id` (`{"id": 7, "value":
+ * "a"}`). The completion may add fields that the replica chose, such as a timestamp. A read returns `{"updates": …, "state":
+ * …}`, where `updates` is a list of the delivered IDs or a version vector (an object).
  *
  * - `divergence`: two reads name the same updates and show different states.
  * - `phantom`: a read names an update that was not invoked before, or failed.
@@ -32,7 +32,7 @@ import { Replicas, type Snapshot } from './replicas.ts'
 import { findReversals } from './timestamps.ts'
 
 export interface StrongEventualOptions {
-  /** The data type; without it only equality is checked. */
+  /** The CRDT to check states against. Without it, the checker only compares replicas with each other. */
   readonly crdt?: Crdt
 }
 

@@ -6,12 +6,12 @@ import type { Meter } from '../../shared/limits.ts'
 import type { CompletedRead } from '../../shared/quiescence.ts'
 import type { Crdt, Update } from './crdts.ts'
 
-/** An ok read of a replica. */
+/** A successful read of one replica: its state, and the updates that it had received. */
 export interface Snapshot extends CompletedRead {
   readonly state: unknown
   /** The numbers of the updates that the read lists, sorted and distinct; undefined for a version vector. */
   readonly ids: Int32Array | undefined
-  /** Two snapshots have the same version exactly when they list the same updates. */
+  /** A canonical string for the set of updates. It is equal for two snapshots if and only if they list the same updates. */
   readonly version: string
 }
 
@@ -20,11 +20,11 @@ export class Replicas {
   updates = 0
   private readonly numbers = new Map<string, number>()
   private readonly names: Primitive[] = []
-  /** By id: the invocation of its update, or NONE if the update failed or does not exist. */
+  /** For each update number: the position of its invocation, or NONE if the update failed or does not exist. */
   private readonly starts: number[] = []
-  /** The ids of updates by the positions of their invocations. */
+  /** Maps the position of an update's invocation to its update number. */
   private readonly ids = new Map<number, number>()
-  /** A cache of `updateOf`, by id; null if a field is unknown. */
+  /** Caches the results of `updateOf` by update number. null stands for undefined. */
   private readonly known: (Update | null)[] = []
 
   constructor(
@@ -48,17 +48,17 @@ export class Replicas {
     return this.names[id]!
   }
 
-  /** Invocation of the update with an id, or NONE. */
+  /** The position of an update's invocation, or NONE if the update failed or does not exist. */
   startOf(id: number): number {
     return this.starts[id]!
   }
 
-  /** The first id in the read whose update failed, does not exist, or was invoked only after the read completed. */
+  /** Finds a phantom in a read: a listed update that failed, does not exist, or was invoked only after the read completed. */
   phantomOf({ ids, end }: Snapshot): number | undefined {
     return ids?.find((id) => this.starts[id] === NONE || this.starts[id]! > end)
   }
 
-  /** Ids of the acknowledged updates. */
+  /** Lists the numbers of all acknowledged updates. */
   acknowledged(): readonly number[] {
     const { type, partner } = this.history.columns
     return [...this.starts.keys()].filter((id) => {
@@ -82,26 +82,29 @@ export class Replicas {
     return updates
   }
 
-  /** The id of the update that was invoked at a position. */
+  /** The number of the update that was invoked at a history position. */
   idAt(start: number): number | undefined {
     return this.ids.get(start)
   }
 
-  /** An update with all fields that its data type needs; undefined while one is unknown. */
+  /**
+   * Looks up an update by number. Undefined if it lacks a field that the CRDT needs, such as the timestamp of an
+   * indeterminate write.
+   */
   updateOf(id: number): Update | undefined {
     if (this.starts[id] === NONE) return undefined
-    const known = this.known[id] ?? this.fieldsOf(id) ?? null
+    const known = this.known[id] ?? this.parseUpdate(id) ?? null
     this.known[id] = known
     return known ?? undefined
   }
 
-  private fieldsOf(id: number): Update | undefined {
+  private parseUpdate(id: number): Update | undefined {
     const start = this.starts[id]!
     const { value, partner, type, f } = this.history.columns
     const completion = partner[start]!
     const given =
-      completion !== NONE && type[completion] === OK ? objectOf(value.at(completion)) : {}
-    const fields = { ...objectOf(value.at(start)), ...given }
+      completion !== NONE && type[completion] === OK ? asObject(value.at(completion)) : {}
+    const fields = { ...asObject(value.at(start)), ...given }
     const name = this.history.fs[f[start]!]!
     const needed = this.crdt?.updates[name] ?? []
     return needed.every((field) => Object.hasOwn(fields, field))
@@ -109,7 +112,7 @@ export class Replicas {
       : undefined
   }
 
-  private number(id: unknown): number {
+  private intern(id: unknown): number {
     const text = canonical(id)
     const known = this.numbers.get(text)
     if (known !== undefined) return known
@@ -135,7 +138,7 @@ export class Replicas {
     const id = typeof given === 'object' && given !== null ? (given as { id?: unknown }).id : given
     if (id === undefined || id === null)
       throw new NotInModel(`operation ${index[position]}: ${name} without an id`)
-    const number = this.number(id)
+    const number = this.intern(id)
     if (this.starts[number] !== NONE)
       throw new NotInModel(
         `operation ${index[position]}: the id ${canonical(id)} is that of operation ` +
@@ -147,27 +150,27 @@ export class Replicas {
   }
 
   private read(start: number, end: number): void {
-    const value = objectOf(this.history.columns.value.at(end))
+    const value = asObject(this.history.columns.value.at(end))
     const { updates, state } = value
     if (!Object.hasOwn(value, 'state') || typeof updates !== 'object' || updates === null)
       throw new NotInModel(
         `the read ${this.history.columns.index[start]} completed without {"updates", "state"}`,
       )
-    const ids = Array.isArray(updates) ? this.numbered(updates) : undefined
+    const ids = Array.isArray(updates) ? this.internAll(updates) : undefined
     const version = ids === undefined ? canonical(updates) : ids.join()
     this.meter.bytes += version.length + (ids?.byteLength ?? 0)
     this.snapshots.push({ start, end, key: 0, state, ids, version })
   }
 
-  private numbered(updates: readonly unknown[]): Int32Array {
+  private internAll(updates: readonly unknown[]): Int32Array {
     const ids = new Set<number>()
     for (const update of updates) {
       this.meter.step()
-      ids.add(this.number(update))
+      ids.add(this.intern(update))
     }
     return Int32Array.from(ids).sort()
   }
 }
 
-const objectOf = (value: unknown): Readonly<Record<string, unknown>> =>
+const asObject = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}

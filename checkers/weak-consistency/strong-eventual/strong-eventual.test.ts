@@ -15,7 +15,7 @@ const orSet = typeNamed('or-set')
 const lwwRegister = typeNamed('lww-register')
 
 const seed = 20261121
-const found = (verdict: Verdict): readonly Anomaly[] =>
+const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const update = (process: number, f: string, value: object, chosen: object = {}): string[] => [
   `${process} invoke ${f} ${JSON.stringify(value)}`,
@@ -33,10 +33,10 @@ describe('without a data type', () => {
     expect(strongEventual(lines(...text, ...reads), unlimited).valid).toBe(true)
   })
 
-  // Shapiro et al., SSS 2011, definition 2.3, "strong convergence".
+  // This is "strong convergence" in Shapiro et al., SSS 2011, definition 2.3.
   test('reads of the same updates that show different states have diverged', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
-    expect(found(strongEventual(lines(...text), unlimited))).toMatchObject([
+    expect(anomaliesIn(strongEventual(lines(...text), unlimited))).toMatchObject([
       {
         type: 'divergence',
         ops: [2, 4],
@@ -49,20 +49,20 @@ describe('without a data type', () => {
 
   test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
-    expect(found(strongEventual(lines(...text), unlimited))[0]?.type).toBe('divergence')
+    expect(anomaliesIn(strongEventual(lines(...text), unlimited))[0]?.type).toBe('divergence')
   })
 
   test('a listed update that was never invoked, or that failed, is a phantom', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
-      expect(found(strongEventual(lines(...text, ...read(1, [1], 0)), unlimited))).toMatchObject([
-        { type: 'phantom', ops: [text.length] },
-      ])
+      expect(
+        anomaliesIn(strongEventual(lines(...text, ...read(1, [1], 0)), unlimited)),
+      ).toMatchObject([{ type: 'phantom', ops: [text.length] }])
   })
 
   test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
-    expect(found(strongEventual(lines(...text), unlimited))).toMatchObject([
+    expect(anomaliesIn(strongEventual(lines(...text), unlimited))).toMatchObject([
       { type: 'undelivered', ops: [0, 4] },
     ])
   })
@@ -84,7 +84,7 @@ describe('with a data type', () => {
   const judge = (crdt: Crdt, ...text: readonly string[]): Verdict =>
     strongEventualWith({ crdt })(lines(...text), unlimited)
 
-  // RR-7506, §3.3.5, figure 14: the add that a concurrent remove had not observed wins.
+  // The example is from Shapiro et al., RR-7506, §3.3.5, figure 14.
   test('an or-set keeps the add that a concurrent remove had not observed', () => {
     const text = [
       ...update(0, 'add', { id: 'a', value: 1 }),
@@ -93,7 +93,9 @@ describe('with a data type', () => {
     ]
     const ids = ['a', 'b', 'r']
     expect(judge(orSet, ...text, ...read(0, ids, [1]), ...read(1, ids, [1])).valid).toBe(true)
-    expect(found(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, [])))).toMatchObject([
+    expect(
+      anomaliesIn(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, []))),
+    ).toMatchObject([
       {
         type: 'wrong-state',
         ops: [0, 2, 4, 6],
@@ -117,18 +119,18 @@ describe('with a data type', () => {
       ...read(0, ids, 1),
       ...read(1, ids, 2),
     )
-    expect(found(verdict).map(({ type }) => type)).toEqual(['divergence'])
-    expect(found(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
+    expect(anomaliesIn(verdict).map(({ type }) => type)).toEqual(['divergence'])
+    expect(anomaliesIn(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
       'the lww-register is 1 or 2',
     )
   })
 
-  // RR-7506, section 3.2.1: timestamps agree with causal order. A clock that was set back breaks this.
+  // Timestamps must agree with causal order (Shapiro et al., RR-7506, §3.2.1). A clock that jumps backwards violates this.
   test('an update is reported if its client had already seen an update with a later timestamp', () => {
     const write = (process: number, id: string, timestamp: number) =>
       update(process, 'write', { id, value: id }, { timestamp })
     const own = [...write(0, 'a', 7), ...write(0, 'b', 3)]
-    expect(found(judge(lwwRegister, ...own, ...read(0, ['a', 'b'], 'a')))).toMatchObject([
+    expect(anomaliesIn(judge(lwwRegister, ...own, ...read(0, ['a', 'b'], 'a')))).toMatchObject([
       {
         type: 'reversed-timestamps',
         ops: [0, 2],
@@ -139,7 +141,7 @@ describe('with a data type', () => {
       },
     ])
     const other = [...write(0, 'a', 7), ...read(1, ['a'], 'a'), ...write(1, 'b', 3)]
-    expect(found(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
+    expect(anomaliesIn(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
     expect(
       judge(
         typeNamed('lww-register'),
@@ -188,7 +190,7 @@ describe('with a data type', () => {
 })
 
 /** Brute-force divergence check over all pairs of reads. */
-const divergent = (history: History): boolean => {
+const hasDivergence = (history: History): boolean => {
   const reads = [...history.operations()].filter(({ invoke }) => invoke.f === 'read')
   const value = ({ completion }: Operation) =>
     completion!.value as { updates: readonly number[]; state: unknown }
@@ -201,7 +203,7 @@ const divergent = (history: History): boolean => {
   )
 }
 
-const undelivered = (history: History): boolean => {
+const hasUndeliveredUpdate = (history: History): boolean => {
   const all = [...history.operations()]
   const rest = all.findLastIndex(({ invoke: { f } }) => f !== 'read')
   return [0, 1, 2].some((node) => {
@@ -217,8 +219,11 @@ const undelivered = (history: History): boolean => {
   })
 }
 
-/** Brute force: compares each update with every update that its client had made or read before. */
-const reversed = (history: History, { updates }: Crdt): boolean => {
+/**
+ * Brute-force check for reversed timestamps. It compares each update with every update that its client had made or read
+ * before.
+ */
+const hasReversedTimestamps = (history: History, { updates }: Crdt): boolean => {
   const all = [...history.operations()]
   const stampOf = ({ completion }: Operation) =>
     (completion!.value as { timestamp: readonly [number, number] }).timestamp
@@ -247,7 +252,7 @@ describe.each(crdts)('on random histories of a $name', (crdt) => {
       fc.property(replicated(crdt.name), ({ history, wrong }) => {
         const check = strongEventualWith({ crdt })
         const verdict = check(history, unlimited)
-        const types = found(verdict).map(({ type }) => type)
+        const types = anomaliesIn(verdict).map(({ type }) => type)
         const judged = [...history.operations()].filter(
           ({ invoke, completion }) => invoke.f === 'read' && isJudged(history, completion!.value),
         )
@@ -256,9 +261,9 @@ describe.each(crdts)('on random histories of a $name', (crdt) => {
           expect(verdict.stats.judgedStates).toBe(judged.length)
           expect(verdict.stats.wrongState).toBe(expected.length)
         }
-        expect(types.includes('divergence')).toBe(divergent(history))
-        expect(types.includes('undelivered')).toBe(undelivered(history))
-        expect(types.includes('reversed-timestamps')).toBe(reversed(history, crdt))
+        expect(types.includes('divergence')).toBe(hasDivergence(history))
+        expect(types.includes('undelivered')).toBe(hasUndeliveredUpdate(history))
+        expect(types.includes('reversed-timestamps')).toBe(hasReversedTimestamps(history, crdt))
         expectMinimalProofs(history, check)
       }),
       { numRuns, seed },

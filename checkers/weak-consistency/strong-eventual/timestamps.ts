@@ -12,20 +12,23 @@ import type { Meter } from '../../shared/limits.ts'
 import { type Crdt, compareTimestamps, type Update } from './crdts.ts'
 import type { Replicas, Snapshot } from './replicas.ts'
 
-/** An update that a client knew, and the read that showed it if it was not the client's own. */
-interface Known {
+/** An update that a client knows about. `read` is the read that revealed it, or undefined if the client made the update itself. */
+interface KnownUpdate {
   readonly update: Update
   readonly start: number
   readonly read: Snapshot | undefined
 }
 
-/** An update whose timestamp is not later than that of one that its client knew. */
+/**
+ * A pair of updates with reversed timestamps: the client knew of `earlier` when it made `later`, but `later` does not have a
+ * greater timestamp.
+ */
 export interface Reversal {
-  readonly earlier: Known
-  readonly later: Omit<Known, 'read'>
+  readonly earlier: KnownUpdate
+  readonly later: Omit<KnownUpdate, 'read'>
 }
 
-/** O(ids that reads name). */
+/** Finds updates whose timestamps contradict causal order. Linear in the total number of update IDs that reads list. */
 export const findReversals = (
   replicas: Replicas,
   meter: Meter,
@@ -36,14 +39,14 @@ export const findReversals = (
   const { type, process, partner } = history.columns
   const reads = new Map(replicas.snapshots.map((read) => [read.end, read]))
   const found: Reversal[] = []
-  /** By client, node and entry: the known update with the latest timestamp. */
-  const latest = new Map<string, Known>()
-  const placeOf = (end: number, { fields }: Update): string =>
+  /** For each client, node and map entry: the known update with the latest timestamp. */
+  const latest = new Map<string, KnownUpdate>()
+  const slotFor = (end: number, { fields }: Update): string =>
     JSON.stringify([process[end], history.nodeName(partner[end]!), fields.entry])
-  const learn = (end: number, known: Known): void => {
-    const place = placeOf(end, known.update)
-    const before = latest.get(place)
-    if (before === undefined || compare(known, before) > 0) latest.set(place, known)
+  const learn = (end: number, known: KnownUpdate): void => {
+    const slot = slotFor(end, known.update)
+    const before = latest.get(slot)
+    if (before === undefined || compare(known, before) > 0) latest.set(slot, known)
   }
   for (let end = 0; end < history.length; end++) {
     meter.step()
@@ -59,7 +62,7 @@ export const findReversals = (
     const update = id === undefined ? undefined : replicas.updateOf(id)
     if (update === undefined) continue
     const own = { update, start, read: undefined }
-    const earlier = latest.get(placeOf(end, update))
+    const earlier = latest.get(slotFor(end, update))
     if (earlier !== undefined && compare(own, earlier) <= 0) found.push({ earlier, later: own })
     learn(end, own)
   }
@@ -68,5 +71,5 @@ export const findReversals = (
 
 const hasTimestamp = (fields: readonly string[]): boolean => fields.includes('timestamp')
 
-const compare = (a: Known, b: Known): number =>
+const compare = (a: KnownUpdate, b: KnownUpdate): number =>
   compareTimestamps(a.update.fields.timestamp, b.update.fields.timestamp)

@@ -21,12 +21,12 @@ import {
   type Versions,
 } from './versions.ts'
 
-/** O(micro-operations + elements) @throws OutOfLimits */
+/** Builds the ww, wr and rw edges between the transactions. O(micro-operations + elements) @throws OutOfLimits */
 export const dependenciesOf = (versions: Versions, meter: Meter): EdgeList => {
   const { transactions, writers, begin, following, end, ambiguous, item } = versions
   const { keys, key, owner, outcome } = transactions
   const edges = new EdgeList(transactions.size)
-  // // For each key with unread appends: their writers, and the readers that saw every other append.
+  // For each key with appends that no read saw: the writers of those appends, and the readers that saw all other appends.
   const unread = new Map<number, { readonly by: Set<number>; readonly readers: Set<number> }>()
   eachAppend(transactions, (append, writer) => {
     if (!isUnread(versions, append) || outcome[writer] === FAIL) return

@@ -8,11 +8,11 @@ import type { Step } from '../paths.ts'
 import { isUnread, itemAfter, lastElement, type Versions } from './versions.ts'
 
 export const reasonOf = (versions: Versions, step: Step): Reason | undefined => {
-  if (step.relation === WR) return seen(versions, step)
-  return step.relation === RW ? unseen(versions, step) : behind(versions, step)
+  if (step.relation === WR) return explainWriteRead(versions, step)
+  return step.relation === RW ? explainReadWrite(versions, step) : explainWriteWrite(versions, step)
 }
 
-const seen = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainWriteRead = (versions: Versions, { from, to }: Step): Reason | undefined => {
   const { transactions, writers } = versions
   for (const read of ofKind(transactions, to, READ)) {
     const { length } = readCodes(transactions, read)
@@ -30,7 +30,7 @@ const seen = (versions: Versions, { from, to }: Step): Reason | undefined => {
   return undefined
 }
 
-const unseen = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainReadWrite = (versions: Versions, { from, to }: Step): Reason | undefined => {
   const { transactions, following, end } = versions
   for (const read of ofKind(transactions, from, READ)) {
     const key = transactions.key[read]!
@@ -43,18 +43,18 @@ const unseen = (versions: Versions, { from, to }: Step): Reason | undefined => {
       const value = formatValue(transactions, transactions.value[append]!)
       const list = formatList(transactions, readCodes(transactions, read))
       const isSeen = versions.item[append] !== NONE
-      const place = isSeen ? '' : ', which no read saw'
+      const evidence = isSeen ? '' : ', which no read saw'
       return {
         witnesses: isSeen ? longestReader(versions, key) : [],
         why: (one, other) =>
-          `${one}'s read of ${formatKey(transactions, key)} = ${list} did not see ${other}'s append of ${value}${place}`,
+          `${one}'s read of ${formatKey(transactions, key)} = ${list} did not see ${other}'s append of ${value}${evidence}`,
       }
     }
   }
   return undefined
 }
 
-const behind = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainWriteWrite = (versions: Versions, { from, to }: Step): Reason | undefined => {
   const { transactions, item, begin } = versions
   for (const append of ofKind(transactions, to, APPEND)) {
     const key = transactions.key[append]!
@@ -65,14 +65,14 @@ const behind = (versions: Versions, { from, to }: Step): Reason | undefined => {
       formatValue(transactions, transactions.value[at]!),
     )
     const shown = transactions.names.lists.items.subarray(begin[key]!, item[append]! + 1)
-    const place =
+    const evidence =
       item[append] === NONE
         ? ', which no read saw'
         : `, as ${formatList(transactions, shown)} shows`
     return {
       witnesses: longestReader(versions, key),
       why: (one, other) =>
-        `${other} appended ${second} to ${formatKey(transactions, key)} behind ${one}'s append of ${first}${place}`,
+        `${other} appended ${second} to ${formatKey(transactions, key)} behind ${one}'s append of ${first}${evidence}`,
     }
   }
   return undefined

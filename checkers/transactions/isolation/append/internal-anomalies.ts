@@ -16,27 +16,30 @@ import {
 } from '../describe.ts'
 import { eachAppend, eachRead, isUnread, type Versions } from './versions.ts'
 
-/** O(micro-operations), unless a transaction accesses one key many times. */
+/**
+ * Adds `internal`, `future-read` and `cyclic-versions` anomalies to the tally. O(micro-operations) , unless a transaction
+ * accesses one key many times.
+ */
 export const findInternal = (versions: Versions, tally: Tally): void => {
   const { transactions, previous } = versions
   eachRead(transactions, (read, reader) => {
     if (previous[read] === NONE) return
-    const expected = expectation(versions, read)
-    if (fits(versions, read, expected)) return
+    const expected = computeExpectation(versions, read)
+    if (meetsExpectation(versions, read, expected)) return
     tally.add('internal', () => ({
-      summary: `${describeRead(transactions, read)} where ${wordsOf(versions, expected)}`,
+      summary: `${describeRead(transactions, read)} where ${describeExpectation(versions, expected)}`,
       ops: indexesOf(transactions, [reader]),
     }))
   })
-  eachAppend(transactions, (append, writer) => findReversed(versions, append, writer, tally))
-  findFuture(versions, tally)
+  eachAppend(transactions, (append, writer) => findReversedAppends(versions, append, writer, tally))
+  findFutureReads(versions, tally)
 }
 
-/** Finds reads of an element that the same transaction appends only later. Appends are not compared with each other. */
-const findFuture = (versions: Versions, tally: Tally): void => {
+/** Finds future reads: a transaction reads an element, and appends that element only afterwards. */
+const findFutureReads = (versions: Versions, tally: Tally): void => {
   const { transactions, previous } = versions
   const { size, first, end, kind } = transactions
-  // // By micro-operation of the current transaction: the previous read of the same key, if any.
+  // Maps each micro-operation of the current transaction to the previous read of the same key, if there is one.
   const before = new Map<number, number>()
   for (let one = 0; one < size; one++) {
     if (before.size > 0) before.clear()
@@ -48,13 +51,13 @@ const findFuture = (versions: Versions, tally: Tally): void => {
       before.set(at, read)
       if (kind[at] !== APPEND) continue
       let seen: number | undefined = read
-      while (seen !== undefined && !contains(versions, seen, at)) seen = before.get(seen)
-      if (seen !== undefined) tellFuture(versions, seen, at, tally)
+      while (seen !== undefined && !readSawAppend(versions, seen, at)) seen = before.get(seen)
+      if (seen !== undefined) reportFutureRead(versions, seen, at, tally)
     }
   }
 }
 
-const tellFuture = (
+const reportFutureRead = (
   { transactions }: Versions,
   read: number,
   append: number,
@@ -70,8 +73,13 @@ const tellFuture = (
   }))
 }
 
-/** Reports two appends of one transaction if the list has them in reverse order, or has only the second. */
-const findReversed = (versions: Versions, append: number, writer: number, tally: Tally): void => {
+/** Reports a transaction that appended a and then b to one key, if the longest read shows b before a, or b without a. */
+const findReversedAppends = (
+  versions: Versions,
+  append: number,
+  writer: number,
+  tally: Tally,
+): void => {
   const { transactions, previous, item } = versions
   if (item[append] === NONE || transactions.outcome[writer] === FAIL) return
   let first = previous[append]!
@@ -92,7 +100,10 @@ const findReversed = (versions: Versions, append: number, writer: number, tally:
   }))
 }
 
-/** What a read must return: the whole list if the transaction read the key before, otherwise only a suffix. */
+/**
+ * What a read must return, given the earlier operations of its transaction: the previous read's list (if any), followed by
+ * the transaction's appends since then.
+ */
 interface Expectation {
   /** The previous read of the key, or NONE. */
   readonly read: number
@@ -100,7 +111,7 @@ interface Expectation {
   readonly appended: readonly number[]
 }
 
-const expectation = ({ transactions, previous }: Versions, read: number): Expectation => {
+const computeExpectation = ({ transactions, previous }: Versions, read: number): Expectation => {
   const appended: number[] = []
   let before = previous[read]!
   for (; before !== NONE && transactions.kind[before] === APPEND; before = previous[before]!)
@@ -108,7 +119,7 @@ const expectation = ({ transactions, previous }: Versions, read: number): Expect
   return { read: before, appended: appended.reverse() }
 }
 
-const fits = (
+const meetsExpectation = (
   versions: Versions,
   read: number,
   { read: before, appended }: Expectation,
@@ -116,15 +127,15 @@ const fits = (
   const { value, length } = versions.transactions
   const found = readCodes(versions.transactions, read)
   const old = found.length - appended.length
-  if (old < 0 || appended.some((code, place) => found[old + place] !== code)) return false
+  if (old < 0 || appended.some((code, index) => found[old + index] !== code)) return false
   if (before === NONE) return true
   const known = readCodes(versions.transactions, before)
   if (known.length !== old) return false
   if (length[before] !== SCALAR && value[before] === value[read]) return true
-  return known.every((code, place) => found[place] === code)
+  return known.every((code, index) => found[index] === code)
 }
 
-const wordsOf = (versions: Versions, { read, appended }: Expectation): string => {
+const describeExpectation = (versions: Versions, { read, appended }: Expectation): string => {
   const { transactions } = versions
   if (read === NONE)
     return `it had appended ${appended.map((code) => formatValue(transactions, code)).join(', ')} before`
@@ -133,7 +144,7 @@ const wordsOf = (versions: Versions, { read, appended }: Expectation): string =>
 }
 
 /** Whether a read saw the value of an append of the same key. */
-const contains = (versions: Versions, read: number, append: number): boolean => {
+const readSawAppend = (versions: Versions, read: number, append: number): boolean => {
   const { transactions, longest, begin, item } = versions
   const { key, value, length } = transactions
   if (length[read] === SCALAR) return false

@@ -17,32 +17,35 @@ import {
 } from '../describe.ts'
 import { eachRead, lastElement, type Versions } from './versions.ts'
 
-/** O(micro-operations + elements) @throws OutOfLimits */
+/**
+ * Adds an anomaly to the tally for each read that is invalid in every order. O(micro-operations + elements) @throws
+ * OutOfLimits
+ */
 export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): void => {
-  const marks = marksOf(versions, meter)
+  const invalid = findInvalidElements(versions, meter)
   const { transactions, common } = versions
-  const { garbage, aborted, repeated } = marks
-  const isMarked = Uint8Array.from(garbage, (place, spine) =>
-    place === NONE && aborted[spine] === NONE && repeated[spine] === NONE ? 0 : 1,
+  const { garbage, aborted, repeated } = invalid
+  const hasInvalidElement = Uint8Array.from(garbage, (index, list) =>
+    index === NONE && aborted[list] === NONE && repeated[list] === NONE ? 0 : 1,
   )
   /** Keys for which an incompatible order was already reported. */
-  const told = new Set<number>()
+  const reportedKeys = new Set<number>()
   eachRead(transactions, (read, reader, length) => {
     meter.step()
-    checkBeginning(transactions, read, length, tally)
+    checkInitialElements(transactions, read, length, tally)
     if (length === 0) return
-    const spine = transactions.value[read]!
-    if (isMarked[spine] === 1) findMarked(versions, marks, read, length, tally)
-    if (length > common[spine]! && !told.has(transactions.key[read]!)) {
-      told.add(transactions.key[read]!)
-      tellIncompatible(versions, read, tally)
+    const list = transactions.value[read]!
+    if (hasInvalidElement[list] === 1) reportInvalidElements(versions, invalid, read, length, tally)
+    if (length > common[list]! && !reportedKeys.has(transactions.key[read]!)) {
+      reportedKeys.add(transactions.key[read]!)
+      reportIncompatibleOrder(versions, read, tally)
     }
-    findIntermediate(versions, read, reader, length, tally)
+    findIntermediateRead(versions, read, reader, length, tally)
   })
 }
 
 /** Reports a read that does not start with the list's initial elements. */
-const checkBeginning = (
+const checkInitialElements = (
   transactions: Transactions,
   read: number,
   length: number,
@@ -52,7 +55,7 @@ const checkBeginning = (
   const initial = initialElements(transactions, key[read]!)
   if (initial.length === 0) return
   const codes = length === 0 ? [] : names.lists.codes(value[read]!, length)
-  if (initial.every((code, place) => codes[place] === code)) return
+  if (initial.every((code, index) => codes[index] === code)) return
   tally.add('garbage-read', () => ({
     summary: `${describeRead(transactions, read)}, although the list began with ${formatList(transactions, initial)}`,
     ops: indexesOf(transactions, [owner[read]!]),
@@ -60,23 +63,23 @@ const checkBeginning = (
 }
 
 /** Reports the aborted, garbage and duplicate elements of a read. */
-const findMarked = (
+const reportInvalidElements = (
   { transactions, writers }: Versions,
-  marks: Marks,
+  invalid: InvalidElements,
   read: number,
   length: number,
   tally: Tally,
 ): void => {
   const { key, owner, value, names } = transactions
-  const tell = (
+  const report = (
     column: Int32Array,
     type: string,
     why: (element: string, writer: string) => string,
   ): void => {
-    const place = column[value[read]!]!
-    if (place === NONE || place >= length) return
+    const index = column[value[read]!]!
+    if (index === NONE || index >= length) return
     tally.add(type, () => {
-      const code = names.lists.codes(value[read]!, place + 1)[place]!
+      const code = names.lists.codes(value[read]!, index + 1)[index]!
       const append = writers.of(key[read]!, code)
       const writer = append === NONE ? [] : [owner[append]!]
       const name = writer.map((one) => operation(transactions, one)).join()
@@ -86,16 +89,16 @@ const findMarked = (
       }
     })
   }
-  tell(
-    marks.aborted,
+  report(
+    invalid.aborted,
     'G1a',
     (element, writer) => `, although ${writer}, which appended ${element}, failed`,
   )
-  tell(marks.garbage, 'garbage-read', (element) => `, although nobody appended ${element}`)
-  tell(marks.repeated, 'duplicate-elements', (element) => `: ${element} stands there twice`)
+  report(invalid.garbage, 'garbage-read', (element) => `, although nobody appended ${element}`)
+  report(invalid.repeated, 'duplicate-elements', (element) => `: ${element} stands there twice`)
 }
 
-const tellIncompatible = (
+const reportIncompatibleOrder = (
   { transactions, longest }: Versions,
   read: number,
   tally: Tally,
@@ -110,7 +113,7 @@ const tellIncompatible = (
   }))
 }
 
-const findIntermediate = (
+const findIntermediateRead = (
   versions: Versions,
   read: number,
   reader: number,
@@ -119,27 +122,29 @@ const findIntermediate = (
 ): void => {
   const { transactions, writers, intermediate, following, item, begin, longest } = versions
   const { key, owner, outcome, value } = transactions
-  const place = key[read]!
-  const at = begin[place]! + length - 1
-  const isOwn = value[read] === value[longest[place]!] && item[following[at]!] === at
-  const append = isOwn ? following[at]! : writers.of(place, lastElement(transactions, read, length))
+  const listKey = key[read]!
+  const at = begin[listKey]! + length - 1
+  const isFromLongestRead = value[read] === value[longest[listKey]!] && item[following[at]!] === at
+  const append = isFromLongestRead
+    ? following[at]!
+    : writers.of(listKey, lastElement(transactions, read, length))
   if (append === NONE || intermediate[append] === 0 || owner[append] === reader) return
   const writer = owner[append]!
   if (outcome[writer] === FAIL || versions.ambiguous[append] === 1) return
   tally.add('G1b', () => ({
     summary:
       `${describeRead(transactions, read)}, an intermediate state of ${operation(transactions, writer)}, ` +
-      `which appended more to ${formatKey(transactions, place)} after ` +
+      `which appended more to ${formatKey(transactions, listKey)} after ` +
       formatValue(transactions, value[append]!),
     ops: indexesOf(transactions, [reader, writer]),
   }))
 }
 
 /**
- * By spine: the index of the first invalid element of each kind, or NONE. All reads of a spine are prefixes of it, so each
- * spine is scanned only once.
+ * For each stored list: the index of its first invalid element of each kind, or NONE. Many reads share one stored list as
+ * prefixes of it, so scanning the stored lists is cheaper than scanning every read.
  */
-interface Marks {
+interface InvalidElements {
   /** No transaction appended the element. */
   readonly garbage: Int32Array
   /** A failed transaction appended the element. */
@@ -148,51 +153,52 @@ interface Marks {
   readonly repeated: Int32Array
 }
 
-/** O(micro-operations + elements) @throws OutOfLimits */
-const marksOf = (versions: Versions, meter: Meter): Marks => {
+/** Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements) @throws OutOfLimits */
+const findInvalidElements = (versions: Versions, meter: Meter): InvalidElements => {
   const { transactions } = versions
   const { lists } = transactions.names
   const column = (): Int32Array => new Int32Array(lists.size).fill(NONE)
-  const marks = { garbage: column(), aborted: column(), repeated: column() }
+  const invalid = { garbage: column(), aborted: column(), repeated: column() }
   const seen = new Int32Array(transactions.owner.length).fill(NONE)
   meter.hold(seen.byteLength + lists.size * 12)
-  for (let spine = 0; spine < lists.size; spine++)
-    mark(versions, marks, seen, spine, versions.read[spine]!, meter)
-  return marks
+  for (let list = 0; list < lists.size; list++)
+    scanList(versions, invalid, seen, list, versions.read[list]!, meter)
+  return invalid
 }
 
-const mark = (
+const scanList = (
   { transactions, writers, ambiguous, longest, item }: Versions,
-  marks: Marks,
+  invalid: InvalidElements,
   seen: Int32Array,
-  spine: number,
+  list: number,
   length: number,
   meter: Meter,
 ): void => {
   const { names, outcome, owner, value } = transactions
   const { lists } = names
-  const start = lists.start.items[spine]!
-  const key = lists.key.items[spine]!
-  const own = value[longest[key]!] === spine
+  const start = lists.start.items[list]!
+  const key = lists.key.items[list]!
+  const isLongestList = value[longest[key]!] === list
   const initial = initialElements(transactions, key)
-  const strangers = new Set<number>()
-  const first = (column: Int32Array, place: number): void => {
-    if (column[spine] === NONE) column[spine] = place
+  const garbageCodes = new Set<number>()
+  const first = (column: Int32Array, index: number): void => {
+    if (column[list] === NONE) column[list] = index
   }
-  for (let place = 0; place < length; place++) {
+  for (let index = 0; index < length; index++) {
     meter.step()
-    const code = lists.items[start + place]!
+    const code = lists.items[start + index]!
     const append = writers.of(key, code)
     if (append === NONE) {
-      if (initial[place] === code) continue
-      first(marks.garbage, place)
-      if (strangers.has(code)) first(marks.repeated, place)
-      strangers.add(code)
+      if (initial[index] === code) continue
+      first(invalid.garbage, index)
+      if (garbageCodes.has(code)) first(invalid.repeated, index)
+      garbageCodes.add(code)
       continue
     }
     if (ambiguous[append] === 1) continue
-    if (outcome[owner[append]!] === FAIL) first(marks.aborted, place)
-    if (own ? item[append] !== start + place : seen[append] === spine) first(marks.repeated, place)
-    seen[append] = spine
+    if (outcome[owner[append]!] === FAIL) first(invalid.aborted, index)
+    if (isLongestList ? item[append] !== start + index : seen[append] === list)
+      first(invalid.repeated, index)
+    seen[append] = list
   }
 }

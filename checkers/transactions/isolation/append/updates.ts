@@ -8,26 +8,30 @@ import { READ } from '../columns.ts'
 import { formatKey, formatRead, formatValue, indexesOf, operation } from '../describe.ts'
 import { eachAppend, itemAfter, type Versions } from './versions.ts'
 
-/** O(micro-operations) */
+/**
+ * Adds a `lost-update` anomaly whenever two committed transactions read the same list and then append to it.
+ * O(micro-operations)
+ */
 export const findLostUpdates = (versions: Versions, tally: Tally): void => {
   const { transactions, end, following, item } = versions
   const { key, length, outcome, keys } = transactions
-  // // By version, identified by its next item: the first read of it by a transaction that then appended to the key.
-  const taken = new Int32Array(following.length).fill(NONE)
-  const takenLast = new Int32Array(keys).fill(NONE)
+  // For each version of a list: the first read of that version whose transaction then appended to the list. A version is
+  // identified by the position of the next element. The final version has no next element, so it is stored by key.
+  const updaterRead = new Int32Array(following.length).fill(NONE)
+  const updaterReadOfLast = new Int32Array(keys).fill(NONE)
   eachAppend(transactions, (append, writer) => {
     if (outcome[writer] !== OK) return
-    const read = firstRead(versions, append)
+    const read = findReadBeforeAppend(versions, append)
     if (read === NONE) return
     const elements = Math.max(0, length[read]!)
     const next = itemAfter(versions, read, elements)
-    // // If the read already contains this append, it is a future read and not a lost update.
+    // If the read already contains this append, it is a future read and not a lost update.
     if (next === NONE || (item[append] !== NONE && item[append]! < next)) return
     const last = next === end[key[read]!]
-    const first = last ? takenLast[key[read]!]! : taken[next]!
+    const first = last ? updaterReadOfLast[key[read]!]! : updaterRead[next]!
     if (first === NONE) {
-      if (last) takenLast[key[read]!] = read
-      else taken[next] = read
+      if (last) updaterReadOfLast[key[read]!] = read
+      else updaterRead[next] = read
       return
     }
     const other = transactions.owner[first]!
@@ -40,8 +44,11 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
   })
 }
 
-/** The transaction's first read of the key, if only reads of the key precede `append`. Otherwise NONE. */
-const firstRead = ({ transactions, previous }: Versions, append: number): number => {
+/**
+ * Returns the first read of `append`'s key in the same transaction. NONE if there is no such read before `append`, or if the
+ * transaction already appended to the key.
+ */
+const findReadBeforeAppend = ({ transactions, previous }: Versions, append: number): number => {
   let first = NONE
   for (let at = previous[append]!; at !== NONE; at = previous[at]!) {
     if (transactions.kind[at] !== READ) return NONE
@@ -50,7 +57,7 @@ const firstRead = ({ transactions, previous }: Versions, append: number): number
   return first
 }
 
-/** O(micro-operations + elements) */
+/** Adds a `dirty-update` anomaly for each committed append that follows an aborted one. O(micro-operations + elements) */
 export const findDirtyUpdates = (versions: Versions, tally: Tally): void => {
   const { transactions, item } = versions
   const { outcome, key } = transactions
@@ -58,10 +65,10 @@ export const findDirtyUpdates = (versions: Versions, tally: Tally): void => {
   eachAppend(transactions, (append, writer) => {
     if (outcome[writer] === FAIL && item[append] !== NONE) keys.add(key[append]!)
   })
-  for (const one of keys) findDirtyUpdatesOf(versions, one, tally)
+  for (const one of keys) findDirtyUpdatesOfKey(versions, one, tally)
 }
 
-const findDirtyUpdatesOf = (versions: Versions, key: number, tally: Tally): void => {
+const findDirtyUpdatesOfKey = (versions: Versions, key: number, tally: Tally): void => {
   const { transactions, begin, end, item, writers, longest } = versions
   const { outcome, owner, names, value } = transactions
   let failed = NONE

@@ -4,7 +4,8 @@
  *
  * Example: 1, 2 and 3 are appended, and the reads are [2] and [2 1]. The order is 2, 1, and then the unread 3.
  *
- * An "item" is an index into `lists.items`. A "spine" is a stored list that reads are prefixes of (`core/history/lists.ts`).
+ * Reads are stored compactly: many reads share one stored list, and each is a prefix of it (`core/history/lists.ts`). The
+ * elements of all stored lists are in one array, `lists.items`.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { SharedPrefixLists } from '../../../core/history/lists.ts'
@@ -16,29 +17,29 @@ import { Writers } from '../writers.ts'
 export interface Versions extends Chains {
   readonly transactions: Transactions
   readonly writers: Writers
-  /** The micro-operation that read the longest list of each key, or NONE where all were empty. */
+  /** For each key: the read that returned the longest list, or NONE if all reads were empty. */
   readonly longest: Int32Array
-  /** By key: its version order is the range [begin, end) of `lists.items`. */
+  /** For each key: the range [begin, end) of `lists.items` that holds its longest read, and thus its version order. */
   readonly begin: Int32Array
   readonly end: Int32Array
   /**
-   * By item: the first append at or after it whose transaction did not fail, or NONE. An element that occurs twice counts
-   * only at its first position.
+   * For each index into `lists.items`: the append of that element, or else the next append in the list that did not fail, or
+   * NONE. An element that occurs twice counts only at its first position.
    */
   readonly following: Int32Array
-  /** By append: its item in the version order, or NONE if the longest read does not contain it. */
+  /** For each append: the index of its element in `lists.items`, or NONE if the key's longest read does not contain it. */
   readonly item: Int32Array
-  /** By spine: the length of its common prefix with the version order of its key. */
+  /** For each stored list: how many leading elements it shares with the longest read of its key. */
   readonly common: Int32Array
-  /** By spine: the length of its longest read. */
+  /** For each stored list: the length of the longest prefix that a committed transaction read. */
   readonly read: Int32Array
-  /** 1 for appends that were read, but only in lists that contradict the order of their key. */
+  /** 1 for an append that appears only in reads that disagree with the longest read of its key. */
   readonly apart: Uint8Array
-  /** 1 for appends whose value is not unique for their key. */
+  /** 1 for an append if the same value was appended to the same key more than once. */
   readonly ambiguous: Uint8Array
 }
 
-/** O(micro-operations + elements) @throws OutOfLimits */
+/** Infers the version order of every key. O(micro-operations + elements) @throws OutOfLimits */
 export const versionsOf = (transactions: Transactions, meter: Meter): Versions => {
   const { names, keys, owner, outcome } = transactions
   const writers = new Writers(transactions)
@@ -65,14 +66,14 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
     for (let at = end[key]! - 2; at >= begin[key]!; at--)
       if (following[at] === NONE) following[at] = following[at + 1]!
   }
-  const common = Int32Array.from({ length: lists.size }, (_, spine) =>
-    inCommon(lists, spine, begin[lists.key.items[spine]!]!, end[lists.key.items[spine]!]!),
+  const common = Int32Array.from({ length: lists.size }, (_, list) =>
+    commonPrefixLength(lists, list, begin[lists.key.items[list]!]!, end[lists.key.items[list]!]!),
   )
   const apart = new Uint8Array(owner.length)
-  for (let spine = 0; spine < lists.size; spine++) {
-    const codes = lists.codes(spine, read[spine]!)
-    for (let at = common[spine]!; at < codes.length; at++) {
-      const append = writers.of(lists.key.items[spine]!, codes[at]!)
+  for (let list = 0; list < lists.size; list++) {
+    const codes = lists.codes(list, read[list]!)
+    for (let at = common[list]!; at < codes.length; at++) {
+      const append = writers.of(lists.key.items[list]!, codes[at]!)
       if (append !== NONE && item[append] === NONE) apart[append] = 1
     }
   }
@@ -81,21 +82,21 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
   return { ...chains, ...order, transactions, writers, ambiguous }
 }
 
-const inCommon = (
+const commonPrefixLength = (
   { items, start, length }: SharedPrefixLists,
-  spine: number,
+  list: number,
   begin: number,
   end: number,
 ): number => {
-  const own = start.items[spine]!
-  const most = Math.min(length.items[spine]!, end - begin)
-  if (own === begin) return most
+  const listStart = start.items[list]!
+  const maxLength = Math.min(length.items[list]!, end - begin)
+  if (listStart === begin) return maxLength
   let same = 0
-  while (same < most && items[own + same] === items[begin + same]) same++
+  while (same < maxLength && items[listStart + same] === items[begin + same]) same++
   return same
 }
 
-/** Whether no read saw the append, which puts it after all appends that were read. */
+/** Whether no read saw the append. Such an append comes after all appends that were read. */
 export const isUnread = ({ item, ambiguous, apart }: Versions, append: number): boolean =>
   item[append] === NONE && ambiguous[append] === 0 && apart[append] === 0
 
@@ -106,7 +107,7 @@ export const eachRead = (
 ): void => {
   for (let one = 0; one < size; one++) {
     if (outcome[one] !== OK) continue
-    // // A read of nil counts as the empty list.
+    // A read of nil counts as the empty list.
     for (let at = first[one]!; at < end[one]!; at++)
       if (kind[at] === READ) visit(at, one, length[at] === SCALAR ? 0 : length[at]!)
   }
@@ -126,21 +127,24 @@ const longestReads = (
 ): { readonly longest: Int32Array; readonly read: Int32Array } => {
   const { keys, key, length, value, names } = transactions
   const longest = new Int32Array(keys).fill(NONE)
-  const spines = new Int32Array(names.lists.size)
+  const readLengths = new Int32Array(names.lists.size)
   eachRead(transactions, (read, _, elements) => {
     if (elements === 0) return
-    if (elements > spines[value[read]!]!) spines[value[read]!] = elements
+    if (elements > readLengths[value[read]!]!) readLengths[value[read]!] = elements
     const known = longest[key[read]!]!
     if (known === NONE || elements > length[known]!) longest[key[read]!] = read
   })
-  return { longest, read: spines }
+  return { longest, read: readLengths }
 }
 
 /** The code of the last element of a list that was read. */
 export const lastElement = ({ names, value }: Transactions, read: number, length: number): number =>
   names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
 
-/** The item after a read's last element, which may be the key's `end`. NONE if the read is not a prefix of the version order. */
+/**
+ * The index in `lists.items` just after a read's last element; it may equal the key's `end`. NONE if the read is not a
+ * prefix of the key's longest read.
+ */
 export const itemAfter = (
   { transactions: { key, value }, begin, common }: Versions,
   read: number,

@@ -20,7 +20,7 @@ export class Budget {
     this.nextPoll = Math.min(POLL_STEPS, steps)
   }
 
-  /** A step takes about ten nanoseconds. @throws OutOfLimits */
+  /** Counts steps of work, about ten nanoseconds each, and aborts `run` when the budget is used up. @throws OutOfLimits */
   spend(steps: number): void {
     this.spent += steps
     if (this.spent < this.nextPoll) return
@@ -29,7 +29,7 @@ export class Budget {
     this.meter.poll()
   }
 
-  /** Counts memory until the work ends. @throws OutOfLimits */
+  /** Charges memory to the meter. `run` releases it when the work ends. @throws OutOfLimits */
   hold(bytes: number): void {
     this.bytes += bytes
     this.meter.bytes += bytes

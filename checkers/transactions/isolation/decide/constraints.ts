@@ -11,7 +11,10 @@ import { NEVER, type Part, precedes, rangeOf } from './footprints.ts'
 import { type Level, Moments, SESSION } from './levels.ts'
 import type { Problem } from './read-footprints.ts'
 
-/** Moment `from` precedes moment `to`. If they are equal, the fact orders nothing and only carries its text. */
+/**
+ * An ordering constraint: event `from` precedes event `to`. The events are begins and commits, numbered by `Moments`. If
+ * `from` equals `to`, the fact only contributes its text to the proof.
+ */
 export interface Fact {
   readonly from: number
   readonly to: number
@@ -19,21 +22,24 @@ export interface Fact {
   readonly why: string
 }
 
-/** One option of a `Choice`. Its `why` is the text used when all other options are ruled out. */
+/** One option of a `Choice`. The proof prints its `why` when all other options are ruled out. */
 export interface Alternative extends Fact {
   /** The text used when a case split assumes this alternative. */
   readonly assumed: string
-  /** In the `parallel` view, "R did not see V" does not order R before V. It only forbids that R sees V. */
+  /**
+   * Set if the alternative must not be added as an edge. Under parallel snapshot isolation, "R did not see V" does not order
+   * R before V.
+   */
   readonly isNoEdge?: boolean
-  /** What else must hold in this case. */
+  /** Further constraints that apply only if this alternative is chosen. */
   readonly choices?: readonly Choice[]
 }
 
-/** One of the alternatives holds. */
+/** A disjunction: at least one of the alternatives must hold. */
 export interface Choice {
   readonly question: string
   readonly alternatives: readonly Alternative[]
-  /** The alternatives are the versions that a read may have seen. */
+  /** Set if the choice is about which version a read saw. */
   readonly isSource?: true
 }
 
@@ -70,7 +76,7 @@ export class Constraints {
     )
   }
 
-  /** One transaction commits before another one begins. */
+  /** Builds the fact "`one` commits before `other` begins". */
   private follows(one: number, other: number, relation: number, why: string): Fact {
     return { from: this.numbers.commit(one), to: this.numbers.begin(other), relation, why }
   }
@@ -118,7 +124,10 @@ export class Constraints {
     this.choices.push({ question, alternatives, isSource: true })
   }
 
-  /** Every other writer of the key came before the version that was read, or after the read. */
+  /**
+   * Builds the alternative "this read saw `version`". Each other write of the key must then come before that version or
+   * after the read.
+   */
   private readFrom(read: number, reader: number, version: number): Alternative {
     const { part, numbers } = this
     const writer = part.writer[version]!

@@ -27,16 +27,16 @@ const names = Object.keys(storeLevels) as StoreLevel[]
 const historyOf = (database: Database): History => History.from(eventsOf(database))
 
 const smallHistory = (seed: number, more: Partial<Database> = {}): History => {
-  const dice = seededRandom(~seed)
+  const randomBelow = seededRandom(~seed)
   return historyOf({
     seed,
-    transactions: 3 + dice(6),
-    keys: 1 + dice(3),
-    clients: 2 + dice(3),
-    snapshots: dice(2) === 0,
-    lag: dice(2) * 3,
-    staleReads: dice(4),
-    faults: dice(2) * 15,
+    transactions: 3 + randomBelow(6),
+    keys: 1 + randomBelow(3),
+    clients: 2 + randomBelow(3),
+    snapshots: randomBelow(2) === 0,
+    lag: randomBelow(2) * 3,
+    staleReads: randomBelow(4),
+    faults: randomBelow(2) * 15,
     ...more,
   })
 }
@@ -54,39 +54,45 @@ describe('short histories', () => {
   test.each<[string, Partial<Database>]>([
     ['repeated values and deletes', { values: 3 }],
     ['predicate reads', { scans: true }],
-    ['both', { values: 4, scans: true }],
-  ])('with %s get the verdict of brute force, and a proof that holds alone', (_, more) => {
-    const verdicts = seeds(RUNS).map((seed) => {
-      const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
-      const verdict = rwRegister(level)(history, unlimited)
-      if (!isVacuous(verdict))
-        expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
-      const ops = proofOf(verdict)?.ops
-      if (ops)
-        expect([seed, hasValidExecution(restrictToOperations(history, ops), level)]).toEqual([
-          seed,
-          false,
-        ])
-      return verdict.valid
-    })
-    expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
-  })
+    ['repeated values and predicate reads', { values: 4, scans: true }],
+  ])(
+    'with %s get the same verdict as brute force, and each proof violates the level by itself',
+    (_, more) => {
+      const verdicts = seeds(RUNS).map((seed) => {
+        const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
+        const verdict = rwRegister(level)(history, unlimited)
+        if (!isVacuous(verdict))
+          expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
+        const ops = proofOf(verdict)?.ops
+        if (ops)
+          expect([seed, hasValidExecution(restrictToOperations(history, ops), level)]).toEqual([
+            seed,
+            false,
+          ])
+        return verdict.valid
+      })
+      expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
+    },
+  )
 
   test.each([
     ['read-committed', 'read-committed', 'nothing'],
     ['strong-read-committed', 'read-committed', 'realtime'],
     ['parallel-snapshot-isolation', 'parallel-snapshot-isolation', 'nothing'],
     ['prefix', 'prefix', 'nothing'],
-  ] as const)('with repeated values are decided at %s', (level, kind, given) => {
-    for (const seed of seeds(RUNS / 3)) {
-      const history = smallHistory(seed, { values: 3, transactions: 5 })
-      const verdict = rwRegister(level)(history, unlimited)
-      if (isVacuous(verdict)) continue
-      expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
-    }
-  })
+  ] as const)(
+    'with repeated values get the same verdict as the definition of %s',
+    (level, kind, given) => {
+      for (const seed of seeds(RUNS / 3)) {
+        const history = smallHistory(seed, { values: 3, transactions: 5 })
+        const verdict = rwRegister(level)(history, unlimited)
+        if (isVacuous(verdict)) continue
+        expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
+      }
+    },
+  )
 
-  test('get the same verdict if the search prunes first, and every core is unsatisfiable', () => {
+  test('get the brute-force verdict with pruning on, and no reported unsatisfiable core has a valid order', () => {
     for (const seed of seeds(RUNS * 2)) {
       const name = names[seed % names.length]!
       const history = smallHistory(seed, seed % 5 === 0 ? { values: 4 } : {})
@@ -103,7 +109,7 @@ describe('short histories', () => {
     }
   })
 
-  test('have an order that the replay accepts exactly if brute force finds a run', () => {
+  test('pass the replay check in some order if and only if brute force finds a valid execution', () => {
     const orders = (events: readonly number[]): number[][] =>
       events.length === 0
         ? [[]]
@@ -139,21 +145,21 @@ describe('long histories', () => {
   test('get the same verdict as the short history that is embedded in them', () => {
     const verdicts = seeds(RUNS / 5).map((seed) => {
       const level = seed % 2 === 0 ? 'serializable' : 'snapshot-isolation'
-      const drawn = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
-      const committed = [...drawn.operations()].filter(({ outcome }) => outcome === 'ok')
+      const short = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
+      const committed = [...short.operations()].filter(({ outcome }) => outcome === 'ok')
       const planted = committed.map(({ completion }) =>
         (completion!.value as Step[]).map(([f, key, value]): Step => [f, `p${key}`, value]),
       )
       const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
       const { valid } = rwRegister(level)(history, unlimited)
-      expect([seed, valid]).toEqual([seed, hasValidExecution(drawn, level)])
+      expect([seed, valid]).toEqual([seed, hasValidExecution(short, level)])
       return valid
     })
     expect(new Set(verdicts)).toEqual(new Set([true, false]))
   })
 
   test.each(['serializable', 'snapshot-isolation'])(
-    'that need case distinctions at %s have a proof of just those transactions',
+    'with eight planted transactions that violate %s get a proof by cases that names only eight',
     (level) => {
       const proof = proofOf(
         rwRegister(level)(historyOf({ ...long, planted: FOUR_CASES }), unlimited),
@@ -166,7 +172,7 @@ describe('long histories', () => {
     },
   )
 
-  test('are never valid when the limits end the search, and keep a violation once it is known', () => {
+  test('with a violation are unknown if the time limit is too short, and invalid with every longer limit', () => {
     const history = historyOf({ ...long, transactions: 400, planted: FOUR_CASES })
     const verdicts = seeds(40).map((polls) => {
       let left = polls
@@ -202,13 +208,17 @@ test('thousands of reads of the initial state and thousands of unread appends ar
 })
 
 test.each([
-  ['a read that misses its own write', rwRegister('repeatable-read'), ['wx1rx']],
   [
-    'a repeated value',
+    'a read that misses its own write, at repeatable read',
+    rwRegister('repeatable-read'),
+    ['wx1rx'],
+  ],
+  [
+    'a value written twice, with linearizable keys',
     rwRegister('serializable', ['linearizable-keys']),
     ['wx1', 'wx2', 'rx1', 'wx2'],
   ],
-])('%s that no search can judge is unknown', (_, check, texts) => {
+])('the verdict is unknown for %s', (_, check, texts) => {
   expect(check(historiesOf('rw-register').oneByOne(...texts), unlimited).valid).toBe('unknown')
 })
 

@@ -10,7 +10,7 @@ import { replays } from './replay.ts'
 import { type SearchResult, searchOrder } from './search.ts'
 
 export class Decider {
-  /** The levels for which an order was found, and those that they imply. */
+  /** The levels proven to hold: each level with a valid commit order, and all weaker levels. */
   readonly proven = new Set<string>()
   /** The steps that all searches have taken. */
   steps = 0
@@ -36,7 +36,7 @@ export class Decider {
     const declared = levels.get(name)
     if (declared === undefined || this.proven.has(name) || this.refuted.has(name)) return
     if (declared.allowsPhantoms && this.problem.scans.length > 0) {
-      // // A level that allows phantoms still forbids predicate reads of uncommitted data.
+      // A level that allows phantoms still forbids predicate reads of uncommitted data.
       this.decide('read-committed', steps)
       if (!this.proven.has('read-committed')) return
     }
@@ -61,7 +61,8 @@ export class Decider {
   }
 
   /**
-   * Adds an anomaly for each refuted level that no known anomaly already violates. Never throws OutOfLimits.
+   * Adds an anomaly for each refuted level, unless a known anomaly already shows that the level is violated. Never throws
+   * OutOfLimits.
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: Tally): void {
@@ -79,7 +80,10 @@ export class Decider {
     this.unreported = []
   }
 
-  /** A history without predicate reads has no phantoms to allow, so one search serves both kinds of level. */
+  /**
+   * If the history has no predicate reads, phantoms cannot occur. One search then decides both serializable and repeatable
+   * read.
+   */
   private normalize(level: Level): Level {
     return this.problem.scans.length === 0 ? { ...level, allowsPhantoms: true } : level
   }
@@ -91,13 +95,17 @@ export class Decider {
   }
 
   private addRefutation(level: Level, core: readonly number[]): void {
-    // // These views have no session or real-time variant, so this refutes only an assumption of the search.
+    // Prefix and parallel snapshot isolation have no session or real-time variant. A contradiction that relies on one of
+    // those orders therefore violates no level.
     if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
     this.unreported.push({ level, core })
     this.refuted = new Set([...this.refuted, ...findViolatedLevels([anomalyType(level)])])
   }
 
-  /** Replays the order. Views in which a transaction does not read from one snapshot cannot be replayed, and pass unchecked. */
+  /**
+   * Double-checks a commit order by replaying it. Read committed and parallel snapshot isolation cannot be replayed, so
+   * their orders are accepted unchecked.
+   */
   private verifies(level: Level, order: Int32Array): boolean {
     if (!readsLatest(level.view)) return true
     const { original } = this.problem.footprints

@@ -5,8 +5,8 @@ import { transactionName } from './constraints.ts'
 import type { Moments } from './levels.ts'
 import type { Claim, Proof } from './refute.ts'
 
-/** A PASS claim only says that a transaction begins before it commits, so it is not printed. */
-const needsWords = ({ relation }: Claim): boolean => relation !== PASS
+/** Whether to print the claim. A PASS claim says only that a transaction begins before it commits, which is obvious. */
+const isWorthPrinting = ({ relation }: Claim): boolean => relation !== PASS
 
 const countCases = (proof: Proof): number =>
   'cycle' in proof ? 1 : proof.cases.reduce((sum, one) => sum + countCases(one.proof), 0)
@@ -19,23 +19,27 @@ export const summarizeProof = (proof: Proof | undefined, moments: Moments): stri
     if (count === 0) return proof.question
     return count === 1 ? general : `${general}: each of ${count} cases ends in a contradiction`
   }
-  const who = (moment: number): string => transactionName(moments.transaction(moment))
+  const nameAt = (moment: number): string => transactionName(moments.transaction(moment))
   const steps = proof.cycle
-    .filter(needsWords)
-    .map(({ from, to, why }) => `${who(from)} < ${who(to)}, because ${why}`)
+    .filter(isWorthPrinting)
+    .map(({ from, to, why }) => `${nameAt(from)} < ${nameAt(to)}, because ${why}`)
   return `${elideMiddle(steps, 0).join('; ')}: a contradiction`
 }
 
-/** The lines of `Anomaly.reasoning`. None if the summary says it all. */
+/**
+ * Formats the proof as the numbered steps of `Anomaly.reasoning`. Returns no steps if the summary already holds the entire
+ * proof.
+ */
 export const listReasoning = (proof: Proof | undefined, moments: Moments): readonly string[] => {
   if (proof === undefined || countCases(proof) === 0) return []
-  if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(needsWords))) return []
-  const writer = new Writer(moments)
+  if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(isWorthPrinting)))
+    return []
+  const writer = new ProofWriter(moments)
   writer.write(proof, [], new Map())
   return writer.lines
 }
 
-class Writer {
+class ProofWriter {
   readonly lines: string[] = []
   private steps = 0
 
@@ -48,7 +52,7 @@ class Writer {
   write(proof: Proof, path: readonly number[], numbers: Map<Claim, number>): void {
     const indent = '  '.repeat(path.length)
     if ('cycle' in proof) {
-      const cycle = this.tell(proof.cycle, indent, numbers)
+      const cycle = this.printClaims(proof.cycle, indent, numbers)
       this.lines.push(`${indent}${cycle} form a cycle: a contradiction.`)
       return
     }
@@ -66,17 +70,21 @@ class Writer {
   }
 
   /** Prints each claim once, after its premises. @returns the step numbers of the claims */
-  private tell(claims: readonly Claim[], indent: string, numbers: Map<Claim, number>): string {
-    const told = [...new Set(claims)].filter(needsWords).map((claim) => {
+  private printClaims(
+    claims: readonly Claim[],
+    indent: string,
+    numbers: Map<Claim, number>,
+  ): string {
+    const references = [...new Set(claims)].filter(isWorthPrinting).map((claim) => {
       if (!numbers.has(claim)) {
-        const premises = this.tell(claim.since(), indent, numbers)
+        const premises = this.printClaims(claim.since(), indent, numbers)
         const by = premises === '' ? '' : `, by ${premises}`
         numbers.set(claim, ++this.steps)
         this.lines.push(`${indent}(${this.steps}) ${this.describeOrder(claim)}: ${claim.why}${by}.`)
       }
       return `(${numbers.get(claim)})`
     })
-    return told.join(', ')
+    return references.join(', ')
   }
 
   private describeOrder({ from, to }: Claim): string {

@@ -29,7 +29,7 @@ export interface Refutation {
   readonly core: readonly number[]
 }
 
-/** The class of cycle that every version order must contain if the view is refuted. */
+/** For each family of levels: the class of cycle that the history must contain if it has no valid commit order. */
 const cycleTypes: Readonly<Record<Exclude<View, 'committed' | 'prefix'>, string>> = {
   parallel: 'G-single',
   snapshot: 'G-nonadjacent',
@@ -43,7 +43,10 @@ export const anomalyType = ({ view, given, allowsPhantoms }: Level): string => {
   return `${cycle}${['', '-process', '-realtime'][given]}`
 }
 
-/** Never throws OutOfLimits. If a limit is reached, the anomaly is less minimized or lacks its written proof. */
+/**
+ * Builds the anomaly for a refuted level. If time or memory runs out, it does not throw: the anomaly then lists more
+ * transactions than needed, or has no written proof.
+ */
 export const explain = (problem: Problem, refutation: Refutation, meter: Meter): Anomaly => {
   const { transactions, footprints } = problem
   const members = minimizeCore(footprints, refutation, meter)
@@ -56,7 +59,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
       () => undefined,
     )
   }
-  // // Name the anomaly after the weakest level that these transactions violate.
+  // Name the anomaly after the weakest level that these transactions violate.
   let { level } = refutation
   const weaken = (changes: readonly Partial<Level>[]): void => {
     const weaker = changes.map((change) => ({ ...level, ...change }))
@@ -100,7 +103,10 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   }
 }
 
-/** The anomaly type, if the core is one transaction with a read that no version explains in any order. */
+/**
+ * Names the anomaly if the proof is a single transaction with an impossible read: G1b, a future read, or a missed predicate
+ * row.
+ */
 const findWrongRead = (part: Footprints, { given }: Level): string | undefined => {
   if (part.size > 1 || given !== NO_ORDER) return undefined
   const versionsOf = (source: number) => (source < 0 ? part.candidates[~source]! : [source])
@@ -127,7 +133,10 @@ const minimizeCore = (
   })
 }
 
-/** For each list that two of the transactions append to, the transaction with the longest read, which shows their order. */
+/**
+ * Finds the extra transactions that a proof needs to show the order of appends. For each list with two appends in the proof,
+ * that is the transaction with the longest read.
+ */
 const findListReaders = (transactions: Transactions, part: Footprints): readonly number[] => {
   const { owner, kind, key, length, outcome } = transactions
   if (part.rank === undefined) return []

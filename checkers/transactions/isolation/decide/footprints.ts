@@ -9,16 +9,19 @@ import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo, internKey } from '../../../core/maps.ts'
 import { type Level, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
 
-/** The completion time of a transaction of unknown outcome, and the rank of a version that no list read shows. */
+/**
+ * A sentinel that sorts last. It is the completion time of a transaction of unknown outcome, and the rank of an append that
+ * no read saw.
+ */
 export const NEVER = 2 ** 31 - 1
 
 export interface Footprints {
   /** The number of transactions. They are in the order of their invocations. */
   readonly size: number
-  /** The number of each one in `Transactions`. */
+  /** For each transaction: its number in the `Transactions` columns, which also include failed transactions. */
   readonly original: Int32Array
   readonly process: Int32Array
-  /** Positions in the history. */
+  /** The positions of each transaction's invocation and completion in the history. */
   readonly invoked: Int32Array
   readonly completed: Int32Array
   /** If false, the order of events across processes is only a guess. */
@@ -30,26 +33,32 @@ export interface Footprints {
   readonly originalKey: Int32Array
   /** Transaction `one` installs the versions in [firstVersion[one], firstVersion[one + 1]). */
   readonly firstVersion: Int32Array
-  /** By version. An initial version has the writer NONE. */
+  /** For each version: the transaction that wrote it (NONE for an initial version), and its key. */
   readonly writer: Int32Array
   readonly key: Int32Array
   /** The micro-operation that wrote a version. */
   readonly writtenAt: Int32Array
-  /** Lists only: the versions of a key were installed in the order of their ranks. */
+  /** For lists only: each version's position in its list, which is the order in which the versions were installed. */
   readonly rank: Int32Array | undefined
 
   readonly firstRead: Int32Array
-  /** By read. */
+  /** The key of each read. */
   readonly readKey: Int32Array
   /** The version that a read saw. If it is negative, the read saw one of `candidates[~source]`. */
   readonly source: Int32Array
-  /** The micro-operation of a read. If it is negative, the scan `~readAt` did not return the key. */
+  /**
+   * The micro-operation of each read. A negative entry stands for a row that the predicate read number `~readAt` did not
+   * return.
+   */
   readonly readAt: Int32Array
-  /** Versions in ascending order. They may include the reader's own, which it cannot have seen. */
+  /**
+   * For reads with several possible sources: lists of versions, in ascending order. A list may include a version by the
+   * reader itself, which callers must skip.
+   */
   readonly candidates: readonly (readonly number[])[]
 }
 
-/** Whether `one` precedes `other` in the given order (session or real time). */
+/** Whether transaction `one` must precede `other` because of session order or real-time order, whichever `given` selects. */
 export const precedes = (
   { process, invoked, completed }: Footprints,
   given: RequiredOrder,
@@ -60,7 +69,8 @@ export const precedes = (
   (given === REAL_TIME || (given === SESSION && process[one] === process[other]))
 
 /**
- * Whether the given order alone rules out that `reader` saw `version`: it was written later, or already overwritten.
+ * Whether session or real-time order makes it impossible that `reader` saw `version`. That is the case if the version was
+ * written after the read, or overwritten before it.
  * @param others transactions that write the version's key
  */
 export const isHidden = (
@@ -80,7 +90,10 @@ export const isHidden = (
   )
 }
 
-/** If a read has at most this many candidates, a proof covers all of them. Otherwise it skips the hidden ones (`isHidden`). */
+/**
+ * If a read could have seen at most this many versions, a proof has a case for each. With more versions, the proof skips
+ * those that session or real-time order rules out.
+ */
 export const FEW_CANDIDATES = 4
 
 /** Builds the read columns of `Footprints`, one transaction at a time. */
@@ -108,7 +121,7 @@ export class ReadColumns {
     this.at.push(at)
   }
 
-  /** @returns the `source` of the reads that saw one of these versions */
+  /** Registers the versions that a read may have seen. @returns the negative `source` value that refers to this list */
   addCandidates(versions: readonly number[]): number {
     return ~(this.candidates.push(versions) - 1)
   }
@@ -134,13 +147,13 @@ export const rangeOf = (first: Int32Array, one: number): number[] =>
   Array.from({ length: first[one + 1]! - first[one]! }, (_, at) => first[one]! + at)
 
 export interface Part extends Footprints {
-  /** By read: how many of its candidates were dropped because the given order rules them out. */
+  /** For each read: how many candidate versions were dropped because session or real-time order rules them out. */
   readonly hidden: ReadonlyMap<number, number>
 }
 
 /**
- * Restricts the footprints to `members`, and drops each read that may have seen a non-member. If the result has no valid
- * commit order, then the whole history has none.
+ * Keeps only the transactions in `members`. A read is dropped if it may have seen a write by another transaction. Dropping
+ * constraints is safe: if the subset has no valid commit order, neither has the full history.
  * @param members in ascending order
  */
 export const restrict = (

@@ -15,7 +15,10 @@ import {
 import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
 export interface InitialGraph {
-  /** The nodes are the moments, then the points in time, then the hubs (see `findCrowdedVersions`). Not sorted yet. */
+  /**
+   * The graph, not yet sorted. Its nodes are numbered in this order: begins and commits, points in real time, hub nodes (see
+   * `findCrowdedVersions`).
+   */
   readonly graph: OrderedGraph
   /** All nodes, in the order in which the database probably executed them. */
   readonly preferred: Int32Array
@@ -52,11 +55,12 @@ export const buildGraph = (
 }
 
 /** A version gets a hub node if it has more than this many readers and more than this many later writers. */
-const FEW = 8
+const HUB_THRESHOLD = 8
 
 /**
- * Every reader of a key's last ordered version precedes every writer of its unordered versions. For a register, that is the
- * initial version. There can be quadratically many such pairs, so they are linked through one hub node.
+ * Finds keys where many transactions read the last version whose position is known (for a register, the initial version),
+ * and many others write later versions. Each of those readers precedes each of those writers. The caller links them through
+ * one hub node, to avoid a quadratic number of edges.
  */
 const findCrowdedVersions = (
   footprints: Footprints,
@@ -73,7 +77,8 @@ const findCrowdedVersions = (
     for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++)
       if (source[at] === last[readKey[at]!]) appendTo(readers, readKey[at]!, one)
   const isCrowded = new Uint8Array(keys)
-  for (const [one, { length }] of readers) if (length > FEW && later[one]! > FEW) isCrowded[one] = 1
+  for (const [one, { length }] of readers)
+    if (length > HUB_THRESHOLD && later[one]! > HUB_THRESHOLD) isCrowded[one] = 1
   const writers = new Map<number, number[]>()
   for (let at = keys; at < key.length; at++)
     if (isCrowded[key[at]!] === 1 && isLater(at)) appendTo(writers, key[at]!, writer[at]!)
@@ -83,12 +88,15 @@ const findCrowdedVersions = (
   })
 }
 
-/** Invocations (`one`) and completions (`~one`) in the order of the history. */
+/**
+ * Lists all invocations and completions in history order. Transaction `t` appears as `t` when invoked and as `~t` when it
+ * completes.
+ */
 const sortEvents = ({ size, invoked, completed }: Footprints): Int32Array => {
   let last = 0
   for (let one = 0; one < size; one++)
     last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
-  // // For a small subset of a long history, a comparison sort is cheaper than an array indexed by position.
+  // For a small subset of a long history, a comparison sort is cheaper than an array indexed by position.
   if (last > size * 64) {
     const times = [...invoked, ...completed]
     const order = sortedIndices(times).filter((at) => times[at] !== NEVER)
@@ -104,7 +112,7 @@ const sortEvents = ({ size, invoked, completed }: Footprints): Int32Array => {
   return events.subarray(0, count)
 }
 
-/** Completions without an invocation between them share one point in time. */
+/** Whether the event at `at` starts a new real-time node. Consecutive completions share one node. */
 const startsPoint = (events: Int32Array, at: number): boolean =>
   events[at]! < 0 && events[at - 1]! >= 0
 
@@ -115,9 +123,9 @@ const countPoints = (events: Int32Array): number => {
 }
 
 /**
- * Real-time order takes three edges per transaction: from its commit to a point in time, from that point to the next, and
- * from the latest earlier point to its begin.
- * @returns the preferred order: transactions in completion order, with those of unknown outcome last
+ * Adds the begin-to-commit edges and, if `keepsRealTime`, real-time order. Real time is a chain of extra nodes, one per
+ * point in time. Each commit links to the next point, and each begin links from the previous point.
+ * @returns the order to try first: transactions in completion order, with those of unknown outcome last
  */
 const addEvents = (
   graph: OrderedGraph,
@@ -164,8 +172,9 @@ const addSessions = (
 }
 
 /**
- * A transaction that reads a register and writes it installs the next version, unless the level allows lost updates.
- * @returns the writer of the next version by version, or NONE
+ * Finds read-modify-writes. If a transaction reads a register and writes it, its write must be the next version, unless the
+ * level allows lost updates.
+ * @returns for each version, the transaction that writes the next version, or NONE
  */
 const findUpdates = (footprints: Footprints, view: View): Int32Array => {
   const { size, keys, firstVersion, key, firstRead, readKey, source } = footprints
@@ -180,7 +189,10 @@ const findUpdates = (footprints: Footprints, view: View): Int32Array => {
   return next
 }
 
-/** Adds the ww edges of lists, with unread appends last. @returns the writer of the next version by version, or NONE */
+/**
+ * Adds the ww edges between the appends to each list. Appends that no read saw come last.
+ * @returns for each version, the transaction that writes the next version, or NONE
+ */
 const addVersionOrder = (
   graph: OrderedGraph,
   { keys, key, writer }: Footprints,
@@ -209,7 +221,10 @@ const addVersionOrder = (
   return next
 }
 
-/** A read comes after the writer of its version, and before the writer of the next one. */
+/**
+ * Adds the wr and rw edges: a reader comes after the writer of the version that it read, and before the writer of the next
+ * version.
+ */
 const addReads = (
   graph: OrderedGraph,
   { size, keys, writer, firstRead, source }: Footprints,

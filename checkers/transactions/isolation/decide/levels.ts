@@ -10,7 +10,7 @@
  */
 export type View = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializable'
 
-/** The "given order": the order from the history that the commit order must respect. Each includes the lower ones. */
+/** The order that a commit order must respect: none, session order, or real-time order (which includes session order). */
 export const NO_ORDER = 0
 export const SESSION = 1
 export const REAL_TIME = 2
@@ -23,7 +23,7 @@ export interface Level {
   readonly allowsPhantoms?: true
 }
 
-/** By their names in the lattice, from strong to weak. */
+/** Maps the name of each level to its definition, from the strongest level to the weakest. */
 export const levels: ReadonlyMap<string, Level> = new Map<string, Level>([
   ['strict-serializable', { view: 'serializable', given: REAL_TIME }],
   ['strong-snapshot-isolation', { view: 'snapshot', given: REAL_TIME }],
@@ -44,8 +44,8 @@ export const levels: ReadonlyMap<string, Level> = new Map<string, Level>([
 export const readsLatest = (view: View): boolean => view !== 'parallel' && view !== 'committed'
 
 /**
- * Numbers the "moments", which are the events that the search orders. With snapshots, a transaction has two: its begin and
- * its commit. Otherwise they are a single moment.
+ * Numbers the events that the search puts in order, called moments. At snapshot isolation and prefix consistency, a
+ * transaction has two moments: its begin and its commit. At other levels it has one.
  */
 export class Moments {
   private readonly shift: number

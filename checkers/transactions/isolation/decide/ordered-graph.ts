@@ -20,8 +20,8 @@ export const REAL_TIME_EDGE = -3
 export const INFERRED = -4
 const REMOVED = -5
 
-const BYTES_A_NODE = 40
-const BYTES_AN_EDGE = 20
+const BYTES_PER_NODE = 40
+const BYTES_PER_EDGE = 20
 
 export class OrderedGraph {
   /** The position of each node, and the node at each position. */
@@ -40,7 +40,10 @@ export class OrderedGraph {
   private readonly firstOut: Int32Array
   private nextOut: Int32Array
 
-  /** A node is marked if its entry equals `search`, so marks never need clearing. */
+  /**
+   * The visited marks of graph searches. A node is visited if its entry equals the current `search` number, so the array is
+   * never cleared.
+   */
   private readonly mark: Int32Array
   private search = 0
   private readonly queue: Int32Array
@@ -52,8 +55,8 @@ export class OrderedGraph {
     expectedEdges: number,
     private readonly budget: Budget,
   ) {
-    const room = expectedEdges + 16
-    budget.hold(size * BYTES_A_NODE + room * BYTES_AN_EDGE)
+    const capacity = expectedEdges + 16
+    budget.hold(size * BYTES_PER_NODE + capacity * BYTES_PER_EDGE)
     this.position = new Int32Array(size)
     this.nodeAt = new Int32Array(size)
     this.firstIn = new Int32Array(size).fill(NONE)
@@ -61,11 +64,11 @@ export class OrderedGraph {
     this.mark = new Int32Array(size)
     this.queue = new Int32Array(size)
     this.reachedBy = new Int32Array(size)
-    this.from = new Int32Array(room)
-    this.to = new Int32Array(room)
-    this.label = new Int32Array(room)
-    this.nextIn = new Int32Array(room)
-    this.nextOut = new Int32Array(room)
+    this.from = new Int32Array(capacity)
+    this.to = new Int32Array(capacity)
+    this.label = new Int32Array(capacity)
+    this.nextIn = new Int32Array(capacity)
+    this.nextOut = new Int32Array(capacity)
   }
 
   /** Adds an edge and leaves the order as it is. Call `sort` afterwards. */
@@ -180,8 +183,8 @@ export class OrderedGraph {
     return true
   }
 
-  /** Marks `start` and its ancestors at positions >= `low`. @returns false as soon as it has marked `most` nodes */
-  private markAncestors(start: number, low: number, most: number): boolean {
+  /** Marks `start` and its ancestors at positions >= `low`. @returns false if it gave up after marking `maxNodes` nodes */
+  private markAncestors(start: number, low: number, maxNodes: number): boolean {
     const { mark, queue, position, firstIn, nextIn, from, label } = this
     const search = ++this.search
     let found = 1
@@ -193,12 +196,15 @@ export class OrderedGraph {
         if (position[next]! < low || mark[next] === search || label[edge] === REMOVED) continue
         mark[next] = search
         queue[found++] = next
-        if (found >= most) return false
+        if (found >= maxNodes) return false
       }
     return true
   }
 
-  /** Moves the marked nodes between `first` and `last` to the `last` end. Both groups keep their relative order. */
+  /**
+   * Moves the marked nodes at positions `first` to `last` to the `last` end of that range. Marked nodes keep their relative
+   * order, and so do unmarked nodes.
+   */
   private moveMarked(first: number, last: number, step: 1 | -1, search: number): void {
     const { nodeAt, position, mark, queue } = this
     let [free, carried] = [first, 0]
@@ -219,7 +225,7 @@ export class OrderedGraph {
   }
 
   private grow(): void {
-    this.budget.hold(this.from.length * BYTES_AN_EDGE)
+    this.budget.hold(this.from.length * BYTES_PER_EDGE)
     this.from = growArray(this.from, Int32Array)
     this.to = growArray(this.to, Int32Array)
     this.label = growArray(this.label, Int32Array)

@@ -1,6 +1,6 @@
 /**
- * Adds every edge whose alternative would close a cycle, until a fixed point (Tan et al., Cobra, OSDI 2020). If R read x
- * from W, and V also writes x, then V cannot lie between W and R:
+ * Infers edges before the search starts, to leave fewer choices (the pruning of Tan et al., Cobra, OSDI 2020). If R read x
+ * from W, and V also writes x, then V cannot lie between W and R. Two rules follow, and are applied until nothing changes:
  *
  * - If V precedes R, then V precedes W.
  * - If W precedes V, then R precedes V.
@@ -17,8 +17,11 @@ import type { Footprints } from './footprints.ts'
 import { Moments, type View } from './levels.ts'
 import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
 
-/** Caps the clocks at 400 MB. Beyond that, pruning stops; the search is then slower, but still complete. */
-const MOST_CLOCK_ENTRIES = 100_000_000
+/**
+ * Caps the vector clocks at 400 MB. Larger graphs are not pruned further, which slows the search but does not change its
+ * result.
+ */
+const MAX_CLOCK_ENTRIES = 100_000_000
 
 /** The reason for an inferred edge: a path from `from` to `to` that uses only edges older than `below`. */
 export interface Premise {
@@ -32,10 +35,13 @@ export class Pruner {
   private readonly firstEdge: number
   /** Three numbers per inferred edge: the fields of its `Premise`. */
   private readonly premises: number[] = []
-  /** By node. */
+  /** For each node: the number of the chain (a path in the graph) that it belongs to. */
   private readonly chain: Int32Array
   private chains = 0
-  /** For each node and chain: the position of the last node of the chain that reaches it, plus 1. */
+  /**
+   * One vector clock per node. The entry for a chain is 1 + the position of the chain's last node that has a path to this
+   * node.
+   */
   private clocks = new Int32Array(0)
   private passStart = 0
   /** The commits of all writers, sorted by key, chain and position. Each (key, chain) pair is one group. */
@@ -56,7 +62,7 @@ export class Pruner {
     this.firstGroup = new Int32Array(footprints.keys + 1)
   }
 
-  /** @returns the edges of a cycle, if one appears */
+  /** Adds inferred edges until no more follow. @returns the edges of a cycle, if one appears */
   prune(): number[] | undefined {
     const { graph, footprints } = this
     let cycle: number[] | undefined
@@ -67,7 +73,7 @@ export class Pruner {
     do {
       this.passStart = graph.edges
       this.findChains()
-      if (graph.size * this.chains > MOST_CLOCK_ENTRIES) break
+      if (graph.size * this.chains > MAX_CLOCK_ENTRIES) break
       this.computeClocks()
       this.groupWriters()
       for (let one = 0; one < footprints.size; one++) {
@@ -89,7 +95,10 @@ export class Pruner {
     return { from: from!, to: to!, below: below! }
   }
 
-  /** Greedily splits the graph into chains. A node extends a predecessor's chain, preferably in its transaction or session. */
+  /**
+   * Greedily splits the graph into chains (paths). Each node extends the chain of one predecessor, preferably a predecessor
+   * from the same transaction or session.
+   */
   private findChains(): void {
     const { graph, chain, moments } = this
     const isLast = new Uint8Array(graph.size)
@@ -185,7 +194,10 @@ export class Pruner {
     }
   }
 
-  /** Snapshot isolation: if a writer of the same key began before `one` committed, it committed before `one` began. */
+  /**
+   * Applies first-committer-wins: if another writer of the same key began before transaction `one` committed, then that
+   * writer committed before `one` began.
+   */
   private inferFromWrites(one: number): void {
     const { moments, firstGroup } = this
     const { firstVersion, key } = this.footprints
@@ -200,7 +212,10 @@ export class Pruner {
     }
   }
 
-  /** The last commit of the group that reaches `moment`, excluding `moment` itself. With `byBegin`, its begin must reach it. */
+  /**
+   * Binary-searches a group of commits for the last one with a path to `moment`, other than `moment` itself. With `byBegin`,
+   * the path may start at the writer's begin instead.
+   */
   private findLastBefore(group: number, moment: number, byBegin: boolean): number {
     const { commits, groupStart } = this
     let [low, high] = [groupStart[group]!, groupStart[group + 1]!]
@@ -213,7 +228,10 @@ export class Pruner {
     return low === groupStart[group] ? NONE : commits[low - 1]!
   }
 
-  /** The first commit of the group that is reachable from `commit`. NONE, the initial state, reaches every commit. */
+  /**
+   * Binary-searches a group of commits for the first one that is reachable from `commit`. If `commit` is NONE (the initial
+   * state), all are reachable.
+   */
   private findFirstAfter(group: number, commit: number): number {
     const { commits, groupStart } = this
     let [low, high] = [groupStart[group]!, groupStart[group + 1]!]

@@ -18,7 +18,7 @@ export interface Problem {
   readonly ignored: ReadonlySet<number>
 }
 
-/** Lists must not contain an element twice. @throws OutOfLimits */
+/** Prepares a history for the commit-order search. No value may be appended to a list twice. @throws OutOfLimits */
 export const readProblem = (
   transactions: Transactions,
   type: DataType,
@@ -26,28 +26,31 @@ export const readProblem = (
   writers: Writers,
   meter: Meter,
 ): Problem => {
-  const reader = new Reader(transactions, scans, writers, meter)
+  const reader = new FootprintBuilder(transactions, scans, writers, meter)
   const footprints = reader.read(type)
   meter.hold(footprints.size * 24 + footprints.key.length * 16 + footprints.source.length * 12)
   return { transactions, type, scans, footprints, ignored: reader.ignored }
 }
 
-class Reader {
+class FootprintBuilder {
   readonly ignored = new Set<number>()
   private readonly original: Int32Array
   private readonly firstVersion: Int32Array
   private readonly writer: Int32Array
   private readonly key: Int32Array
   private readonly writtenAt: Int32Array
-  /** By write: the version that its transaction installs for the key. */
+  /** For each write: the version that its transaction installs. Several writes of one key in one transaction share a version. */
   private readonly versionAt: Int32Array
   private readonly reads: ReadColumns
-  /** By key: the last transaction that wrote it while reads were being collected, and the code of the value. */
+  /**
+   * Tracks a transaction's own writes while its reads are collected. For each key: the last writer so far, and the value's
+   * code.
+   */
   private readonly ownWriter: Int32Array
   private readonly ownValue: Int32Array
   /** Caches the `source` of reads with several candidate versions, by key and value or predicate. */
   private readonly groups = new Map<string, number>()
-  /** By key. Only histories with repeated values or scans need it. */
+  /** All versions of each key. Built lazily, because only histories with repeated values or predicate reads need it. */
   private versionsOfKey: Map<number, number[]> | undefined
 
   constructor(
@@ -108,7 +111,7 @@ class Reader {
     }
   }
 
-  /** @returns the number of versions */
+  /** Creates one version for each key that a transaction writes. @returns the number of versions */
   private addVersions(): number {
     const { original, firstVersion, writer, writtenAt, versionAt } = this
     const { first, end, kind, key, keys } = this.transactions
@@ -131,7 +134,7 @@ class Reader {
     return count
   }
 
-  /** The longest list that was read of a key shows the order of its versions. */
+  /** Ranks the versions of each list by their position in the longest read of that list. */
   private rankVersions(versions: number): Int32Array {
     const { owner, kind, key, keys, length, value, outcome, names } = this.transactions
     const longest = new Int32Array(keys).fill(NONE)
@@ -145,10 +148,10 @@ class Reader {
     for (const read of longest) {
       if (read === NONE) continue
       const codes = names.lists.codes(value[read]!, length[read]!)
-      for (let place = codes.length - 1; place >= 0; place--) {
-        const append = this.writers.of(key[read]!, codes[place]!)
+      for (let index = codes.length - 1; index >= 0; index--) {
+        const append = this.writers.of(key[read]!, codes[index]!)
         if (append !== NONE && this.versionAt[append] !== NONE)
-          rank[this.versionAt[append]!] = place + 1
+          rank[this.versionAt[append]!] = index + 1
       }
     }
     return rank
@@ -158,10 +161,10 @@ class Reader {
     const { original, reads } = this
     const { first, end, kind, key, outcome } = this.transactions
     for (let one = 0; one < original.length; one++) {
-      const own = original[one]!
+      const originalTxn = original[one]!
       this.meter.step()
-      if (outcome[own] === OK)
-        for (let at = first[own]!; at < end[own]!; at++) {
+      if (outcome[originalTxn] === OK)
+        for (let at = first[originalTxn]!; at < end[originalTxn]!; at++) {
           if (kind[at] !== READ) continue
           const source = this.findListSource(at)
           if (source === undefined) this.ignored.add(at)
@@ -177,14 +180,14 @@ class Reader {
     if (length[read] === SCALAR) return key[read]!
     const start = names.lists.start.items[value[read]!]!
     const initial = initialElements(this.transactions, key[read]!).length
-    for (let place = length[read]! - 1; place >= initial; place--) {
-      const append = this.writers.of(key[read]!, names.lists.items[start + place]!)
+    for (let index = length[read]! - 1; index >= initial; index--) {
+      const append = this.writers.of(key[read]!, names.lists.items[start + index]!)
       if (append === NONE || owner[append] !== owner[read]) return this.versionLeftBy(append)
     }
     return key[read]!
   }
 
-  /** Undefined if the write failed, or its transaction overwrote it. */
+  /** The version that a write installed. Undefined if its transaction failed or wrote the key again. */
   private versionLeftBy(write: number): number | undefined {
     const version = write === NONE ? NONE : this.versionAt[write]!
     return version !== NONE && this.writtenAt[version] === write ? version : undefined
@@ -195,20 +198,23 @@ class Reader {
     const { first, end, outcome } = this.transactions
     const isRepeated = this.writers.ambiguous()
     for (let one = 0, scan = 0; one < original.length; one++) {
-      const own = original[one]!
+      const originalTxn = original[one]!
       this.meter.step()
-      if (outcome[own] === OK)
-        for (let at = first[own]!; at <= end[own]!; at++) {
-          while (scans[scan]?.transaction === own && scans[scan]!.step === at - first[own]!)
+      if (outcome[originalTxn] === OK)
+        for (let at = first[originalTxn]!; at <= end[originalTxn]!; at++) {
+          while (
+            scans[scan]?.transaction === originalTxn &&
+            scans[scan]!.step === at - first[originalTxn]!
+          )
             this.addScan(scan++, one)
-          if (at < end[own]!) this.addRegisterStep(at, one, isRepeated)
+          if (at < end[originalTxn]!) this.addRegisterStep(at, one, isRepeated)
         }
       reads.endTransaction(one)
     }
   }
 
   private addRegisterStep(at: number, one: number, isRepeated: Uint8Array): void {
-    const { kind, owner, beginning } = this.transactions
+    const { kind, owner, encodedInitials } = this.transactions
     const key = this.transactions.key[at]!
     const value = this.transactions.value[at]!
     if (kind[at] !== READ) {
@@ -224,7 +230,7 @@ class Reader {
     let source: number | undefined
     if (write !== NONE && isRepeated[write] === 1)
       source = this.findCandidates(key, `=${value}`, (code) => code === value, one)
-    else if (value === beginning.initial[key]) source = key
+    else if (value === encodedInitials.initial[key]) source = key
     else if (write !== NONE && owner[write] !== owner[at]) source = this.versionLeftBy(write)
     if (source === undefined) this.ignored.add(at)
     else this.reads.add(key, source, at)
@@ -234,36 +240,39 @@ class Reader {
   private addScan(number: number, one: number): void {
     const { transactions, reads } = this
     const { rows, matches, text } = this.scans[number]!
-    const misses = (code: number): boolean => !matches(valueFor(transactions, code))
+    const failsPredicate = (code: number): boolean => !matches(valueFor(transactions, code))
     for (let key = 0; key < transactions.keys; key++) {
       this.meter.step()
       if (rows.has(String(keyOf(transactions, key)))) continue
       if (this.ownWriter[key] === one) {
-        if (!misses(this.ownValue[key]!)) reads.add(key, reads.addCandidates([]), ~number)
+        if (!failsPredicate(this.ownValue[key]!)) reads.add(key, reads.addCandidates([]), ~number)
         continue
       }
-      const source = this.findCandidates(key, text, misses, one)
+      const source = this.findCandidates(key, text, failsPredicate, one)
       const count = source >= 0 ? 1 : reads.candidates[~source]!.length
       if (source >= 0 || count < this.versionsOfKey!.get(key)!.length)
         reads.add(key, source, ~number)
     }
   }
 
-  /** @param name a cache key, equal for all reads of this key that accept the same values */
+  /**
+   * Finds the versions of a key whose values satisfy `explains`, and returns them as a `source` value.
+   * @param name a cache key, equal for all reads of this key that accept the same values
+   */
   private findCandidates(
     key: number,
     name: string,
     explains: (code: number) => boolean,
     reader: number,
   ): number {
-    const { value, beginning } = this.transactions
+    const { value, encodedInitials } = this.transactions
     let source = this.groups.get(`${key} ${name}`)
     if (source === undefined) {
       this.versionsOfKey ??= this.groupVersions()
       const versions = this.versionsOfKey.get(key)!.filter((version) => {
         this.meter.step()
         return explains(
-          version === key ? beginning.initial[key]! : value[this.writtenAt[version]!]!,
+          version === key ? encodedInitials.initial[key]! : value[this.writtenAt[version]!]!,
         )
       })
       source = this.reads.addCandidates(versions)
@@ -271,8 +280,8 @@ class Reader {
     }
     const versions = this.reads.candidates[~source]!
     if (versions.length > 2) return source
-    const foreign = versions.filter((version) => this.writer[version] !== reader)
-    return foreign.length === 1 ? foreign[0]! : source
+    const byOthers = versions.filter((version) => this.writer[version] !== reader)
+    return byOthers.length === 1 ? byOthers[0]! : source
   }
 
   private groupVersions(): Map<number, number[]> {

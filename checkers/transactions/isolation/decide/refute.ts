@@ -13,7 +13,7 @@ import type { Budget } from './budget.ts'
 import type { Alternative, Choice, Constraints, Fact } from './constraints.ts'
 
 export interface Claim extends Fact {
-  /** The claims from which it follows. */
+  /** Returns the premises: the earlier claims that imply this claim. */
   readonly since: () => readonly Claim[]
 }
 
@@ -26,9 +26,9 @@ export interface Case {
   readonly proof: Proof
 }
 
-/** Returns undefined if a valid order exists. */
+/** Proves that the constraints contradict each other. Returns undefined if a valid order exists. */
 export const refute = (constraints: Constraints, budget: Budget): Proof | undefined => {
-  const state = new State(new Array<bigint>(constraints.moments).fill(0n), [], [], budget)
+  const state = new ProofState(new Array<bigint>(constraints.moments).fill(0n), [], [], budget)
   for (const fact of constraints.facts) {
     const cycle = state.add({ ...fact, since: () => [] })
     if (cycle !== undefined) return { cycle }
@@ -37,8 +37,8 @@ export const refute = (constraints: Constraints, budget: Budget): Proof | undefi
   return state.prove()
 }
 
-const uses = (proof: Proof, assumption: Claim): boolean => {
-  if ('cases' in proof) return proof.cases.some((one) => uses(one.proof, assumption))
+const dependsOnAssumption = (proof: Proof, assumption: Claim): boolean => {
+  if ('cases' in proof) return proof.cases.some((one) => dependsOnAssumption(one.proof, assumption))
   const claims = new Set(proof.cycle)
   for (const claim of claims) for (const earlier of claim.since()) claims.add(earlier)
   return claims.has(assumption)
@@ -50,9 +50,9 @@ interface OpenChoice {
   readonly premises: readonly Claim[]
 }
 
-class State {
+class ProofState {
   constructor(
-    /** The transitive closure. By moment: a bit set of the moments that follow it. */
+    /** The transitive closure of the claims. For each begin or commit: a bit set of the events that must come after it. */
     private readonly later: bigint[],
     private readonly claims: Claim[],
     private choices: readonly OpenChoice[],
@@ -63,7 +63,7 @@ class State {
     this.choices = [...this.choices, ...choices.map((choice) => ({ choice, premises }))]
   }
 
-  /** @returns the cycle that the claim closes */
+  /** Adds a claim to the known order. @returns a cycle, if the claim closes one */
   add(claim: Claim): readonly Claim[] | undefined {
     const { from, to } = claim
     const { later } = this
@@ -86,7 +86,7 @@ class State {
     for (const alternative of open.choice.alternatives) {
       const { state, assumption, cycle: closed } = this.assume(open, alternative)
       const proof = closed === undefined ? state.prove() : { cycle: closed }
-      if (proof === undefined || !uses(proof, assumption)) return proof
+      if (proof === undefined || !dependsOnAssumption(proof, assumption)) return proof
       cases.push({ assumption, proof })
     }
     return { question: open.choice.question, cases }
@@ -94,13 +94,13 @@ class State {
 
   private assume(open: OpenChoice, alternative: Alternative) {
     const choices = this.choices.filter((other) => other !== open)
-    const state = new State([...this.later], [...this.claims], choices, this.budget)
+    const state = new ProofState([...this.later], [...this.claims], choices, this.budget)
     const assumption = { ...alternative, why: alternative.assumed, since: () => open.premises }
     state.open(alternative.choices ?? [], [assumption])
     return { state, assumption, cycle: state.add(assumption) }
   }
 
-  /** The choice with the fewest alternatives that do not immediately lead to a contradiction. */
+  /** Picks the choice to split into cases: the one with the fewest alternatives left after unit propagation. */
   private pickChoice(): OpenChoice | undefined {
     let best: OpenChoice | undefined
     let fewest = Number.POSITIVE_INFINITY
@@ -155,8 +155,8 @@ class State {
   }
 
   /**
-   * A shortest path over the first `below` claims. It spends no budget, because it also runs when a finished proof is
-   * printed.
+   * Finds a shortest path that uses only the first `below` claims. This is not charged to the budget, because it also runs
+   * later, when the proof is printed.
    */
   private findPath(from: number, to: number, below: number): readonly Claim[] {
     const claims = this.claims.slice(0, below)

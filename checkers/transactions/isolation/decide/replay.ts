@@ -11,8 +11,9 @@ import { type Level, REAL_TIME, SESSION } from './levels.ts'
 import type { Problem } from './read-footprints.ts'
 
 /**
- * @param events `one` where a transaction takes its snapshot, and `~one` where it commits
- * @returns whether the run is one that the level allows, and every read returns what the history says
+ * Replays the transactions in the given order, and returns whether the level allows the order and every read gets its
+ * recorded value.
+ * @param events the order: `t` means that transaction `t` takes its snapshot, and `~t` means that it commits
  */
 export const replays = (
   { transactions, type, scans }: Pick<Problem, 'transactions' | 'type' | 'scans'>,
@@ -22,7 +23,8 @@ export const replays = (
 ): boolean => {
   const { size, first, end, kind, key, outcome } = transactions
   if (given === REAL_TIME && !keepsRealTime(transactions, events)) return false
-  const store = type === 'list-append' ? new Lists(transactions) : new Registers(transactions)
+  const store =
+    type === 'list-append' ? new ListStore(transactions) : new RegisterStore(transactions)
   const scansOf = new Map<number, Scan[]>()
   for (const scan of allowsPhantoms ? [] : scans) appendTo(scansOf, scan.transaction, scan)
   const begun = new Int32Array(size).fill(NONE)
@@ -33,15 +35,15 @@ export const replays = (
     if (begun[one] !== NONE || outcome[one] === FAIL) return false
     begun[one] = now
     if (outcome[one] !== OK) return true
-    const own = scansOf.size === 0 ? undefined : scansOf.get(one)
+    const ownScans = scansOf.size === 0 ? undefined : scansOf.get(one)
     for (let at = first[one]!, next = 0; at <= end[one]!; at++) {
-      while (own?.[next]?.step === at - first[one]!) {
+      while (ownScans?.[next]?.step === at - first[one]!) {
         meter.poll()
-        if (store.misses(own[next++]!, one)) return false
+        if (store.scanMissesRow(ownScans[next++]!, one)) return false
       }
       if (at === end[one]) break
       if (kind[at] !== READ) store.write(at, one)
-      else if (!store.shows(at, one)) return false
+      else if (!store.matchesRead(at, one)) return false
     }
     return true
   }
@@ -69,7 +71,7 @@ export const replays = (
   return given !== SESSION || keepsSessions(transactions, begun, committed)
 }
 
-/** Whether each ok transaction commits before the begin of every transaction that was invoked after it completed. */
+/** Whether the order respects real time: if T1 completed before T2 was invoked, T1 commits before T2 begins. */
 const keepsRealTime = (
   { invoked, completed, outcome }: Transactions,
   events: Int32Array,
@@ -97,14 +99,17 @@ const keepsSessions = (
   return true
 }
 
-/** A transaction runs all its steps at its begin. Until it commits, only the transaction itself sees its writes. */
-class Registers {
+/**
+ * An in-memory register store for the replay. Each transaction runs all its operations when it begins, and its writes stay
+ * private until it commits.
+ */
+class RegisterStore {
   private readonly values: Int32Array
   private readonly ownValues: Int32Array
   private readonly ownWriter: Int32Array
 
   constructor(private readonly transactions: Transactions) {
-    this.values = transactions.beginning.initial.slice()
+    this.values = transactions.encodedInitials.initial.slice()
     this.ownValues = new Int32Array(transactions.keys)
     this.ownWriter = new Int32Array(transactions.keys).fill(NONE)
   }
@@ -119,12 +124,12 @@ class Registers {
     this.values[this.transactions.key[at]!] = this.transactions.value[at]!
   }
 
-  shows(read: number, one: number): boolean {
+  matchesRead(read: number, one: number): boolean {
     return this.get(this.transactions.key[read]!, one) === this.transactions.value[read]
   }
 
   /** Whether the scan failed to return a matching row. */
-  misses({ matches, rows }: Scan, one: number): boolean {
+  scanMissesRow({ matches, rows }: Scan, one: number): boolean {
     const { transactions } = this
     return this.values.some(
       (_, key) =>
@@ -138,15 +143,21 @@ class Registers {
   }
 }
 
-/** The store for lists. Uncommitted appends are kept after the committed elements, where the next commit overwrites them. */
-class Lists {
+/**
+ * An in-memory list store for the replay. A transaction's uncommitted appends are kept after the committed elements, in
+ * space that the next commit reuses.
+ */
+class ListStore {
   private readonly items: Int32Array
-  /** By key: indexes into `items`. */
+  /** For each key: where its list starts in `items`, where the committed elements end, and where the uncommitted ones end. */
   private readonly start: Int32Array
   private readonly end: Int32Array
   private readonly ownEnd: Int32Array
   private readonly ownWriter: Int32Array
-  /** By spine: how many of its elements are known to equal committed ones. Most reads are prefixes of few spines. */
+  /**
+   * For each list stored in the history: how many leading elements were already compared with the store. Reads share stored
+   * lists, so this avoids comparing the same prefix again.
+   */
   private readonly compared: Int32Array
 
   constructor(private readonly transactions: Transactions) {
@@ -159,7 +170,7 @@ class Lists {
     this.items = new Int32Array(start[keys]!)
     this.start = start
     this.end = start.slice()
-    for (const [one, elements] of transactions.beginning.elements) {
+    for (const [one, elements] of transactions.encodedInitials.elements) {
       this.items.set(elements, start[one])
       this.end[one]! += elements.length
     }
@@ -180,23 +191,23 @@ class Lists {
     this.items[this.end[this.transactions.key[at]!]!++] = this.transactions.value[at]!
   }
 
-  shows(read: number, one: number): boolean {
+  matchesRead(read: number, one: number): boolean {
     const { names, value } = this.transactions
     const key = this.transactions.key[read]!
     const length = this.transactions.length[read] === SCALAR ? 0 : this.transactions.length[read]!
     const start = this.start[key]!
     if (length !== this.endFor(key, one) - start) return false
     if (length === 0) return true
-    const spine = value[read]!
-    const offset = names.lists.start.items[spine]!
-    for (let place = this.compared[spine]!; place < length; place++)
-      if (names.lists.items[offset + place] !== this.items[start + place]) return false
-    this.compared[spine] = this.end[key]! - start
+    const list = value[read]!
+    const offset = names.lists.start.items[list]!
+    for (let index = this.compared[list]!; index < length; index++)
+      if (names.lists.items[offset + index] !== this.items[start + index]) return false
+    this.compared[list] = this.end[key]! - start
     return true
   }
 
-  /** Lists have no scans. */
-  misses(): boolean {
+  /** Always false, because list-append histories have no predicate reads. */
+  scanMissesRow(): boolean {
     return false
   }
 

@@ -34,24 +34,31 @@ import { Sweep } from './sweep.ts'
 
 /** The budget of the first attempt, in steps per read, write and transaction. */
 const LINEAR_STEPS = 100
-/** That budget when the caller has few steps to spare. Most successful searches need no more. */
-const LEAST_LINEAR_STEPS = 15
-/** The budget, in the same unit, of an attempt at a stronger level than the requested one. */
-const DETOUR_STEPS = 10_000
+/** The minimum budget of the first attempt, in the same unit. Most successful searches need no more. */
+const MIN_LINEAR_STEPS = 15
+/** The budget for trying a stronger level than the requested one, in steps per read, write and transaction. */
+const STRONGER_LEVEL_STEPS = 10_000
 
 /** The result of a search. If it has neither an order nor a core for the level, the search ran out of steps. */
 export interface SearchResult {
-  /** All moments in an order that explains the reads, and the strongest given order that it respects. */
+  /**
+   * A valid order of all begins and commits, if one was found. `given` tells whether it also respects session or real-time
+   * order.
+   */
   order?: { readonly moments: Int32Array; readonly given: RequiredOrder }
-  /** Unsatisfiable cores: sets of transactions with no valid order, keyed by the given order assumed. They are not minimal. */
+  /**
+   * Unsatisfiable cores: sets of transactions that have no valid order. The map key is the order that was assumed (none,
+   * session or real time). The cores are not minimal.
+   */
   readonly cores: Map<RequiredOrder, readonly number[]>
   /** The steps that all attempts have taken. */
   steps: number
 }
 
 /**
+ * Searches for a commit order that satisfies the level, or for a set of transactions that has none.
  * @param steps the budget beyond linear time, or `linear` to run only the first attempt
- * @param findings is updated as results appear, so that a timeout loses none of them
+ * @param findings receives results as soon as they are found, so that they survive a timeout
  * @throws OutOfLimits
  */
 export const searchOrder = (
@@ -67,27 +74,29 @@ export const searchOrder = (
   const attempt = (
     required: RequiredOrder,
     assumed: RequiredOrder,
-    most: number,
+    maxSteps: number,
     prunes: boolean,
   ): void => {
     if (findings.order !== undefined || isRefuted(required)) return
-    const budget = new Budget(meter, most)
+    const budget = new Budget(meter, maxSteps)
     budget.run(() =>
       new Attempt(footprints, { ...level, given: required }, assumed, findings, budget).run(prunes),
     )
     findings.steps += budget.spent
   }
-  // // List reads already fix most of the order, so extra assumptions would only cost time.
+  // For registers, start by assuming real-time (or session) order, to narrow the search. Lists do not need this, because
+  // their reads already reveal most of the order.
   const likely = footprints.hasRealTime ? REAL_TIME : SESSION
   const strongest = footprints.rank === undefined && likely > level.given ? likely : level.given
   const linear = (length + 1000) * LINEAR_STEPS
-  const first = steps === 'linear' ? linear : Math.min(linear, length * LEAST_LINEAR_STEPS + steps)
+  const first = steps === 'linear' ? linear : Math.min(linear, length * MIN_LINEAR_STEPS + steps)
   attempt(level.given, strongest, first, false)
   if (steps === 'linear' || steps === 0) return findings
   for (const given of [REAL_TIME, SESSION, NO_ORDER] as const) {
     if (given < level.given || given > strongest) continue
-    const most = given === level.given ? steps / 2 : Math.min(steps / 4, length * DETOUR_STEPS)
-    attempt(given, given, most, readsLatest(level.view))
+    const maxSteps =
+      given === level.given ? steps / 2 : Math.min(steps / 4, length * STRONGER_LEVEL_STEPS)
+    attempt(given, given, maxSteps, readsLatest(level.view))
   }
   return findings
 }
@@ -95,21 +104,21 @@ export const searchOrder = (
 /** The transactions and assumptions that a contradiction depends on. */
 interface Core {
   readonly transactions: Set<number>
-  /** By given order: the transactions for which the contradiction assumes it. */
+  /** Indexed by NO_ORDER, SESSION and REAL_TIME: the transactions for which the contradiction relies on that order. */
   readonly assumptions: readonly [Set<number>, Set<number>, Set<number>]
 }
 
-/** One search from the start, within a budget. */
+/** A single run of the commit-order search, with its own graph, solver and step budget. */
 export class Attempt {
   private readonly moments: Moments
   private readonly graph: OrderedGraph
   private readonly preferred: Int32Array
   private readonly solver: Solver
   private pruner: Pruner | undefined
-  /** By transaction: the given order that is still assumed for it. */
-  private readonly givenOf: Uint8Array
+  /** For each transaction: whether real-time order, session order or neither is still assumed for it. */
+  private readonly assumedOrders: Uint8Array
 
-  /** @param kept the given order assumed for all transactions; `relax` lowers it, but never below `level.given` */
+  /** @param kept the order (real time, session or none) to assume at first; `relax` weakens it, but never below `level.given` */
   constructor(
     private readonly footprints: Footprints,
     private readonly level: Level,
@@ -122,7 +131,7 @@ export class Attempt {
     this.graph = graph
     this.preferred = preferred
     this.solver = new Solver(graph, budget)
-    this.givenOf = new Uint8Array(footprints.size).fill(kept)
+    this.assumedOrders = new Uint8Array(footprints.size).fill(kept)
   }
 
   run(prunes: boolean): void {
@@ -133,7 +142,7 @@ export class Attempt {
       const edges = this.pruner.prune()
       if (edges !== undefined && !this.relax({ literals: [], edges })) return
     }
-    const sweep = new Sweep(footprints, level.view, this.givenOf, graph, solver, budget)
+    const sweep = new Sweep(footprints, level.view, this.assumedOrders, graph, solver, budget)
     for (let clause = sweep.findBrokenClause(); clause; clause = sweep.findBrokenClause()) {
       const refutation = solver.enforce(clause)
       if (refutation !== undefined && !this.relax(refutation)) return
@@ -145,7 +154,11 @@ export class Attempt {
     this.findings.order = { moments, given: this.kept }
   }
 
-  /** Records a contradiction, and drops the strongest assumption in it. @returns false if the level requires all of them */
+  /**
+   * Records a contradiction. If it relies on real-time or session order that the level does not require, drops that order
+   * for the transactions involved.
+   * @returns whether the search can continue
+   */
   private relax(refutation: Clause): boolean {
     const { graph, moments, findings } = this
     const { transactions, assumptions } = this.findCore(refutation)
@@ -156,7 +169,7 @@ export class Attempt {
     this.solver.reset()
     this.kept = Math.min(this.kept, given - 1) as RequiredOrder
     for (const one of assumptions[given]) {
-      this.givenOf[one] = Math.min(this.givenOf[one]!, given - 1)
+      this.assumedOrders[one] = Math.min(this.assumedOrders[one]!, given - 1)
       for (const moment of [moments.begin(one), moments.commit(one)]) {
         graph.removeAround(moment, REAL_TIME_EDGE)
         if (given === SESSION) graph.removeAround(moment, SESSION_EDGE)

@@ -21,28 +21,31 @@ export interface Clause {
   readonly literals: number[]
   /** The clauses from which it follows. */
   readonly antecedents?: readonly Clause[]
-  /** The edges of the cycle that it forbids, other than those that are literals. */
+  /** For a clause that forbids a cycle: the cycle's fixed edges. Edges that the solver chose are in `literals` instead. */
   readonly edges?: readonly number[]
-  /** Transactions that it depends on, besides those in its literals. */
+  /** Further transactions that the clause depends on, besides those in its literals. */
   readonly transactions?: readonly number[]
-  /** The clause holds only if this given order applies to `transactions[0]`. */
+  /** If set, the clause holds only while this order (session or real time) is assumed for `transactions[0]`. */
   readonly given?: RequiredOrder
 }
 
-const BYTES_A_VARIABLE = 100
-const BYTES_A_CLAUSE = 200
+const BYTES_PER_VARIABLE = 100
+const BYTES_PER_CLAUSE = 200
 
 export class Solver {
-  /** By literal: the source of its edge, or NONE if it is not an edge. The target is the entry of its negation. */
+  /**
+   * For each literal "a precedes b": the node a. The node b is stored under the negated literal. NONE for plain boolean
+   * variables.
+   */
   private readonly earlier = new IntList()
-  /** By literal: 1 if it is true. */
+  /** For each literal: 1 if it is currently true. */
   private readonly truth = new IntList()
-  /** By variable: its decision level, and the clause that forced its value. */
+  /** For each variable: its decision level, and the clause that forced its value. */
   private readonly depth = new IntList()
   private readonly reasons: (Clause | undefined)[] = []
-  /** The variable of each pair of moments. */
+  /** Maps each pair of graph nodes to the literal that orders them. */
   private readonly variables = new Map<number, number>()
-  /** By literal: the clauses that watch it (Moskewicz et al. 2001). */
+  /** For each literal: the clauses that watch it (two watched literals, Moskewicz et al. 2001). */
   private readonly watches = new Map<number, Clause[]>()
   /** The true literals in assignment order. The first `propagated` ones are in the graph. */
   private readonly trail: number[] = []
@@ -67,9 +70,12 @@ export class Solver {
     return literal
   }
 
-  /** Creates a variable and returns its positive literal. Without moments, it is a plain boolean and adds no edge. */
+  /**
+   * Creates a variable for "`from` precedes `to`" and returns its positive literal. Without arguments, it creates a plain
+   * boolean variable.
+   */
   addVariable(from = NONE, to = NONE): number {
-    this.budget.hold(BYTES_A_VARIABLE)
+    this.budget.hold(BYTES_PER_VARIABLE)
     this.depth.push(0)
     this.reasons.push(undefined)
     this.truth.push(0)
@@ -82,19 +88,20 @@ export class Solver {
     return this.truth.items[literal] === 1
   }
 
-  /** The moment that a literal puts first, or NONE. */
+  /** For the literal "a precedes b", returns a. NONE for a plain boolean variable. */
   firstMoment(literal: number): number {
     return this.earlier.items[literal]!
   }
 
   /**
-   * Takes one step to satisfy a clause of which no literal is true: it tries the first literal that is not false.
+   * Works towards satisfying a violated clause: assigns its first unassigned literal, propagates, and learns from any
+   * conflict.
    * @returns the empty clause, if the clauses contradict each other
    */
   enforce(clause: Clause): Clause | undefined {
     const open = clause.literals.filter((literal) => !this.isTrue(literal ^ 1))
     this.budget.spend(20 + clause.literals.length)
-    // // Most clauses are satisfied by one guess and never matter again, so keep only those that already have a false literal.
+    // Most clauses are satisfied by one guess and never matter again, so keep only those that already have a false literal.
     if (open.length < clause.literals.length) this.keep(clause)
     if (open.length > 1) this.guesses.push(this.trail.length)
     if (open.length > 0) this.assign(open[0]!, open.length === 1 ? clause : undefined)
@@ -111,7 +118,10 @@ export class Solver {
     return undefined
   }
 
-  /** Clears all assignments and clauses. Call it when an edge that they may depend on is removed. */
+  /**
+   * Clears all assignments and clauses. Call it after removing an edge from the graph, because learned clauses may depend on
+   * that edge.
+   */
   reset(): void {
     this.undo(0)
     this.guesses.length = 0
@@ -134,7 +144,7 @@ export class Solver {
   }
 
   private deepest(literals: readonly number[]): number {
-    return literals.reduce((most, literal) => Math.max(most, this.depth.items[literal >> 1]!), 0)
+    return literals.reduce((max, literal) => Math.max(max, this.depth.items[literal >> 1]!), 0)
   }
 
   private backjump(depth: number): void {
@@ -153,7 +163,7 @@ export class Solver {
     }
   }
 
-  /** @returns a clause whose literals are all false */
+  /** Runs unit propagation, and inserts the edge of each true literal into the graph. @returns a conflict clause, if one arises */
   private propagate(): Clause | undefined {
     while (this.propagated < this.trail.length) {
       const literal = this.trail[this.propagated]!
@@ -172,18 +182,21 @@ export class Solver {
   private forbid(literal: number, path: readonly number[]): Clause {
     const { label } = this.graph
     const guessed = path.filter((edge) => label[edge]! >= 0).map((edge) => label[edge]! ^ 1)
-    this.budget.hold(BYTES_A_CLAUSE + path.length * 8)
+    this.budget.hold(BYTES_PER_CLAUSE + path.length * 8)
     return { literals: [literal ^ 1, ...guessed], edges: path.filter((edge) => label[edge]! < 0) }
   }
 
-  /** Watches two literals of the clause: unassigned ones if possible, otherwise those that a backjump unassigns first. */
+  /**
+   * Stores a clause by watching two of its literals. It prefers literals that are not false, and then the false literals
+   * from the deepest decision levels.
+   */
   private keep(clause: Clause): void {
     const { literals } = clause
     if (literals.length < 2) return
     const rank = (literal: number): number =>
       this.isTrue(literal ^ 1) ? this.depth.items[literal >> 1]! : this.guesses.length + 1
     literals.sort((a, b) => rank(b) - rank(a))
-    this.budget.hold(BYTES_A_CLAUSE + literals.length * 8)
+    this.budget.hold(BYTES_PER_CLAUSE + literals.length * 8)
     this.watch(literals[0]!, clause)
     this.watch(literals[1]!, clause)
   }
@@ -194,7 +207,10 @@ export class Solver {
     else watchers.push(clause)
   }
 
-  /** A clause watches its first two literals. If one becomes false, the clause watches a new one, or else forces the other. */
+  /**
+   * Visits the clauses that watch a literal that just became false. Each clause picks another literal to watch; if it has
+   * none, its other watched literal is forced.
+   */
   private visitWatchers(falsified: number): Clause | undefined {
     const watchers = this.watches.get(falsified)
     if (watchers === undefined) return undefined
@@ -202,15 +218,15 @@ export class Solver {
     for (let at = watchers.length - 1; at >= 0; at--) {
       const clause = watchers[at]!
       const { literals } = clause
-      const own = literals[0] === falsified ? 0 : 1
-      const other = literals[1 - own]!
+      const watchIndex = literals[0] === falsified ? 0 : 1
+      const other = literals[1 - watchIndex]!
       if (this.isTrue(other)) continue
       let free = 2
       while (free < literals.length && this.isTrue(literals[free]! ^ 1)) free++
       if (free < literals.length) {
-        literals[own] = literals[free]!
+        literals[watchIndex] = literals[free]!
         literals[free] = falsified
-        this.watch(literals[own]!, clause)
+        this.watch(literals[watchIndex]!, clause)
         watchers[at] = watchers.at(-1)!
         watchers.pop()
       } else if (this.isTrue(other ^ 1)) return clause
@@ -219,10 +235,13 @@ export class Solver {
     return undefined
   }
 
-  /** The first-UIP clause to learn. Its first literal is the only one from the current decision level. */
+  /**
+   * Derives the clause to learn from a conflict, at the first unique implication point. Only its first literal is from the
+   * current decision level.
+   */
   private analyze(conflict: Clause): Clause {
     const depth = this.depth.items
-    const met = new Set<number>()
+    const seenVariables = new Set<number>()
     const antecedents: Clause[] = []
     const earlier: number[] = []
     let [open, at] = [0, this.trail.length]
@@ -230,14 +249,14 @@ export class Solver {
       antecedents.push(clause)
       this.budget.spend(clause.literals.length * 10)
       for (const literal of clause.literals) {
-        if (met.has(literal >> 1)) continue
-        met.add(literal >> 1)
+        if (seenVariables.has(literal >> 1)) continue
+        seenVariables.add(literal >> 1)
         if (depth[literal >> 1] === 0) antecedents.push(this.reasons[literal >> 1]!)
         else if (depth[literal >> 1] === this.guesses.length) open++
         else earlier.push(literal)
       }
       do at--
-      while (!met.has(this.trail[at]! >> 1))
+      while (!seenVariables.has(this.trail[at]! >> 1))
       if (--open === 0) break
     }
     this.budget.hold(antecedents.length * 8)

@@ -1,9 +1,9 @@
 /**
- * Replays the graph's current order against a store, and turns the first violation into a clause:
+ * Checks the graph's current order by replaying it against a store. The first violation becomes a clause for the solver:
  *
  * - R read x from W, but V overwrote it before R began: V commits before W, or R begins before V commits.
  * - Under snapshot isolation, two writers of a key overlap: one commits before the other begins.
- * - Several versions explain a read, and none is current: the read saw one of them.
+ * - Several versions have the value that R read, but none is current: R must have seen one of them.
  *
  * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep rewinds only to the
  * first node that moved, so a history with local conflicts takes linear time.
@@ -16,7 +16,10 @@ import { Moments, type RequiredOrder, type View } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 import type { Clause, Solver } from './solver.ts'
 
-/** How many versions back to look for writers known to precede a read. A lower limit only makes clauses longer. */
+/**
+ * How many versions to walk back when looking for writers that must precede a read. This affects speed only: with a lower
+ * limit, clauses get longer.
+ */
 const LOOK_BACK = 32
 
 export class Sweep {
@@ -24,18 +27,18 @@ export class Sweep {
   /** The nodes replayed so far, in order. */
   private readonly done: Int32Array
   private count = 0
-  /** By key: its version in the store. */
+  /** For each key: its current version in the replay. */
   private readonly current: Int32Array
-  /** By version: the one that it has replaced. */
+  /** For each version: the version that it overwrote. `rewind` uses this to undo commits. */
   private readonly replaced: Int32Array
-  /** By read with candidates, and by version: the literal "the read saw this version". */
+  /** For each read with several possible sources: a map from each version to the literal "the read saw this version". */
   private readonly choices = new Map<number, Map<number, number>>()
 
-  /** @param givenOf by transaction: the given order that currently applies to it */
+  /** @param givenOf for each transaction: whether real-time order, session order or neither is assumed for it */
   constructor(
     private readonly footprints: Footprints,
     private readonly view: View,
-    private readonly givenOf: Uint8Array,
+    private readonly assumedOrders: Uint8Array,
     private readonly graph: OrderedGraph,
     private readonly solver: Solver,
     private readonly budget: Budget,
@@ -47,7 +50,10 @@ export class Sweep {
     budget.hold(this.done.byteLength + this.replaced.byteLength * 2)
   }
 
-  /** A clause that the current order violates, or undefined. The literal that changes the order least comes first. */
+  /**
+   * Continues the replay, and returns the first clause that the current order violates. The clause's cheapest literal comes
+   * first. Undefined if the order is valid.
+   */
   findBrokenClause(): Clause | undefined {
     const { graph, moments, done, current, replaced } = this
     const { size, firstVersion, key } = this.footprints
@@ -94,7 +100,12 @@ export class Sweep {
       const [begin, otherCommit] = [moments.begin(one), moments.commit(other)]
       if (graph.position[otherCommit]! > graph.position[begin]!)
         return {
-          literals: this.either(otherCommit, begin, moments.commit(one), moments.begin(other)),
+          literals: this.eitherLiterals(
+            otherCommit,
+            begin,
+            moments.commit(one),
+            moments.begin(other),
+          ),
         }
     }
     return undefined
@@ -116,7 +127,8 @@ export class Sweep {
     const versions = candidates[~source[read]!]!
     const current = this.current[readKey[read]!]!
     const found = versions[binarySearch(0, versions.length, (at) => versions[at]! >= current)]
-    // // In the `parallel` view, the version that was read determines what else the reader saw, so the solver must choose one.
+    // Under parallel snapshot isolation, a read's source determines what else the reader saw. The solver must therefore pick
+    // a source even if the current version matches.
     if (found === current && this.view !== 'parallel') return undefined
     if (this.view === 'committed' && this.hasCommitted(versions, reader)) return undefined
     const choice = this.findChoice(read)
@@ -147,11 +159,14 @@ export class Sweep {
     return undefined
   }
 
-  /** The clause "the read saw one of these versions", nearest first. Versions that the given order rules out are omitted. */
+  /**
+   * Builds the clause "the read saw one of these versions", with the nearest version first. It omits versions that session
+   * or real-time order rules out.
+   */
   private listCandidates(read: number, reader: number): Clause {
     const { footprints, moments, graph } = this
     const { candidates, source, readKey, writer, keys } = footprints
-    const given = this.givenOf[reader] as RequiredOrder
+    const given = this.assumedOrders[reader] as RequiredOrder
     const earlier: number[] = []
     let version = this.current[readKey[read]!]!
     for (
@@ -174,8 +189,8 @@ export class Sweep {
     const choices = this.choices.get(read) ?? new Map<number, number>()
     this.choices.set(read, choices)
     for (const one of versions) if (!choices.has(one)) choices.set(one, this.solver.addVariable())
-    const discussed = all.length <= FEW_CANDIDATES ? all : versions
-    const writers = discussed.filter((one) => one >= keys).map((one) => writer[one]!)
+    const versionsInProof = all.length <= FEW_CANDIDATES ? all : versions
+    const writers = versionsInProof.filter((one) => one >= keys).map((one) => writer[one]!)
     return {
       literals: versions.map((one) => choices.get(one)!),
       transactions: [reader, ...earlier, ...writers],
@@ -183,7 +198,7 @@ export class Sweep {
     }
   }
 
-  /** The clause for a read of an overwritten version, if the view forbids that read. */
+  /** Returns a clause if the level forbids this read of an overwritten version. */
   private checkStale(version: number, reader: number): Clause | undefined {
     if (this.view === 'committed') return undefined
     if (this.view === 'parallel') return this.checkVisibility(version, reader)
@@ -193,12 +208,17 @@ export class Sweep {
     const overwritten = moments.commit(writer[this.current[key[version]!]!]!)
     if (writer[version] === NONE) return { literals: [this.solver.before(begin, overwritten)] }
     return {
-      literals: this.either(begin, overwritten, overwritten, moments.commit(writer[version]!)),
+      literals: this.eitherLiterals(
+        begin,
+        overwritten,
+        overwritten,
+        moments.commit(writer[version]!),
+      ),
     }
   }
 
   /** The literals of "a before b, or c before d". The one that changes the order least comes first. */
-  private either(a: number, b: number, c: number, d: number): number[] {
+  private eitherLiterals(a: number, b: number, c: number, d: number): number[] {
     const { position } = this.graph
     const one = this.solver.before(a, b)
     const other = this.solver.before(c, d)
@@ -206,8 +226,9 @@ export class Sweep {
   }
 
   /**
-   * In the `parallel` view, a stale read is a violation only if a path of wr and ww edges leads from the next writer to the
-   * reader. Then the two versions, or two versions on the path, must swap. Each transaction is a single moment in this view.
+   * Checks a stale read under parallel snapshot isolation. The read is a violation only if the reader saw the overwriting
+   * transaction, through a path of wr and ww edges. The clause then reverses one ww edge, or changes the source of a read on
+   * the path.
    */
   private checkVisibility(version: number, reader: number): Clause | undefined {
     const { writer, key } = this.footprints
@@ -215,47 +236,47 @@ export class Sweep {
     let next = this.current[key[version]!]!
     for (; this.replaced[next] !== version; next = this.replaced[next]!) this.budget.spend(1)
     const overwriter = writer[next]!
-    const seenBy = new Map<number, Sight | undefined>([[reader, undefined]])
+    const seenBy = new Map<number, VisibilityEdge | undefined>([[reader, undefined]])
     for (const one of seenBy.keys()) {
       if (seenBy.has(overwriter)) break
       this.budget.spend(50)
-      for (const sight of this.listSights(one, one === reader))
-        if (position[sight.seen]! >= position[overwriter]! && !seenBy.has(sight.seen))
-          seenBy.set(sight.seen, sight)
+      for (const edge of this.listVisibilityEdges(one, one === reader))
+        if (position[edge.seen]! >= position[overwriter]! && !seenBy.has(edge.seen))
+          seenBy.set(edge.seen, edge)
     }
     if (!seenBy.has(overwriter)) return undefined
     const literals =
       writer[version] === NONE ? [] : [this.solver.before(overwriter, writer[version]!)]
     const transactions = [overwriter]
-    for (let sight = seenBy.get(overwriter); sight !== undefined; sight = seenBy.get(sight.by)) {
-      transactions.push(sight.by)
-      if (sight.isOverwrite) literals.push(this.solver.before(sight.by, sight.seen))
-      else if (sight.choice !== undefined) literals.push(sight.choice ^ 1)
+    for (let edge = seenBy.get(overwriter); edge !== undefined; edge = seenBy.get(edge.by)) {
+      transactions.push(edge.by)
+      if (edge.isOverwrite) literals.push(this.solver.before(edge.by, edge.seen))
+      else if (edge.choice !== undefined) literals.push(edge.choice ^ 1)
     }
     return { literals: [...new Set(literals)], transactions }
   }
 
-  private listSights(by: number, isNext: boolean): Sight[] {
+  private listVisibilityEdges(by: number, isNext: boolean): VisibilityEdge[] {
     const { firstRead, source, firstVersion, key, writer } = this.footprints
     const { position } = this.graph
-    const sights: Sight[] = []
+    const edges: VisibilityEdge[] = []
     for (let read = firstRead[by]!; read < firstRead[by + 1]!; read++) {
       const [version, choice] = source[read]! >= 0 ? [source[read]!] : (this.findChoice(read) ?? [])
-      if (version !== undefined) sights.push({ seen: writer[version]!, by, choice })
+      if (version !== undefined) edges.push({ seen: writer[version]!, by, choice })
     }
     for (let version = firstVersion[by]!; version < firstVersion[by + 1]!; version++) {
       const before = isNext ? this.current[key[version]!]! : this.replaced[version]!
-      sights.push({ seen: writer[before]!, by, isOverwrite: true })
+      edges.push({ seen: writer[before]!, by, isOverwrite: true })
     }
-    return sights.filter(({ seen }) => seen !== NONE && position[seen]! < position[by]!)
+    return edges.filter(({ seen }) => seen !== NONE && position[seen]! < position[by]!)
   }
 }
 
 /** A wr or ww edge: transaction `by` read or overwrote a version of transaction `seen`. */
-interface Sight {
+interface VisibilityEdge {
   readonly seen: number
   readonly by: number
   readonly isOverwrite?: true
-  /** The literal that has chosen the version for the read. */
+  /** If the read has several possible sources: the literal that selects this one. */
   readonly choice?: number | undefined
 }

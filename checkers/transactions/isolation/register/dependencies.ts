@@ -12,7 +12,7 @@ import type { Order } from './order.ts'
 import { readsOf } from './shown-versions.ts'
 import { writerOf } from './versions.ts'
 
-/** O(n log n) @throws OutOfLimits */
+/** Builds the ww, wr and rw edges between the transactions. O(n log n) @throws OutOfLimits */
 export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   const { versions, shown, pairs } = order
   const { transactions, version } = versions
@@ -24,20 +24,20 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
     if (writer !== NONE) edges.add(writer, owner[at]!, WR)
   }
   meter.poll()
-  /** Adds rw edges from every reader of version `one` to every transaction in `writers`. */
-  const readBefore = (one: number, writers: readonly number[]): void =>
+  /** Adds an rw edge from every reader of the version to every transaction in `writers`. */
+  const addAntiDependencies = (readVersion: number, writers: readonly number[]): void =>
     linkAll(
       edges,
-      Array.from(readsOf(shown, one), (read) => owner[read]!),
+      Array.from(readsOf(shown, readVersion), (read) => owner[read]!),
       writers,
       RW,
     )
-  // // The initial version of a register precedes all its other versions.
+  // The initial version of a register precedes all its other versions.
   for (let key = 0; key < transactions.keys; key++) {
     const [first, ...others] = shown.all.subarray(shown.start[key]!, shown.start[key + 1]!)
     if (first === undefined || first < owner.length) continue
     const writers = others.map((one) => writerOf(versions, one))
-    readBefore(
+    addAntiDependencies(
       first,
       writers.filter((writer) => writer !== NONE),
     )
@@ -53,15 +53,18 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   for (const [one, writers] of after) {
     const writer = writerOf(versions, one)
     if (writer !== NONE) for (const target of writers) edges.add(writer, target, WW)
-    readBefore(one, [...writers])
+    addAntiDependencies(one, [...writers])
   }
   meter.poll()
-  addTime(order, edges)
+  addRealTimeEdges(order, edges)
   return edges
 }
 
-/** Adds ww and rw edges from the writer and readers of each version to the writers of the versions after it in real time. */
-const addTime = ({ versions, shown, zones, timed }: Order, edges: EdgeList): void => {
+/**
+ * Adds the edges that `linearizable-keys` implies. If version a precedes version b in real time, then a's writer (ww) and
+ * a's readers (rw) precede b's writer.
+ */
+const addRealTimeEdges = ({ versions, shown, zones, timed }: Order, edges: EdgeList): void => {
   if (zones === undefined) return
   const { owner, keys } = versions.transactions
   const found = zones.found((one) => writerOf(versions, one) !== NONE)
@@ -70,11 +73,13 @@ const addTime = ({ versions, shown, zones, timed }: Order, edges: EdgeList): voi
     const targets = found.of(key).map((one) => writerOf(versions, one))
     const ranges = new Ranges(edges, targets)
     zones.eachLeft(shown, key, found, (one, low) => {
-      const own = found.placesOf(one)
+      const selfIndexes = found.placesOf(one)
       const writer = writerOf(versions, one)
-      if (writer !== NONE) ranges.linkWithout(writer, WW, low, own)
+      if (writer !== NONE) ranges.linkWithout(writer, WW, low, selfIndexes)
       for (const read of readsOf(shown, one)) {
-        const without = [...own, ...found.placesOf(shown.update[read]!)].sort((a, b) => a - b)
+        const without = [...selfIndexes, ...found.placesOf(shown.update[read]!)].sort(
+          (a, b) => a - b,
+        )
         ranges.linkWithout(owner[read]!, RW, low, without)
       }
     })

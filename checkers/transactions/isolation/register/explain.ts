@@ -10,62 +10,66 @@ import type { Order } from './order.ts'
 import { codeOfVersion, eachInteraction, keyOfVersion, writerOf } from './versions.ts'
 
 export const reasonOf = (order: Order, step: Step): Reason | undefined =>
-  step.relation === WR ? seen(order, step) : earlier(order, step)
+  step.relation === WR ? explainWriteRead(order, step) : explainOverwrite(order, step)
 
-/** The external reads, or the final writes, of a transaction. */
-function* shownBy({ versions }: Order, one: number, reads: boolean): Iterable<number> {
+/** Yields a transaction's external reads if `reads` is true, and otherwise its final writes. */
+function* externalAccesses({ versions }: Order, one: number, reads: boolean): Iterable<number> {
   const { first, end, kind } = versions.transactions
   for (let at = first[one]!; at < end[one]!; at++)
     if (versions.version[at] !== NONE && (kind[at] === READ) === reads) yield at
 }
 
-const seen = (order: Order, { from, to }: Step): Reason | undefined => {
+const explainWriteRead = (order: Order, { from, to }: Step): Reason | undefined => {
   const { versions } = order
-  for (const read of shownBy(order, to, true))
+  for (const read of externalAccesses(order, to, true))
     if (writerOf(versions, versions.version[read]!) === from) {
-      const words = assignment(order, versions.version[read]!)
+      const words = formatAssignment(order, versions.version[read]!)
       return { witnesses: [], why: (one, other) => `${other} read ${words}, which ${one} wrote` }
     }
   return undefined
 }
 
-const earlier = (order: Order, { from, to, relation }: Step): Reason | undefined => {
+const explainOverwrite = (order: Order, { from, to, relation }: Step): Reason | undefined => {
   const { versions } = order
   const { key } = versions.transactions
-  const writes = new Map([...shownBy(order, to, false)].map((at) => [key[at]!, at]))
-  for (const first of shownBy(order, from, relation === RW)) {
+  const writes = new Map([...externalAccesses(order, to, false)].map((at) => [key[at]!, at]))
+  for (const first of externalAccesses(order, from, relation === RW)) {
     const second = writes.get(key[first]!)
     if (second === undefined) continue
     const [before, after] = [versions.version[first]!, versions.version[second]!]
-    const source = before === after ? undefined : sourceOf(order, before, after)
+    const source = before === after ? undefined : explainVersionOrder(order, before, after)
     if (source === undefined) continue
-    const did = relation === RW ? 'read' : 'wrote'
-    const [old, later] = [assignment(order, before), valueName(order, after)]
+    const verb = relation === RW ? 'read' : 'wrote'
+    const [old, later] = [formatAssignment(order, before), formatVersionValue(order, after)]
     const isInitial = before >= versions.transactions.owner.length
     return {
       witnesses: source.witnesses,
       why: (one, other) =>
         isInitial
           ? `${one} read the initial ${old}, which ${other} overwrote with ${later}`
-          : `${one} ${did} ${old}, and ${other} wrote ${later}, which came later: ${source.words}`,
+          : `${one} ${verb} ${old}, and ${other} wrote ${later}, which came later: ${source.words}`,
     }
   }
   return undefined
 }
 
-interface Source {
+interface VersionOrderReason {
   readonly words: string
   readonly witnesses: readonly number[]
 }
 
-/** Why a version comes before another one of the same register. */
-const sourceOf = (order: Order, before: number, after: number): Source | undefined => {
+/** Explains why version `before` precedes version `after` of the same register. */
+const explainVersionOrder = (
+  order: Order,
+  before: number,
+  after: number,
+): VersionOrderReason | undefined => {
   const { versions, shown, pairs, zones, timed } = order
   const { transactions, version } = versions
   const key = keyOfVersion(versions, before)
   if (before >= transactions.owner.length) return { words: '', witnesses: [] }
-  const [old, later] = [valueName(order, before), valueName(order, after)]
-  for (const read of shownBy(order, transactions.owner[after]!, true))
+  const [old, later] = [formatVersionValue(order, before), formatVersionValue(order, after)]
+  for (const read of externalAccesses(order, transactions.owner[after]!, true))
     if (version[read] === before && shown.update[read] === after && isPair(pairs, before, after)) {
       const name = operation(transactions, transactions.owner[after]!)
       return { words: `${name} read ${old} before it wrote ${later}`, witnesses: [] }
@@ -79,7 +83,7 @@ const sourceOf = (order: Order, before: number, after: number): Source | undefin
         `before ${operation(transactions, began)} began, which found ${later}`,
       witnesses: [ended, began],
     }
-  return isPair(pairs, before, after) ? sequenceOf(order, before, after) : undefined
+  return isPair(pairs, before, after) ? explainByProcessOrder(order, before, after) : undefined
 }
 
 const isPair = (
@@ -88,13 +92,20 @@ const isPair = (
   after: number,
 ): boolean => pairs.some(([one, other]) => one === before && other === after)
 
-/** Finds two consecutive transactions of one process on the register: the first left `before`, and the second found `after`. */
-const sequenceOf = (order: Order, before: number, after: number): Source | undefined => {
+/**
+ * Explains a version order by `sequential-keys`: finds a process that saw or wrote `before`, and then `after` in its next
+ * transaction on the register.
+ */
+const explainByProcessOrder = (
+  order: Order,
+  before: number,
+  after: number,
+): VersionOrderReason | undefined => {
   const { versions } = order
   const { transactions } = versions
   const key = keyOfVersion(versions, before)
   const last = new Map<number, { readonly one: number; readonly left: number }>()
-  let source: Source | undefined
+  let source: VersionOrderReason | undefined
   for (let one = 0; one < transactions.size && source === undefined; one++) {
     const process = transactions.process[one]!
     eachInteraction(versions, one, (found, left) => {
@@ -103,8 +114,8 @@ const sequenceOf = (order: Order, before: number, after: number): Source | undef
       if (known?.left === before && found === after)
         source = {
           words:
-            `process ${process} left ${valueName(order, before)} in ${operation(transactions, known.one)} ` +
-            `before it found ${valueName(order, after)} in ${operation(transactions, one)}`,
+            `process ${process} left ${formatVersionValue(order, before)} in ${operation(transactions, known.one)} ` +
+            `before it found ${formatVersionValue(order, after)} in ${operation(transactions, one)}`,
           witnesses: [known.one, one],
         }
       last.set(process, { one, left })
@@ -113,9 +124,9 @@ const sequenceOf = (order: Order, before: number, after: number): Source | undef
   return source
 }
 
-/** "x = 3". */
-const assignment = (order: Order, version: number): string =>
-  `${formatKey(order.versions.transactions, keyOfVersion(order.versions, version))} = ${valueName(order, version)}`
+/** Formats a version as "x = 3". */
+const formatAssignment = (order: Order, version: number): string =>
+  `${formatKey(order.versions.transactions, keyOfVersion(order.versions, version))} = ${formatVersionValue(order, version)}`
 
-const valueName = ({ versions }: Order, version: number): string =>
+const formatVersionValue = ({ versions }: Order, version: number): string =>
   formatValue(versions.transactions, codeOfVersion(versions, version))

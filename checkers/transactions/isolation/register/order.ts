@@ -17,7 +17,7 @@ import { indexVersions, type VersionIndex } from './shown-versions.ts'
 import { eachInteraction, keyOfVersion, type Versions } from './versions.ts'
 import { Zones } from './zones.ts'
 
-/** The optional sources of version order, in order of priority. */
+/** The assumptions from which a version order can be inferred. If they conflict, earlier entries win. */
 export const sources = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const
 export type Source = (typeof sources)[number]
 
@@ -26,7 +26,10 @@ export interface Order {
   readonly shown: VersionIndex
   /** The version pairs ordered by `wfr-keys` and `sequential-keys`. */
   readonly pairs: readonly (readonly [before: number, after: number])[]
-  /** The real-time order, if `linearizable-keys` was chosen. `timed` says whether it applies to a register. */
+  /**
+   * The real-time order of versions, if `linearizable-keys` was chosen. `timed` is false for registers where that order
+   * caused a cycle.
+   */
   readonly zones: Zones | undefined
   readonly timed: (key: number) => boolean
   readonly contradictions: readonly Contradiction[]
@@ -39,25 +42,25 @@ export interface Contradiction {
   readonly sources: readonly string[]
 }
 
-/** O(n log n) for n versions. @throws OutOfLimits */
+/** Infers the version order of all registers from the chosen sources. O(n log n) for n versions. @throws OutOfLimits */
 export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Meter): Order => {
   const shown = indexVersions(versions)
   meter.hold(shown.all.length * 8 + shown.reads.length * 4 + versions.size * 8)
-  const claims = sources
+  const sourceOrders = sources
     .filter((source) => chosen.includes(source))
-    .map((source) => claimOf(source, versions, shown))
-  const every = tangled(versions, shown, claims)
+    .map((source) => inferFromSource(source, versions, shown))
+  const allCycles = findVersionCycles(versions, shown, sourceOrders)
   const contradictions: Contradiction[] = []
-  const accepted: Claim[] = []
-  for (const claim of every.length === 0 ? [] : claims) {
+  const accepted: SourceOrder[] = []
+  for (const sourceOrder of allCycles.length === 0 ? [] : sourceOrders) {
     meter.poll()
-    const wrong = tangled(versions, shown, [...accepted, claim])
-    const named = ['initial-state', ...accepted.map(({ source }) => source), claim.source]
-    contradictions.push(...wrong.map((tangle) => ({ ...tangle, sources: named })))
-    const keys = new Set(wrong.map(({ key }) => key))
-    accepted.push(without(versions, claim, keys))
+    const cycles = findVersionCycles(versions, shown, [...accepted, sourceOrder])
+    const named = ['initial-state', ...accepted.map(({ source }) => source), sourceOrder.source]
+    contradictions.push(...cycles.map((cycle) => ({ ...cycle, sources: named })))
+    const keys = new Set(cycles.map(({ key }) => key))
+    accepted.push(excludeKeys(versions, sourceOrder, keys))
   }
-  const valid = every.length === 0 ? claims : accepted
+  const valid = allCycles.length === 0 ? sourceOrders : accepted
   const time = valid.find(({ zones }) => zones !== undefined)
   return {
     versions,
@@ -69,8 +72,8 @@ export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Me
   }
 }
 
-/** The orderings that one source implies. */
-interface Claim {
+/** The version orderings that follow from one source, such as `wfr-keys`. */
+interface SourceOrder {
   readonly source: Source
   readonly pairs: readonly (readonly [before: number, after: number])[]
   readonly zones?: Zones
@@ -78,20 +81,24 @@ interface Claim {
   readonly except: ReadonlySet<number>
 }
 
-const claimOf = (source: Source, versions: Versions, shown: VersionIndex): Claim => {
+const inferFromSource = (source: Source, versions: Versions, shown: VersionIndex): SourceOrder => {
   const except = new Set<number>()
-  if (source === 'wfr-keys') return { source, pairs: updates(versions, shown), except }
-  if (source === 'sequential-keys') return { source, pairs: sequences(versions), except }
+  if (source === 'wfr-keys') return { source, pairs: readWritePairs(versions, shown), except }
+  if (source === 'sequential-keys') return { source, pairs: processOrderPairs(versions), except }
   return { source, pairs: [], zones: new Zones(versions), except }
 }
 
-const without = (versions: Versions, claim: Claim, except: ReadonlySet<number>): Claim => ({
-  ...claim,
-  pairs: claim.pairs.filter(([before]) => !except.has(keyOfVersion(versions, before))),
+const excludeKeys = (
+  versions: Versions,
+  sourceOrder: SourceOrder,
+  except: ReadonlySet<number>,
+): SourceOrder => ({
+  ...sourceOrder,
+  pairs: sourceOrder.pairs.filter(([before]) => !except.has(keyOfVersion(versions, before))),
   except,
 })
 
-const updates = ({ version }: Versions, { update }: VersionIndex): [number, number][] => {
+const readWritePairs = ({ version }: Versions, { update }: VersionIndex): [number, number][] => {
   const pairs: [number, number][] = []
   for (let read = 0; read < update.length; read++) {
     const [found, left] = [version[read]!, update[read]!]
@@ -100,18 +107,21 @@ const updates = ({ version }: Versions, { update }: VersionIndex): [number, numb
   return pairs
 }
 
-/** Orders the version that a process left in a register before the version that it next found there. */
-const sequences = (versions: Versions): [number, number][] => {
+/**
+ * Infers version order from `sequential-keys`. The last version that a process read or wrote precedes the next version that
+ * it accesses on the same register.
+ */
+const processOrderPairs = (versions: Versions): [number, number][] => {
   const { size, process, outcome, keys } = versions.transactions
   const pairs: [number, number][] = []
   const last = new Map<number, number>()
   const number = new Map<number, number>()
   for (let one = 0; one < size; one++) {
     if (outcome[one] === FAIL) continue
-    const who = number.get(process[one]!) ?? number.size
-    number.set(process[one]!, who)
+    const processNumber = number.get(process[one]!) ?? number.size
+    number.set(process[one]!, processNumber)
     eachInteraction(versions, one, (found, left) => {
-      const place = who * keys + keyOfVersion(versions, found)
+      const place = processNumber * keys + keyOfVersion(versions, found)
       const before = last.get(place)
       if (before !== undefined && before !== found) pairs.push([before, found])
       last.set(place, left)
@@ -122,13 +132,13 @@ const sequences = (versions: Versions): [number, number][] => {
 
 const BEFORE = 1
 
-/** The cyclic components of the version order that the claims imply together. */
-const tangled = (
+/** Combines the orderings of several sources, and returns each set of versions that forms a cycle. */
+const findVersionCycles = (
   versions: Versions,
   shown: VersionIndex,
-  claims: readonly Claim[],
+  sourceOrders: readonly SourceOrder[],
 ): readonly Omit<Contradiction, 'sources'>[] => {
-  if (claims.length === 0) return []
+  if (sourceOrders.length === 0) return []
   const { all, start, place } = shown
   const edges = new EdgeList(all.length)
   for (let key = 0; key + 1 < start.length; key++) {
@@ -136,7 +146,7 @@ const tangled = (
     if (start[key + 1]! === initial || all[initial]! < versions.transactions.owner.length) continue
     for (let at = initial + 1; at < start[key + 1]!; at++) edges.add(initial, at, BEFORE)
   }
-  for (const { pairs, zones, except } of claims) {
+  for (const { pairs, zones, except } of sourceOrders) {
     for (const [before, after] of pairs) edges.add(place[before]!, place[after]!, BEFORE)
     const found = zones?.found(() => true)
     if (zones === undefined || found === undefined) continue

@@ -8,14 +8,19 @@ import { READ, type Transactions } from '../columns.ts'
 import type { Step } from '../paths.ts'
 import type { Source } from './order.ts'
 
-/** @param witnesses transactions that show an order of versions */
+/**
+ * Whether the transactions prove the ww, wr or rw edge.
+ * @param witnesses other transactions that show the order of the two versions
+ */
 export const provesWrite = (
   transactions: Transactions,
   chosen: readonly Source[],
   { from, to, relation }: Step,
   witnesses: readonly number[],
 ): boolean => {
-  const all = new Map([from, to, ...witnesses].map((one) => [one, listShown(transactions, one)]))
+  const all = new Map(
+    [from, to, ...witnesses].map((one) => [one, accessesByRegister(transactions, one)]),
+  )
   return [...all.get(from)!].some(([key, first]) => {
     const second = all.get(to)!.get(key)
     if (second === undefined) return false
@@ -23,13 +28,13 @@ export const provesWrite = (
     const before = relation === RW ? first.read : first.wrote
     const after = second.wrote
     if (before === undefined || after === undefined || before === after) return false
-    if (before === transactions.beginning.initial[key]) return relation === RW
+    if (before === transactions.encodedInitials.initial[key]) return relation === RW
     if (chosen.includes('wfr-keys') && second.read === before) return true
     const shown = [...all].map(([one, keys]) => ({ one, ...keys.get(key) }))
-    const leavers = shown.filter(({ read, wrote }) => (wrote ?? read) === before)
-    const finders = shown.filter(({ read, wrote }) => (read ?? wrote) === after)
-    return leavers.some(({ one }) =>
-      finders.some(({ one: other }) => isBefore(transactions, chosen, one, other)),
+    const endedOnBefore = shown.filter(({ read, wrote }) => (wrote ?? read) === before)
+    const startedOnAfter = shown.filter(({ read, wrote }) => (read ?? wrote) === after)
+    return endedOnBefore.some(({ one }) =>
+      startedOnAfter.some(({ one: other }) => isBefore(transactions, chosen, one, other)),
     )
   })
 }
@@ -46,17 +51,17 @@ const isBefore = (
     (chosen.includes('sequential-keys') && process[one] === process[other]))
 
 /** The value codes of a transaction's external read and final write of one register. */
-interface Shown {
+interface RegisterAccess {
   readonly read?: number
   readonly wrote?: number
 }
 
-/** By register. */
-const listShown = (
+/** Maps each register that the transaction accessed to its external read and final write. */
+const accessesByRegister = (
   { first, end, kind, key, value, outcome }: Transactions,
   one: number,
-): ReadonlyMap<number, Shown> => {
-  const shown = new Map<number, Shown>()
+): ReadonlyMap<number, RegisterAccess> => {
+  const shown = new Map<number, RegisterAccess>()
   if (outcome[one] === FAIL) return shown
   for (let at = first[one]!; at < end[one]!; at++) {
     const known = shown.get(key[at]!)

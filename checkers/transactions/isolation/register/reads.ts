@@ -9,63 +9,63 @@ import { READ } from '../columns.ts'
 import { describeRead, formatKey, formatValue, indexesOf, operation } from '../describe.ts'
 import type { Versions } from './versions.ts'
 
-/** O(micro-operations) @throws OutOfLimits */
+/** Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations) @throws OutOfLimits */
 export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): void => {
   const { size, first, end, kind, outcome } = versions.transactions
-  const reads = new Reads(versions, tally)
+  const reads = new ReadChecker(versions, tally)
   for (let one = 0; one < size; one++) {
     if (outcome[one] !== OK) continue
     for (let at = first[one]!; at < end[one]!; at++) {
       meter.step()
-      if (kind[at] === READ) reads.look(at, one)
-      else reads.update(at, one)
+      if (kind[at] === READ) reads.checkRead(at, one)
+      else reads.checkLostUpdate(at, one)
     }
   }
 }
 
-class Reads {
-  /** The first read of each version whose transaction then wrote the register. */
-  private readonly taken: Int32Array
+class ReadChecker {
+  /** For each version: the first read of it by a transaction that then wrote the register. A second such read is a lost update. */
+  private readonly updaterRead: Int32Array
 
   constructor(
     private readonly versions: Versions,
     private readonly tally: Tally,
   ) {
-    this.taken = new Int32Array(versions.size).fill(NONE)
+    this.updaterRead = new Int32Array(versions.size).fill(NONE)
   }
 
-  look(read: number, reader: number): void {
+  checkRead(read: number, reader: number): void {
     const { transactions, writers, previous, intermediate, ambiguous } = this.versions
-    const { key, value, outcome, owner, beginning } = transactions
+    const { key, value, outcome, owner, encodedInitials } = transactions
     const before = previous[read]!
     if (before !== NONE && value[before] !== value[read])
-      this.tell(
+      this.report(
         'internal',
         read,
         [],
         `where its own operations before left ${formatValue(transactions, value[before]!)}`,
       )
-    if (value[read] === beginning.initial[key[read]!]) return
+    if (value[read] === encodedInitials.initial[key[read]!]) return
     const write = writers.of(key[read]!, value[read]!)
     if (write === NONE) {
-      this.tell('garbage-read', read, [], 'although nobody wrote that')
+      this.report('garbage-read', read, [], 'although nobody wrote that')
       return
     }
     if (ambiguous[write] === 1) return
     const writer = owner[write]!
     if (writer === reader) {
-      if (write > read) this.tell('future-read', read, [], 'before it wrote that itself')
+      if (write > read) this.report('future-read', read, [], 'before it wrote that itself')
       return
     }
     const name = operation(transactions, writer)
     if (outcome[writer] === FAIL)
-      this.tell('G1a', read, [writer], `although ${name}, which wrote that, failed`)
+      this.report('G1a', read, [writer], `although ${name}, which wrote that, failed`)
     else if (intermediate[write] === 1)
-      this.tell('G1b', read, [writer], `although ${name}, which wrote that, wrote more after it`)
+      this.report('G1b', read, [writer], `although ${name}, which wrote that, wrote more after it`)
   }
 
   /** Reports a lost update if another transaction read the same version and also wrote the register. */
-  update(write: number, writer: number): void {
+  checkLostUpdate(write: number, writer: number): void {
     const { transactions, writers, previous, version } = this.versions
     const { kind, owner, key, value } = transactions
     let read = previous[write]!
@@ -73,11 +73,11 @@ class Reads {
     for (; previous[read] !== NONE; read = previous[read]!)
       if (kind[previous[read]!] !== READ) return
     const found = version[read]!
-    // // A read of the transaction's own later write is a future read and not a lost update.
+    // A read of the transaction's own later write is a future read and not a lost update.
     if (found === NONE || owner[writers.of(key[read]!, value[read]!)] === writer) return
-    const first = this.taken[found]!
+    const first = this.updaterRead[found]!
     if (first === NONE) {
-      this.taken[found] = read
+      this.updaterRead[found] = read
       return
     }
     const other = owner[first]!
@@ -89,7 +89,7 @@ class Reads {
     }))
   }
 
-  private tell(type: string, read: number, others: readonly number[], why: string): void {
+  private report(type: string, read: number, others: readonly number[], why: string): void {
     const { transactions } = this.versions
     this.tally.add(type, () => ({
       summary: `${describeRead(transactions, read)}, ${why}`,

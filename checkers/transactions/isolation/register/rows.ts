@@ -10,7 +10,7 @@ export class SortedVersions {
   private readonly moments: Int32Array
   private place: Int32Array | undefined
 
-  /** O(n) @param of by version: its position in the history, or NONE to leave it out */
+  /** O(n) @param of for each version: the history position to sort it by, or NONE to leave it out */
   constructor(
     private readonly all: Versions,
     of: Int32Array,
@@ -26,12 +26,15 @@ export class SortedVersions {
     this.moments = this.versions.map((version) => of[version]!)
   }
 
-  /** The end index (exclusive) of the versions of this version's register. */
+  /** The index in `versions` at which the group of this version's register ends (exclusive). */
   end(version: number): number {
     return this.start[keyOfVersion(this.all, version) + 1]!
   }
 
-  /** The index range of the versions of this version's register whose position is before `moment`. O(log n) */
+  /**
+   * Within the group of this version's register, finds the index range of the versions whose history position is before
+   * `moment`. O(log n)
+   */
   until(version: number, moment: number): readonly [start: number, end: number] {
     const start = this.start[keyOfVersion(this.all, version)]!
     return [start, binarySearch(start, this.end(version), (at) => this.moments[at]! >= moment)]
@@ -42,7 +45,7 @@ export class SortedVersions {
     return this.versions.subarray(this.start[key]!, this.start[key + 1]!)
   }
 
-  /** The version's index within its register, as a one-element list. Empty for NONE and for versions that were left out. */
+  /** The version's index within its register's group, as a one-element list. Empty if `version` is NONE or was left out. */
   placesOf(version: number): readonly number[] {
     if (this.place === undefined) {
       this.place = new Int32Array(this.all.size).fill(NONE)

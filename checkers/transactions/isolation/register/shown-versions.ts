@@ -1,30 +1,36 @@
-/** Indexes the versions that appear in an external read or a final write, by register, together with their reads. */
+/**
+ * Indexes register versions by key, together with the reads of each version. It covers only versions that pass between
+ * transactions: final writes, and values that another transaction read.
+ */
 import { NONE, OK } from '../../../core/history/history.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
 import { READ } from '../columns.ts'
 import { keyOfVersion, type Versions } from './versions.ts'
 
 export interface VersionIndex {
-  /** The versions of a register are at [start[key], start[key + 1]), with the initial version first. */
+  /**
+   * All versions, grouped by register. The range [start[key], start[key + 1]) belongs to one register, and begins with its
+   * initial version if that was read.
+   */
   readonly all: Int32Array
   readonly start: Int32Array
-  /** By version: its index in `all`, or NONE. */
+  /** For each version: its index in `all`, or NONE. */
   readonly place: Int32Array
-  /** The external reads of version `all[i]` are at [readsFrom[i], readsFrom[i + 1]). */
+  /** All external reads, grouped by version. The reads of `all[i]` are in the range [readsFrom[i], readsFrom[i + 1]). */
   readonly reads: Int32Array
   readonly readsFrom: Int32Array
-  /** By external read: the same transaction's final write to that register, or NONE. */
+  /** For each external read: the final write of the same transaction to the same register, or NONE. */
   readonly update: Int32Array
 }
 
-/** O(micro-operations + registers) */
+/** Groups the versions by register, and the reads by version. O(micro-operations + registers) */
 export const indexVersions = (versions: Versions): VersionIndex => {
   const { transactions, version, size, previous } = versions
   const { kind, keys, owner, outcome } = transactions
-  // // This includes aborted and intermediate writes if a transaction read them.
+  // Mark the versions to index. An aborted or intermediate write is included only if a transaction read it.
   const isShown = new Uint8Array(size)
   for (let at = 0; at < version.length; at++) if (version[at] !== NONE) isShown[version[at]!] = 1
-  // // Initial versions have the largest numbers, but must sort first.
+  // Initial versions have the largest numbers, but must sort first.
   const inOrder = (at: number): number => (at < keys ? owner.length + at : at - keys)
   const keyAt = new Int32Array(size).fill(NONE)
   for (let at = 0; at < size; at++)

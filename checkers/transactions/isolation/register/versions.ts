@@ -1,9 +1,9 @@
 /**
- * Identifies the register versions that transactions exchange. Per key, a transaction has at most one external read (its
- * first access, if that is a read) and one final write. It "finds" the first of these versions and "leaves" the last.
+ * Assigns a number to each version of each register. Only two accesses per key matter to other transactions: the external
+ * read (the transaction's first access, if that is a read) and the final write.
  *
- * A version's number is the micro-operation that wrote it, or for a garbage value the first one that read it. The initial
- * versions are numbered after all micro-operations.
+ * A version is numbered after the micro-operation that wrote it. A value that was never written is numbered after its first
+ * read. The numbers of initial versions follow those of all micro-operations.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -14,21 +14,21 @@ import { Writers } from '../writers.ts'
 export interface Versions extends Chains {
   readonly transactions: Transactions
   readonly writers: Writers
-  /** The number of version numbers: one per micro-operation, plus one per register. */
+  /** The upper bound of version numbers: the count of micro-operations plus the count of registers. */
   readonly size: number
   /**
-   * By micro-operation: the version of an external read by an ok transaction, or of a final write by a transaction that did
-   * not fail. NONE for all others, and for values that were written more than once.
+   * For each micro-operation: the version that it read or wrote. Set only for external reads of committed transactions, and
+   * for final writes that did not fail. NONE if the value was written more than once.
    */
   readonly version: Int32Array
   /** 1 for writes of a value that was written to the register several times. */
   readonly ambiguous: Uint8Array
 }
 
-/** O(micro-operations) @throws OutOfLimits */
+/** Finds the version that each external read saw and each final write installed. O(micro-operations) @throws OutOfLimits */
 export const versionsOf = (transactions: Transactions, meter: Meter): Versions => {
   const { size, first, end, kind, key, value, owner, outcome, keys } = transactions
-  const { initial } = transactions.beginning
+  const { initial } = transactions.encodedInitials
   const writers = new Writers(transactions)
   const chains = chainsOf(transactions)
   const ambiguous = writers.ambiguous()
@@ -70,7 +70,7 @@ export const keyOfVersion = ({ transactions }: Versions, version: number): numbe
 export const codeOfVersion = ({ transactions }: Versions, version: number): number =>
   version < transactions.owner.length
     ? transactions.value[version]!
-    : transactions.beginning.initial[version - transactions.owner.length]!
+    : transactions.encodedInitials.initial[version - transactions.owner.length]!
 
 /** The transaction whose final write is this version, or NONE. */
 export const writerOf = ({ transactions, version: versions }: Versions, version: number): number =>
@@ -79,8 +79,9 @@ export const writerOf = ({ transactions, version: versions }: Versions, version:
     : NONE
 
 /**
- * For each register of a transaction, visits the version that it found and the version that it left. They are equal if it
- * only read or only wrote the register. Quadratic in the transaction's micro-operations.
+ * Calls `visit` for each register that a transaction accessed, with the version that it read first (`found`) and the version
+ * that it wrote last (`left`). If it only read or only wrote, both are that one version. Quadratic in the transaction's
+ * length.
  */
 export const eachInteraction = (
   versions: Versions,
@@ -93,7 +94,7 @@ export const eachInteraction = (
     const left = version[at]!
     if (left === NONE) continue
     if (kind[at] === READ) {
-      if (!isFollowed(versions, at)) visit(left, left)
+      if (!isFollowedByWrite(versions, at)) visit(left, left)
       continue
     }
     let before = previous[at]!
@@ -103,8 +104,8 @@ export const eachInteraction = (
   }
 }
 
-/** Whether the transaction later writes the same register. If so, `eachInteraction` visits the read with that write. */
-const isFollowed = ({ transactions, version }: Versions, read: number): boolean => {
+/** Whether the reading transaction later writes the same register. */
+const isFollowedByWrite = ({ transactions, version }: Versions, read: number): boolean => {
   const { owner, end, key, kind } = transactions
   for (let at = read + 1; at < end[owner[read]!]!; at++)
     if (key[at] === key[read] && kind[at] !== READ && version[at] !== NONE) return true

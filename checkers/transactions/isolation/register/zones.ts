@@ -1,7 +1,7 @@
 /**
- * The version order that real time implies if registers are linearizable (Gibbons and Korach 1997). Version a precedes
- * version b if a transaction that left a completed before a transaction that found b was invoked. So each version needs only
- * its earliest such completion and its latest such invocation.
+ * Infers version order from real time, assuming that each register is linearizable (the zones of Gibbons and Korach 1997).
+ * Version a precedes version b if a transaction that ended with a completed before a transaction that started with b was
+ * invoked. So each version needs just two times: its earliest completion and its latest invocation.
  *
  * Example: w(x, 1) and w(x, 2) overlap. After both complete, a read returns 2, so version 1 precedes version 2.
  */
@@ -11,12 +11,18 @@ import type { VersionIndex } from './shown-versions.ts'
 import { eachInteraction, type Versions } from './versions.ts'
 
 export class Zones {
-  /** By version: the first transaction to complete among those that left it, or NONE. */
+  /**
+   * For each version: the earliest-completing transaction that wrote it, or that read it without overwriting it. NONE if
+   * there is none.
+   */
   readonly ended: Int32Array
-  /** By version: the last transaction to be invoked among those that found it, or NONE. */
+  /**
+   * For each version: the latest-invoked transaction that read it, or that wrote it without reading first. NONE if there is
+   * none.
+   */
   readonly began: Int32Array
 
-  /** Quadratic in the micro-operations of each transaction. */
+  /** Takes time quadratic in the length of each transaction. */
   constructor(private readonly versions: Versions) {
     const { size, outcome, completed } = versions.transactions
     const ended = new Int32Array(versions.size).fill(NONE)
@@ -24,7 +30,7 @@ export class Zones {
     for (let one = 0; one < size; one++) {
       if (outcome[one] === FAIL) continue
       eachInteraction(versions, one, (found, left) => {
-        // // Transactions are numbered in invocation order, so the last assignment wins.
+        // Transactions are numbered in invocation order, so the last assignment wins.
         began[found] = one
         if (outcome[one] !== OK) return
         const known = ended[left]!
@@ -35,7 +41,7 @@ export class Zones {
     this.began = began
   }
 
-  /** The wanted versions, sorted by the last invocation that found them. O(versions) */
+  /** Returns the versions that pass `wanted`, sorted by the invocation time of their `began` transaction. O(versions) */
   found(wanted: (version: number) => boolean): SortedVersions {
     const { invoked } = this.versions.transactions
     return new SortedVersions(
@@ -45,8 +51,8 @@ export class Zones {
   }
 
   /**
-   * Visits each version of the register that an ok transaction left. `low` is the index within the register's `found`
-   * versions from which they follow it in real time.
+   * Visits each version of the register that has an `ended` transaction. The register's versions in `found` from index `low`
+   * on come after the visited version in real time.
    */
   eachLeft(
     { all, start }: VersionIndex,

@@ -1,4 +1,4 @@
-/** Tests histories with so many sessions that `ownSessions` needs more than one batch. */
+/** Tests read atomic on histories with so many sessions that the read-your-writes check needs more than one batch. */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { type EventInput, HistoryBuilder } from '../../../core/history/history.ts'
@@ -12,11 +12,11 @@ const LAST = SESSIONS - 1
 type Step = readonly [f: 'r' | 'w', key: number, value: number]
 
 /** One session writes 1 to all keys. Then each session updates its own key to 2, and the last session runs `steps`. */
-const judged = (steps: readonly Step[]) => {
+const checkWithFinalTransaction = (steps: readonly Step[]) => {
   const builder = new HistoryBuilder()
   const perform = (process: number, value: readonly Step[]): void => {
-    const asked = value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
-    builder.add({ process, type: 'invoke', f: 'txn', value: asked } satisfies EventInput)
+    const invoked = value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
+    builder.add({ process, type: 'invoke', f: 'txn', value: invoked } satisfies EventInput)
     builder.add({ process, type: 'ok', f: 'txn', value })
   }
   const all = Array.from({ length: KEYS }, (_, key): Step => ['w', key, 1])
@@ -33,12 +33,12 @@ const judged = (steps: readonly Step[]) => {
 describe('the last of many sessions', () => {
   test('may read its own write, and stale values of other sessions', () => {
     const others = Array.from({ length: LAST }, (_, key): Step => ['r', key, 1]).slice(1)
-    expect(judged([['r', LAST, 2]])).toMatchObject({ valid: true })
-    expect(judged(others)).toMatchObject({ valid: true })
+    expect(checkWithFinalTransaction([['r', LAST, 2]])).toMatchObject({ valid: true })
+    expect(checkWithFinalTransaction(others)).toMatchObject({ valid: true })
   })
 
   test('must not read a value that it has overwritten', () => {
-    const verdict = judged([['r', LAST, 1]])
+    const verdict = checkWithFinalTransaction([['r', LAST, 1]])
     expect(verdict).toMatchObject({ valid: false, stats: { 'fractured-read-process': 1 } })
   })
 })

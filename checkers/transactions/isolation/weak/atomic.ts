@@ -18,11 +18,14 @@ import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
 
-/** The target size of the table of last writers by (session, key). Sessions are processed in batches that fit, for locality. */
-const ROOM = 1 << 20
+/**
+ * The maximum size of the table that holds the last writer for each session and key. Sessions are processed in batches of
+ * this size, so that the table stays in the CPU cache.
+ */
+const MAX_TABLE_ENTRIES = 1 << 20
 
 /**
- * O(n^1.5), and linear if all transactions are short.
+ * Computes the commit orderings that read atomic implies. O(n^1.5) , and linear if all transactions are short.
  * @param sessions whether a transaction sees the earlier transactions of its session
  * @throws OutOfLimits
  */
@@ -32,17 +35,17 @@ export const atomicOrder = (
   sessions: boolean,
   meter: Meter,
 ): OrderConstraints => {
-  const view = new View(dependencies, lists)
-  if (sessions) view.ownSessions(meter)
-  eachReader(dependencies, meter, (one, from, end) => view.reader(one, from, end))
-  return view.implied
+  const edges = new ReadAtomicEdges(dependencies, lists)
+  if (sessions) edges.addSessionEdges(meter)
+  eachReader(dependencies, meter, (one, from, end) => edges.addReaderEdges(one, from, end))
+  return edges.implied
 }
 
-class View {
+class ReadAtomicEdges {
   readonly implied = new OrderConstraints()
-  /** By key: the most recently visited read. */
+  /** For each key: the most recently visited read of it. */
   private readonly readOf: Int32Array
-  /** By writer: the last reader for which it was processed. */
+  /** For each writer: the last reader that added edges from it. This avoids processing one pair twice. */
   private readonly readBy: Int32Array
 
   constructor(
@@ -54,72 +57,88 @@ class View {
     this.readBy = new Int32Array(size).fill(NONE)
   }
 
-  /** Adds the edges for one reader: for each writer that it saw, it must read that writer's versions or later ones. */
-  reader(one: number, from: number, end: number): void {
+  /**
+   * Adds the edges for one reading transaction. If it saw any write of T, then for every key that T wrote it must read T's
+   * version or a later one.
+   */
+  addReaderEdges(one: number, from: number, end: number): void {
     const { transactions, read, source } = this.dependencies
     for (let at = from; at < end; at++) {
       const key = transactions.key[read[at]!]!
       const before = this.readOf[key]!
-      if (before >= from && source[before] !== source[at]) this.contradict(before, at)
+      if (before >= from && source[before] !== source[at]) this.orderBothWays(before, at)
       this.readOf[key] = at
     }
     const see = (seen: number): void => {
       if (this.readBy[seen] === one) return
       this.readBy[seen] = one
-      this.follow(seen, from, end)
+      this.addEdgesFromWriter(seen, from, end)
     }
     for (let at = from; at < end; at++) if (source[at] !== INITIAL) see(source[at]!)
     if (this.lists === undefined) return
     let missed = this.lists.missed(from)
     for (let at = from + 1; at < end; at++) missed = Math.min(missed, this.lists.missed(at))
-    for (let at = from; at < end; at++) this.lists.eachInFront(at, missed, see)
+    for (let at = from; at < end; at++) this.lists.forEachEarlierWriter(at, missed, see)
   }
 
-  /** The reader saw two versions of one key, so each writer must precede the other. */
-  private contradict(one: number, other: number): void {
+  /**
+   * Handles two reads of one key that saw different versions in one transaction. Each writer must precede the other, which
+   * is a cycle.
+   */
+  private orderBothWays(one: number, other: number): void {
     const { source } = this.dependencies
-    if (source[one] !== INITIAL) this.order(source[one]!, other)
-    if (source[other] !== INITIAL) this.order(source[other]!, one)
+    if (source[one] !== INITIAL) this.addEdge(source[one]!, other)
+    if (source[other] !== INITIAL) this.addEdge(source[other]!, one)
   }
 
-  private follow(seen: number, from: number, end: number): void {
+  private addEdgesFromWriter(seen: number, from: number, end: number): void {
     const { transactions, firstWrite, write, read } = this.dependencies
     const low = firstWrite[seen]!
     const high = firstWrite[seen + 1]!
     if (high - low <= end - from) {
       for (let at = low; at < high; at++) {
         const other = this.readOf[transactions.key[write[at]!]!]!
-        if (other >= from && other < end) this.order(seen, other)
+        if (other >= from && other < end) this.addEdge(seen, other)
       }
       return
     }
     for (let at = from; at < end; at++)
-      if (writesTo(this.dependencies, seen, transactions.key[read[at]!]!)) this.order(seen, at)
+      if (writesTo(this.dependencies, seen, transactions.key[read[at]!]!)) this.addEdge(seen, at)
   }
 
-  private order(seen: number, read: number): void {
+  private addEdge(seen: number, read: number): void {
     const to = this.dependencies.source[read]!
     if (this.lists !== undefined && seen < this.lists.missed(read)) return
     if (to !== seen) this.implied.add(seen, to, read)
   }
 
   /** Adds the edges for read-your-writes: a read must return its session's last write of the key, or a later version. */
-  ownSessions(meter: Meter): void {
-    const { transactions, sessions, session, place, firstRead, read, source, firstWrite, write } =
-      this.dependencies
+  addSessionEdges(meter: Meter): void {
+    const {
+      transactions,
+      sessions,
+      session,
+      sessionIndex,
+      firstRead,
+      read,
+      source,
+      firstWrite,
+      write,
+    } = this.dependencies
     const { keys } = transactions
-    const band = Math.max(1, Math.min(sessions, Math.floor(ROOM / keys)))
-    const last = new Int32Array(band * keys).fill(NONE)
-    for (const one of inBands(this.dependencies, band)) {
+    const batchSize = Math.max(1, Math.min(sessions, Math.floor(MAX_TABLE_ENTRIES / keys)))
+    const last = new Int32Array(batchSize * keys).fill(NONE)
+    for (const one of sortIntoBatches(this.dependencies, batchSize)) {
       meter.step()
-      const row = (session[one]! % band) * keys
+      const row = (session[one]! % batchSize) * keys
       for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
         const seen = last[row + transactions.key[read[at]!]!]!
-        // // An entry left over from an earlier batch belongs to another session.
+        // An entry left over from an earlier batch belongs to another session.
         if (seen === NONE || session[seen] !== session[one]) continue
         const to = source[at]!
-        // // Skip the edge if session order already implies it.
-        const known = to >= 0 && session[to] === session[seen] && place[to]! >= place[seen]!
+        // Skip the edge if session order already implies it.
+        const known =
+          to >= 0 && session[to] === session[seen] && sessionIndex[to]! >= sessionIndex[seen]!
         if (!known) this.implied.add(seen, to, at)
       }
       for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++)
@@ -128,9 +147,12 @@ class View {
   }
 }
 
-/** The committed transactions, grouped into batches of `band` sessions. Each batch is in invocation order. */
-const inBands = ({ happened, sessions, session }: Dependencies, band: number): Int32Array =>
+/** Sorts the committed transactions into batches of `batchSize` sessions. Each batch is in invocation order. */
+const sortIntoBatches = (
+  { happened, sessions, session }: Dependencies,
+  batchSize: number,
+): Int32Array =>
   bucketSort(
-    session.map((own, one) => (happened[one] === 1 ? Math.floor(own / band) : NONE)),
-    Math.ceil(sessions / band),
+    session.map((own, one) => (happened[one] === 1 ? Math.floor(own / batchSize) : NONE)),
+    Math.ceil(sessions / batchSize),
   ).items

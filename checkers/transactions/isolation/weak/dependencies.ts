@@ -14,27 +14,30 @@ import {
 import { initialElements, READ, SCALAR, type Transactions, WRITE } from '../columns.ts'
 import type { Writers } from '../writers.ts'
 
-/** Up to this many writes of a transaction are searched linearly. More are sorted by key, for binary search. */
-const FEW = 8
+/**
+ * A transaction with at most this many writes is searched linearly. A longer one has its writes sorted by key, for binary
+ * search.
+ */
+const MAX_LINEAR_SEARCH = 8
 
 export interface Dependencies extends SessionHistory {
   readonly transactions: Transactions
-  /** By spine: the length of its longest read. */
+  /** For each stored list: the length of the longest prefix that was read. */
   readonly observed: Int32Array
   /** The first write of each value that was written more than once. Reads of such a value have no unique writer. */
   readonly ambiguous: ReadonlySet<number>
 }
 
 /**
- * Leaves out garbage and aborted reads, which are reported separately, and reads of a transaction's own writes.
- * O(micro-operations)
+ * Finds the writer of every read. It skips garbage and aborted reads, which are reported separately, and reads of a
+ * transaction's own writes. O(micro-operations)
  */
 export const dependenciesOf = (
   transactions: Transactions,
   writers: Writers,
   { sessions }: Pick<Level, 'sessions'>,
 ): Dependencies => {
-  const reading = new Reading(transactions, writers)
+  const reading = new DependencyBuilder(transactions, writers)
   const own = sessions ? transactions.process : Int32Array.from(transactions.process.keys())
   return reading.dependencies(own)
 }
@@ -46,7 +49,7 @@ export const writesTo = (
   key: number,
 ): boolean => {
   const [low, high] = [firstWrite[one]!, firstWrite[one + 1]!]
-  if (high - low <= FEW) {
+  if (high - low <= MAX_LINEAR_SEARCH) {
     for (let at = low; at < high; at++) if (transactions.key[write[at]!] === key) return true
     return false
   }
@@ -54,7 +57,10 @@ export const writesTo = (
   return found < high && transactions.key[write[found]!] === key
 }
 
-/** Visits each transaction that has at least two entries in `read`, with their range. @throws OutOfLimits */
+/**
+ * Visits each transaction that has at least two external reads, and passes their index range [from, end) in `read`. @throws
+ * OutOfLimits
+ */
 export const eachReader = (
   { transactions, firstRead }: Dependencies,
   meter: Meter,
@@ -67,13 +73,13 @@ export const eachReader = (
   }
 }
 
-/** Bytes that the columns hold. */
+/** Estimates the memory that the dependencies use, in bytes. */
 export const bytesOfDependencies = ({ happened, read, write }: Dependencies): number =>
   happened.length * 21 + read.length * 8 + write.length * 4
 
-class Reading {
+class DependencyBuilder {
   private readonly happened: Uint8Array
-  /** By key: the last transaction visited that wrote it, plus 1. */
+  /** For each key: 1 + the number of the last transaction seen to write it. */
   private readonly wrote: Int32Array
   private readonly observed: Int32Array
   private readonly ambiguous: ReadonlySet<number>
@@ -94,7 +100,7 @@ class Reading {
   dependencies(process: Int32Array): Dependencies {
     const { transactions, happened, observed, ambiguous } = this
     const reads = this.reads()
-    this.meetElements()
+    this.markObservedAppends()
     const writes = this.writes()
     const known = { transactions, happened, observed, ambiguous }
     return { ...known, ...groupIntoSessions(process, happened), ...reads, ...writes }
@@ -131,13 +137,13 @@ class Reading {
   }
 
   /**
-   * The transaction that a read read from, or INITIAL. NONE if the value has no unique writer that is another, non-failed
-   * transaction.
+   * The transaction whose write a read saw, or INITIAL. NONE if the writer is unknown, ambiguous, failed, or the reader
+   * itself.
    */
   private source(at: number, reader: number): number {
-    const { key, value, length, beginning } = this.transactions
+    const { key, value, length, encodedInitials } = this.transactions
     if (length[at] === SCALAR) {
-      if (value[at] !== beginning.initial[key[at]!])
+      if (value[at] !== encodedInitials.initial[key[at]!])
         return this.writer(key[at]!, value[at]!, reader)
       // A transaction may have written the initial value again.
       const isRepeated =
@@ -145,10 +151,10 @@ class Reading {
       return isRepeated ? NONE : INITIAL
     }
     const { start, items } = this.transactions.names.lists
-    const [spine, elements] = [value[at]!, length[at]!]
-    if (elements > this.observed[spine]!) this.observed[spine] = elements
-    const first = start.items[spine]!
-    // // Skip the reader's own appends at the end of the list.
+    const [list, elements] = [value[at]!, length[at]!]
+    if (elements > this.observed[list]!) this.observed[list] = elements
+    const first = start.items[list]!
+    // Skip the reader's own appends at the end of the list.
     const own = first + initialElements(this.transactions, key[at]!).length
     for (let last = first + elements - 1; last >= own; last--) {
       const writer = this.writers.of(key[at]!, items[last]!)
@@ -167,12 +173,12 @@ class Reading {
   }
 
   /** Marks a transaction of unknown outcome as committed if any of its elements appears anywhere in a list read. */
-  private meetElements(): void {
+  private markObservedAppends(): void {
     const { names, owner, outcome } = this.transactions
     const { items, start, key } = names.lists
-    for (let spine = 0; spine < this.observed.length; spine++)
-      for (let place = 0; place < this.observed[spine]!; place++) {
-        const writer = this.writers.of(key.items[spine]!, items[start.items[spine]! + place]!)
+    for (let list = 0; list < this.observed.length; list++)
+      for (let place = 0; place < this.observed[list]!; place++) {
+        const writer = this.writers.of(key.items[list]!, items[start.items[list]! + place]!)
         if (writer === NONE || this.ambiguous.has(writer)) continue
         if (outcome[owner[writer]!] !== FAIL) this.happened[owner[writer]!] = 1
       }
@@ -191,7 +197,8 @@ class Reading {
           this.wrote[key[at]!] = one + 1
           write[place++] = at
         }
-      if (place - from > FEW) write.subarray(from, place).sort((a, b) => key[a]! - key[b]!)
+      if (place - from > MAX_LINEAR_SEARCH)
+        write.subarray(from, place).sort((a, b) => key[a]! - key[b]!)
       firstWrite[one + 1] = place
     }
     return { firstWrite, write: write.subarray(0, place) }
@@ -203,7 +210,7 @@ export const views = ['read-committed', 'monotonic-atomic-view', 'read-atomic', 
 
 export interface Level {
   readonly view: (typeof views)[number]
-  /** Whether sessions count: a transaction follows, and has seen, those before it in its session. */
+  /** If true, a transaction must see all earlier transactions of its session, and commit after them. */
   readonly sessions: boolean
 }
 

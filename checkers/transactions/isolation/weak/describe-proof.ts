@@ -8,7 +8,10 @@ import { APPEND, indexOf, ofKind } from '../columns.ts'
 import { formatKey, formatRead, formatValue, operation } from '../describe.ts'
 import type { Proof } from './proof.ts'
 
-/** The anomaly's edges are those of the cycle, followed by those that show what each reader had seen. */
+/**
+ * Formats a proof as an anomaly. Its `edges` list the cycle first, and then the paths by which each reader saw the write
+ * that it missed.
+ */
 export const describeProof = (proof: Proof): Omit<Anomaly, 'type'> => {
   const text = new ProofText(proof)
   const { finding, seen, found } = proof
@@ -57,17 +60,17 @@ class ProofText {
         return `process ${this.dependencies.transactions.process[from]} performed ${this.name(from)} before ${this.name(to)}`
       case WR:
         return this.dependencies.source[read] === from
-          ? `${this.did(read)} from ${this.name(from)}`
-          : `${this.did(read)}, which holds what ${this.name(from)} appended`
+          ? `${this.describeExternalRead(read)} from ${this.name(from)}`
+          : `${this.describeExternalRead(read)}, which holds what ${this.name(from)} appended`
       case WW:
-        return this.shown(step)
+        return this.explainAppendOrder(step)
       default:
-        return this.missed(step)
+        return this.explainMissedWrite(step)
     }
   }
 
-  /** "T3 read x = [1 2]: T1's append of 1 is there, and T2's of 2 stands behind it". */
-  private shown({ from, to }: Step): string {
+  /** Explains a ww edge by finding a read that shows the order of the two transactions' appends. */
+  private explainAppendOrder({ from, to }: Step): string {
     const { transactions } = this.dependencies
     const { owner, length, names, value } = transactions
     for (let read = 0; read < owner.length; read++) {
@@ -87,15 +90,15 @@ class ProofText {
     throw new Error(`no list shows ${from} in front of ${to}`)
   }
 
-  /** What a transaction appended to the key of a read. */
+  /** The appends of transaction `one` to the key that `read` reads. */
   private appends(one: number, read: number): readonly number[] {
     const { transactions } = this.dependencies
     const { key } = transactions
     return ofKind(transactions, one, APPEND).filter((at) => key[at] === key[read])
   }
 
-  /** "T3 read x = 1 from T1 although it had seen T2, which wrote 2 to x (…)". */
-  private missed(step: Step): string {
+  /** Explains an implied edge, e.g. "T3 read x = 1 from T1 although it had seen T2, which wrote 2 to x (…)". */
+  private explainMissedWrite(step: Step): string {
     const { from, to, read } = step
     const { transactions } = this.dependencies
     const source = to === INITIAL ? 'the initial state' : this.name(to)
@@ -105,23 +108,23 @@ class ProofText {
     const key = formatKey(transactions, transactions.key[at]!)
     const chain = this.proof.seen.get(step)!.map((one) => this.why(one))
     return (
-      `${this.did(read)} from ${source} although it had seen ${this.name(from)}, ` +
+      `${this.describeExternalRead(read)} from ${source} although it had seen ${this.name(from)}, ` +
       `which ${wrote} ${value} to ${key} (${chain.join('; ')})`
     )
   }
 
-  private did(read: number): string {
+  private describeExternalRead(read: number): string {
     return this.read(this.dependencies.read[read]!)
   }
 
-  /** "T3 read x = [1 2]". */
+  /** Describes a read, e.g. "T3 read x = [1 2]". */
   private read(at: number): string {
     const { transactions } = this.dependencies
     const key = formatKey(transactions, transactions.key[at]!)
     return `${this.name(transactions.owner[at]!)} read ${key} = ${formatRead(transactions, at)}`
   }
 
-  /** The last write of a transaction to the key of a read. */
+  /** The last write of transaction `one` to the key that `read` reads. */
   private write(one: number, read: number): number | undefined {
     const { transactions, firstWrite, write } = this.dependencies
     const own = write.subarray(firstWrite[one]!, firstWrite[one + 1]!)

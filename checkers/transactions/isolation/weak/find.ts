@@ -1,6 +1,6 @@
 /**
- * Finds violations of the weak levels, and names each after the weakest level that it violates. Causal consistency implies
- * the other weak levels, so a valid history needs only one search.
+ * Finds violations of the weak isolation levels, from read committed to causal consistency. Each anomaly is named after the
+ * weakest level that it violates. Causal consistency is checked first: if it holds, so do all the others.
  */
 import type { Meter } from '../../../shared/limits.ts'
 import type { Tally } from '../anomaly-tally.ts'
@@ -12,11 +12,14 @@ import { proofOf } from './proof.ts'
 import { search } from './search.ts'
 
 const causal: Level = { view: 'causal', sessions: true }
-/** Not linear, because each transaction is its own session. Searched only on request or in short histories. */
-const causalAlone: Level = { view: 'causal', sessions: false }
-const atomicInSessions: Level = { view: 'read-atomic', sessions: true }
-/** The levels that are weaker than `atomicInSessions`. */
-const weaker: readonly Level[] = [
+/**
+ * Causal consistency without session order. This search is slow, because every transaction counts as its own session, so it
+ * runs only on request or on short histories.
+ */
+const causalWithoutSessions: Level = { view: 'causal', sessions: false }
+const readAtomicWithSessions: Level = { view: 'read-atomic', sessions: true }
+/** The levels that are weaker than read atomic with sessions. */
+const levelsBelowReadAtomic: readonly Level[] = [
   { view: 'read-committed', sessions: false },
   { view: 'read-committed', sessions: true },
   { view: 'monotonic-atomic-view', sessions: false },
@@ -24,10 +27,10 @@ const weaker: readonly Level[] = [
   { view: 'read-atomic', sessions: false },
 ]
 
-/** A history with at most this many transactions counts as short. */
-const SHORT = 1000
+/** Histories with at most this many transactions are always checked for causal consistency without sessions. */
+const MAX_SHORT_HISTORY = 1000
 
-/** The levels that are decided here, by their names in the lattice. */
+/** The names of the levels that `findWeak` decides. */
 export const weakLevels: ReadonlySet<string> = new Set([
   'causal',
   'causal-cerone',
@@ -40,39 +43,44 @@ export const weakLevels: ReadonlySet<string> = new Set([
 
 /**
  * Adds the violations of the weak levels to the tally.
- * @param asked the requested level
+ * @param requested the level that the user asked for
  * @returns the strongest levels that were searched
  * @throws OutOfLimits
  */
 export const findWeak = (
   transactions: Transactions,
   type: DataType,
-  asked: string,
+  requested: string,
   tally: Tally,
   meter: Meter,
 ): readonly string[] => {
   const all = ['causal', 'update-atomic']
-  if (!breaks(causal, transactions, type, tally, meter)) return all
-  findFractured(transactions, type, tally, meter)
-  if (asked !== 'causal-cerone' && transactions.size > SHORT)
+  if (!tallyViolations(causal, transactions, type, tally, meter)) return all
+  findFracturedReads(transactions, type, tally, meter)
+  if (requested !== 'causal-cerone' && transactions.size > MAX_SHORT_HISTORY)
     return ['strong-session-read-atomic', 'update-atomic']
-  if (tally.of('causality-violation') === 0) breaks(causalAlone, transactions, type, tally, meter)
+  if (tally.of('causality-violation') === 0)
+    tallyViolations(causalWithoutSessions, transactions, type, tally, meter)
   return all
 }
 
 /** Adds the violations of the levels up to read atomic to the tally. @throws OutOfLimits */
-const findFractured = (
+const findFracturedReads = (
   transactions: Transactions,
   type: DataType,
   tally: Tally,
   meter: Meter,
 ): void => {
-  if (!breaks(atomicInSessions, transactions, type, tally, meter)) return
-  for (const level of weaker) breaks(level, transactions, type, tally, meter)
+  if (!tallyViolations(readAtomicWithSessions, transactions, type, tally, meter)) return
+  for (const level of levelsBelowReadAtomic)
+    tallyViolations(level, transactions, type, tally, meter)
 }
 
-/** Whether the level is violated. A finding that also violates a weaker level is left for that level's search to report. */
-const breaks = (
+/**
+ * Adds the violations of one level to the tally, and returns whether there were any. It skips violations that also break a
+ * weaker level, because that level's search reports them.
+ */
+const tallyViolations = (
   level: Level,
   transactions: Transactions,
   type: DataType,

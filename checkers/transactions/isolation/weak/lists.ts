@@ -1,6 +1,6 @@
 /**
- * Visibility for lists: a reader has seen the writer of every element in the list, and not only the writer of the last one.
- * Keys with incompatible reads are ignored.
+ * Computes which transactions a list read has seen: the writers of all its elements, not only of the last one. Keys whose
+ * reads disagree about the order are ignored.
  */
 import { FAIL } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
@@ -10,18 +10,18 @@ import type { Writers } from '../writers.ts'
 import type { Dependencies } from './dependencies.ts'
 
 export class Lists {
-  /** By key: the elements of its longest read are the range [begin, end). */
+  /** For each key: the range [begin, end) of the per-element arrays that holds its longest read. */
   readonly begin: Int32Array
   readonly end: Int32Array
   /** The transaction that appended each element, or NONE. */
   readonly writer: Int32Array
   /**
-   * By element. `latest` is the highest writer up to and including it. `earliest` is the lowest writer from it on, including
-   * the writers of unread appends.
+   * For each element: `latest` is the highest transaction number among the writers up to this element. `earliest` is the
+   * lowest among the writers from this element on, including writers of unread appends.
    */
   private readonly latest: Int32Array
   private readonly earliest: Int32Array
-  /** By key: the lowest transaction whose last append no read shows. */
+  /** For each key: the lowest-numbered transaction whose last append to it was never read. */
   private readonly unread: Int32Array
 
   /** O(elements + writes) */
@@ -33,7 +33,7 @@ export class Lists {
     const { names, keys, owner, outcome, key: keyOf, size } = transactions
     const { items, start, key } = names.lists
     const longest = longestSpines(dependencies)
-    const elements = longest.reduce((sum, spine) => sum + observed[spine]!, 0)
+    const elements = longest.reduce((sum, storedList) => sum + observed[storedList]!, 0)
     this.begin = new Int32Array(keys)
     this.end = new Int32Array(keys)
     this.writer = new Int32Array(elements).fill(NONE)
@@ -42,12 +42,12 @@ export class Lists {
     this.unread = new Int32Array(keys).fill(size)
     const shown = new Uint8Array(owner.length)
     let place = 0
-    for (const spine of longest) {
-      const list = key.items[spine]!
+    for (const storedList of longest) {
+      const list = key.items[storedList]!
       this.begin[list] = place
       for (
-        let at = start.items[spine]!;
-        at < start.items[spine]! + observed[spine]!;
+        let at = start.items[storedList]!;
+        at < start.items[storedList]! + observed[storedList]!;
         at++, place++
       ) {
         const append = writers.of(list, items[at]!)
@@ -60,22 +60,23 @@ export class Lists {
     for (const at of write)
       if (shown[at] === 0 && owner[at]! < this.unread[keyOf[at]!]!)
         this.unread[keyOf[at]!] = owner[at]!
-    for (let list = 0; list < keys; list++) this.bound(this.begin[list]!, this.end[list]!, list)
+    for (let list = 0; list < keys; list++)
+      this.computeWriterBounds(this.begin[list]!, this.end[list]!, list)
   }
 
   private keyOf(read: number): number {
     return this.dependencies.transactions.key[this.dependencies.read[read]!]!
   }
 
-  private bound(begin: number, end: number, list: number): void {
+  private computeWriterBounds(begin: number, end: number, list: number): void {
     const { writer, latest, earliest } = this
-    for (let at = begin, most = NONE; at < end; at++) {
-      most = Math.max(most, writer[at]!)
-      latest[at] = most
+    for (let at = begin, highest = NONE; at < end; at++) {
+      highest = Math.max(highest, writer[at]!)
+      latest[at] = highest
     }
-    for (let at = end - 1, least = this.unread[list]!; at >= begin; at--) {
-      if (writer[at] !== NONE) least = Math.min(least, writer[at]!)
-      earliest[at] = least
+    for (let at = end - 1, lowest = this.unread[list]!; at >= begin; at--) {
+      if (writer[at] !== NONE) lowest = Math.min(lowest, writer[at]!)
+      earliest[at] = lowest
     }
   }
 
@@ -83,37 +84,40 @@ export class Lists {
     return this.writer.length * 12 + this.begin.length * 12
   }
 
-  /** The index of the last element that a read saw from its source transaction, or NONE. */
+  /** The index of the last element of a read, not counting the reader's own appends. NONE if there is none. */
   last(read: number): number {
     const { transactions, read: at, source } = this.dependencies
     const key = this.keyOf(read)
     if (source[read] === INITIAL || this.begin[key] === this.end[key]) return NONE
     let element = this.begin[key]! + transactions.length[at[read]!]! - 1
-    // // Skip the reader's own appends.
+    // Skip the reader's own appends.
     while (this.writer[element] !== source[read]) element--
     return element
   }
 
   /**
-   * The lowest transaction whose append the read may have missed. The read saw every lower transaction that appended to the
-   * key.
+   * The lowest-numbered transaction whose append the read may have missed. The read saw the appends of all lower-numbered
+   * transactions to this key.
    */
   missed(read: number): number {
     const { transactions, read: at } = this.dependencies
     const key = this.keyOf(read)
-    // // Some systems return nil for an empty list.
+    // Some systems return nil for an empty list.
     const next = this.begin[key]! + Math.max(0, transactions.length[at[read]!]!)
     return next < this.end[key]! ? this.earliest[next]! : this.unread[key]!
   }
 
-  /** Whether transaction `one` wrote an element before `last(read)`. O(elements) */
+  /** Whether transaction `one` appended any element of the read before the last one. O(elements) */
   shows(read: number, one: number): boolean {
     const begin = this.begin[this.keyOf(read)]!
     return this.writer.subarray(begin, Math.max(begin, this.last(read))).includes(one)
   }
 
-  /** Visits the writers of the elements before `last(read)`, except the reader and transactions numbered below `since`. */
-  eachInFront(read: number, since: number, visit: (seen: number) => void): void {
+  /**
+   * Visits the writers of all elements of a read before the last one. It skips the reader and transactions numbered below
+   * `since`.
+   */
+  forEachEarlierWriter(read: number, since: number, visit: (seen: number) => void): void {
     const { transactions, read: at } = this.dependencies
     const begin = this.begin[this.keyOf(read)]!
     const reader = transactions.owner[at[read]!]!
@@ -135,14 +139,18 @@ export const listWriteOrder = (dependencies: Dependencies, writers: Writers): Or
   const { items, start, key: keyOf } = names.lists
   const pairs = new OrderConstraints()
   const longest = longestSpines(dependencies)
-  /** By key: the writer of the last element that was read. */
+  /** For each key: the writer of the last element that any read saw. */
   const last = new Int32Array(transactions.keys).fill(NONE)
   const seen = new Uint8Array(longest.length === 0 ? 0 : owner.length)
-  for (const spine of longest) {
-    const list = keyOf.items[spine]!
-    for (let at = start.items[spine]!; at < start.items[spine]! + observed[spine]!; at++) {
+  for (const storedList of longest) {
+    const list = keyOf.items[storedList]!
+    for (
+      let at = start.items[storedList]!;
+      at < start.items[storedList]! + observed[storedList]!;
+      at++
+    ) {
       const writer = writers.of(list, items[at]!)
-      // // An element that occurs twice counts only at its first position.
+      // An element that occurs twice counts only at its first position.
       if (writer === NONE || outcome[owner[writer]!] === FAIL || seen[writer] === 1) continue
       seen[writer] = 1
       const before = last[list]!
@@ -159,22 +167,26 @@ export const listWriteOrder = (dependencies: Dependencies, writers: Writers): Or
   return pairs
 }
 
-/** The spine of each key's longest read. A key is omitted unless all its reads are prefixes of that one. */
+/**
+ * For each key, finds the stored list that holds its longest read. Keys whose reads are not all prefixes of that list are
+ * left out.
+ */
 export const longestSpines = ({ transactions, observed }: Dependencies): readonly number[] => {
   const { lists } = transactions.names
   const best = new Map<number, number>()
-  for (let spine = 0; spine < observed.length; spine++) {
-    const known = best.get(lists.key.items[spine]!)
-    if (observed[spine]! > (known === undefined ? 0 : observed[known]!))
-      best.set(lists.key.items[spine]!, spine)
+  for (let storedList = 0; storedList < observed.length; storedList++) {
+    const known = best.get(lists.key.items[storedList]!)
+    if (observed[storedList]! > (known === undefined ? 0 : observed[known]!))
+      best.set(lists.key.items[storedList]!, storedList)
   }
-  // // Incompatible reads define no version order: a subset of them could give a different order than the whole history.
-  for (let spine = 0; spine < observed.length; spine++) {
-    const key = lists.key.items[spine]!
+  // Drop keys with incompatible reads. They have no well-defined version order, so minimizing the history could change the
+  // order.
+  for (let storedList = 0; storedList < observed.length; storedList++) {
+    const key = lists.key.items[storedList]!
     const known = best.get(key)
-    if (known === undefined || known === spine) continue
+    if (known === undefined || known === storedList) continue
     const codes = lists.codes(known, observed[known]!)
-    if (lists.codes(spine, observed[spine]!).some((code, at) => codes[at] !== code))
+    if (lists.codes(storedList, observed[storedList]!).some((code, at) => codes[at] !== code))
       best.delete(key)
   }
   return [...best.values()]

@@ -11,43 +11,43 @@ const { oneByOne } = historiesOf('rw-register')
 
 const known: readonly (readonly [name: string, History, type: string, not: string])[] = [
   [
-    'observed transaction vanishes (Bailis et al., VLDB 2013)',
+    'seeing one write of a transaction and then missing another violates monotonic atomic view (Bailis et al. 2013)',
     oneByOne('wx1wy1', 'wx2wy2', 'ry2rx1', 'ry1rx2'),
     'observed-transaction-vanishes',
     'monotonic-atomic-view',
   ],
   [
-    'a read that is repeated hides nothing (missed by AWDIT 0.2.1)',
+    'repeated reads do not hide a violation of monotonic atomic view (AWDIT 0.2.1 misses this)',
     oneByOne(by(0, 'wx1'), by(0, 'wx2wy2'), by(1, 'ry2rx2rx2rx1')),
     'observed-transaction-vanishes-process',
     'strong-session-monotonic-atomic-view',
   ],
   [
-    'a read that is not repeatable, which is two versions of one key',
+    'reading two versions of one key in one transaction is a fractured read',
     oneByOne('wx1', 'wx2', 'rx1rx2'),
     'fractured-read',
     'read-atomic',
   ],
   [
-    'fractured read, the old value first (Bailis et al., SIGMOD 2014)',
+    'missing one write of a transaction and then seeing another is a fractured read (Bailis et al. 2014)',
     oneByOne('wx1wy1', 'rxry1'),
     'fractured-read',
     'read-atomic',
   ],
   [
-    'read your writes (Terry et al. 1994)',
+    'a session that misses its own write violates strong session read atomic (Terry et al. 1994)',
     oneByOne(by(0, 'wx1'), by(0, 'rx')),
     'fractured-read-process',
     'strong-session-read-atomic',
   ],
   [
-    'a comment seen without what it answers (Lloyd et al., SOSP 2011)',
+    'seeing a reply but not the original post violates causal consistency (Lloyd et al., SOSP 2011)',
     oneByOne('wx1', 'rx1wy1', 'ry1rx'),
     'causality-violation',
     'causal-cerone',
   ],
   [
-    'the same through a session',
+    'seeing the second write of a session but not the first violates causal consistency',
     oneByOne(by(0, 'wx1'), by(0, 'wy1'), 'ry1rx'),
     'causality-violation-process',
     'causal',
@@ -56,7 +56,7 @@ const known: readonly (readonly [name: string, History, type: string, not: strin
 
 const judge = (history: History) => rwRegister('causal')(history, unlimited)
 
-describe('literature', () => {
+describe('histories from the literature', () => {
   test.each(known)('%s', (_, history, type, not) => {
     const verdict = judge(history)
     expect([...typesOf(verdict), ...Object.keys(verdict.stats ?? {})]).toContain(type)
@@ -64,7 +64,10 @@ describe('literature', () => {
   })
 
   test.each([
-    ['concurrent writes in two orders', oneByOne('wx1', 'wx2', 'rx1', 'rx2', 'rx1')],
+    [
+      'readers that see two writes in different orders',
+      oneByOne('wx1', 'wx2', 'rx1', 'rx2', 'rx1'),
+    ],
     ['long fork', oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')],
     ['lost update', oneByOne('wx1', 'rx1wx2', 'rx1wx3')],
     ['write skew', oneByOne('rxrywx1', 'rxrywy1')],
@@ -73,7 +76,7 @@ describe('literature', () => {
   })
 })
 
-test('a session violation does not hide a violation that needs no sessions', () => {
+test('a causality violation is still reported if the history also violates session order', () => {
   const process = (steps: string) => by(0, steps)
   const history = oneByOne(...['wx1', 'rx', 'rx1wy2', 'ry2rx'].map(process))
   const at = (level: string) => rwRegister(level)(history, unlimited)
@@ -81,7 +84,7 @@ test('a session violation does not hide a violation that needs no sessions', () 
   expect(at('prefix').valid).toBe(false)
 })
 
-test('a level without its own search is unknown if every stronger level is violated', () => {
+test('update-serializable has no search, so it is unknown if every stronger level is violated', () => {
   const skew = oneByOne('rxrywx1', 'rxrywy1')
   expect(rwRegister('update-serializable')(skew, unlimited)).toMatchObject({
     valid: 'unknown',
@@ -105,18 +108,18 @@ describe('a list read sees the writers of all its elements', () => {
     [['ax1ay2', 'ax3', 'ryrx13'], 'fractured-read', 'read-atomic'],
     [['ay2', 'ry2ax1', 'ax3', 'ryrx13'], 'causality-violation', 'causal-cerone'],
     [[by(0, 'ay2'), by(0, 'ax1'), 'ax3', 'ryrx13'], 'causality-violation-process', 'causal'],
-  ])('%j', (steps, type, not) => {
+  ])('%j is reported as %s, which violates %s', (steps, type, not) => {
     const verdict = listAppend(not)(lists.oneByOne(...steps), unlimited)
     expect(typesOf(verdict)).toEqual([type])
     expect(String(verdict.stats?.not).split(', ')).toContain(not)
   })
 
-  test('a reader that sees all their other writes is valid', () => {
+  test('a reader is valid if it also sees the other writes of those writers', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ry2rx13', 'rxry')
     expect(listAppend('causal')(history, unlimited).valid).toBe(true)
   })
 
-  test('the proof names the writer of the earlier element', () => {
+  test('a proof can name the writer of an element that is not the last in the list', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ryrx13')
     expect(listAppend('read-atomic')(history, unlimited)).toMatchObject({
       anomalies: [

@@ -15,27 +15,33 @@ import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
 
-/** O(n^1.5), and linear if all transactions are short. @throws OutOfLimits */
+/**
+ * Computes the commit orderings that monotonic atomic view implies. O(n^1.5) , and linear if all transactions are short.
+ * @throws OutOfLimits
+ */
 export const monotonicOrder = (
   dependencies: Dependencies,
   lists: Lists | undefined,
   meter: Meter,
 ): OrderConstraints => {
-  const view = new View(dependencies, lists)
-  eachReader(dependencies, meter, (_, from, end) => view.reader(from, end))
-  return view.implied
+  const edges = new MonotonicViewEdges(dependencies, lists)
+  eachReader(dependencies, meter, (_, from, end) => edges.addReaderEdges(from, end))
+  return edges.implied
 }
 
-class View {
+class MonotonicViewEdges {
   readonly implied = new OrderConstraints()
-  /** By key: the next read after the current one, and the next read after that from a different writer. */
+  /**
+   * For each key: `near` is its next read after the scan position, and `next` is the first read after `near` with a
+   * different writer.
+   */
   private readonly near: Int32Array
   private readonly next: Int32Array
-  /** By writer: the current reader's first read from it. */
+  /** For each writer: the current transaction's first read from that writer. */
   private readonly first: Int32Array
   /** The keys of the reads scanned so far. */
   private readonly keys: number[] = []
-  /** The reader's first read. */
+  /** The index of the current transaction's first read. */
   private from = 0
 
   constructor(
@@ -48,7 +54,7 @@ class View {
     this.first = new Int32Array(size).fill(NONE)
   }
 
-  reader(from: number, end: number): void {
+  addReaderEdges(from: number, end: number): void {
     const { source } = this.dependencies
     this.from = from
     for (let read = end - 1; read >= from; read--)
@@ -57,42 +63,45 @@ class View {
     let missed = this.first.length
     for (let read = end - 1; read >= from; read--) {
       const seen = source[read]!
-      if (seen >= 0 && this.first[seen] === read) this.follow(seen)
-      this.lists?.eachInFront(read, missed, (one) => this.follow(one))
+      if (seen >= 0 && this.first[seen] === read) this.addEdgesFromWriter(seen)
+      this.lists?.forEachEarlierWriter(read, missed, (one) => this.addEdgesFromWriter(one))
       if (this.lists !== undefined) missed = Math.min(missed, this.lists.missed(read))
-      this.meet(read)
+      this.recordRead(read)
     }
   }
 
-  /** The reader saw `seen` before all reads scanned so far. Adds an edge for each of their keys that `seen` wrote. */
-  private follow(seen: number): void {
+  /**
+   * Adds an edge from transaction `seen` for each later read of a key that `seen` wrote. The later reads are those scanned
+   * so far, because the scan runs backwards.
+   */
+  private addEdgesFromWriter(seen: number): void {
     const { transactions, firstWrite, write } = this.dependencies
     const [low, high] = [firstWrite[seen]!, firstWrite[seen + 1]!]
     if (high - low <= this.keys.length) {
-      for (let at = low; at < high; at++) this.order(seen, transactions.key[write[at]!]!)
+      for (let at = low; at < high; at++) this.addEdge(seen, transactions.key[write[at]!]!)
       return
     }
-    for (const key of this.keys) if (writesTo(this.dependencies, seen, key)) this.order(seen, key)
+    for (const key of this.keys) if (writesTo(this.dependencies, seen, key)) this.addEdge(seen, key)
   }
 
-  private order(seen: number, key: number): void {
+  private addEdge(seen: number, key: number): void {
     const { source } = this.dependencies
-    let read = this.known(this.near[key]!)
-    if (read !== NONE && source[read] === seen) read = this.known(this.next[key]!)
+    let read = this.unlessStale(this.near[key]!)
+    if (read !== NONE && source[read] === seen) read = this.unlessStale(this.next[key]!)
     if (read !== NONE) this.implied.add(seen, source[read]!, read)
   }
 
-  private meet(read: number): void {
+  private recordRead(read: number): void {
     const { transactions, source } = this.dependencies
     const key = transactions.key[this.dependencies.read[read]!]!
-    const near = this.known(this.near[key]!)
+    const near = this.unlessStale(this.near[key]!)
     if (near === NONE) this.keys.push(key)
     else if (source[near] !== source[read]) this.next[key] = near
     this.near[key] = read
   }
 
-  /** Returns NONE for an entry left over from an earlier reader, whose reads have smaller numbers. */
-  private known(read: number): number {
+  /** Returns `read`, or NONE if it is a leftover entry from an earlier transaction. This saves clearing the arrays. */
+  private unlessStale(read: number): number {
     return read >= this.from ? read : NONE
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Minimizes the transactions of a finding, searches them again, and names the anomaly after the weakest level that they
- * violate.
+ * Turns a violation of a weak level into a small proof. It minimizes the set of transactions, then checks them again to find
+ * the weakest level that they violate. That level gives the anomaly its name.
  */
 import { unlimited } from '../../../core/checker.ts'
 import { OK } from '../../../core/history/history.ts'
@@ -27,14 +27,20 @@ export interface Proof {
   readonly level: Level
   readonly found: WeakSearchResult
   readonly finding: Finding
-  /** By implied step: the path by which its reader had seen the step's `from` transaction. */
+  /** For each edge that the level implies: the path that shows how the reader had seen the edge's `from` transaction. */
   readonly seen: ReadonlyMap<Step, readonly Step[]>
 }
 
-/** Larger findings are not minimized, because each attempt to remove a transaction costs a full search. */
-const FEW = 100
+/**
+ * Violations with more transactions than this are not minimized, because each attempt to remove a transaction costs a full
+ * search.
+ */
+const MAX_MINIMIZED = 100
 
-/** Takes a few rounds of O(m) searches over m transactions. If m is large or a limit is reached, the proof is not minimal. */
+/**
+ * Minimizes a violation and names it. For m transactions, this takes a few rounds of m searches. The proof is not minimal if
+ * m is large or a limit is reached.
+ */
 export const proofOf = (
   found: WeakSearchResult,
   finding: Finding,
@@ -43,21 +49,25 @@ export const proofOf = (
   meter: Meter,
 ): Proof => {
   const all = found.dependencies.transactions
-  let kept = restrictTransactions(all, involved(found, finding, level), type)
-  const breaks = (some: Transactions): boolean =>
+  let kept = restrictTransactions(all, involvedTransactions(found, finding, level), type)
+  const violates = (some: Transactions): boolean =>
     search(some, level, new Meter(unlimited)).total > 0
-  const isWrong = (less: Transactions): boolean => {
+  const isWrong = (subset: Transactions): boolean => {
     meter.poll()
-    return breaks(less)
+    return violates(subset)
   }
-  // If lists contradict each other, the order of appends also depends on transactions that the finding does not name.
-  if (!breaks(kept)) kept = all
-  if (kept.size <= FEW) kept = minimizeTransactions(kept, type, isWrong)
-  return named(kept, level)
+  // If list reads disagree, the order of appends may depend on transactions outside the violation, so start from all
+  // transactions.
+  if (!violates(kept)) kept = all
+  if (kept.size <= MAX_MINIMIZED) kept = minimizeTransactions(kept, type, isWrong)
+  return classifyProof(kept, level)
 }
 
-/** Each level follows the levels that it implies, and has its anomaly type. Undefined means that Adya's name is used. */
-const weakest: readonly (readonly [Level, string | undefined])[] = [
+/**
+ * The weak levels, weakest first, each with the name of the anomaly that violates it. Where the name is undefined, the cycle
+ * is called G0 or G1c.
+ */
+const anomalyNames: readonly (readonly [Level, string | undefined])[] = [
   [{ view: 'read-committed', sessions: false }, undefined],
   [{ view: 'monotonic-atomic-view', sessions: false }, 'observed-transaction-vanishes'],
   [{ view: 'read-atomic', sessions: false }, 'fractured-read'],
@@ -68,47 +78,57 @@ const weakest: readonly (readonly [Level, string | undefined])[] = [
   [{ view: 'causal', sessions: true }, 'causality-violation-process'],
 ]
 
-const named = (kept: Transactions, asked: Level): Proof => {
-  for (const [level, type] of weakest) {
-    if (!implies(asked, level)) continue
+const classifyProof = (kept: Transactions, requested: Level): Proof => {
+  for (const [level, type] of anomalyNames) {
+    if (!implies(requested, level)) continue
     const found = search(kept, level, new Meter(unlimited))
     const [finding] = found.findings
     if (finding === undefined) continue
     const implied = finding.filter(({ relation }) => relation === IMPLIED)
-    const seen = new Map(implied.map((step) => [step, chainOf(found, step, level)]))
-    return { type: type ?? adya(finding), level, found, finding, seen }
+    const seen = new Map(implied.map((step) => [step, findVisibilityPath(found, step, level)]))
+    return { type: type ?? adyaCycleName(finding), level, found, finding, seen }
   }
   throw new Error('the minimized transactions no longer violate the isolation level')
 }
 
 /** Adya's name for a cycle of wr, ww and process edges. */
-const adya = (finding: Finding): string => {
+const adyaCycleName = (finding: Finding): string => {
   const relations = new Set(finding.map(({ relation }) => relation))
   const process = relations.delete(PROCESS)
   const name = relations.size === 1 && relations.has(WW) ? 'G0' : 'G1c'
   return process ? `${name}-process` : name
 }
 
-/** All transactions that are needed to prove a finding. */
-const involved = (found: WeakSearchResult, finding: Finding, level: Level): readonly number[] => {
+/** Lists the transactions that a proof of the violation needs: those on the cycle, and those that justify its edges. */
+const involvedTransactions = (
+  found: WeakSearchResult,
+  finding: Finding,
+  level: Level,
+): readonly number[] => {
   const all = new Set<number>()
   for (const step of finding) {
     all.add(step.from)
     if (step.to !== INITIAL) all.add(step.to)
-    if (step.relation === WW) for (const reader of readersOf(found, step)) all.add(reader)
+    if (step.relation === WW) for (const reader of findOrderWitnesses(found, step)) all.add(reader)
     if (step.relation !== IMPLIED) continue
-    for (const { from, to, read } of chainOf(found, step, level)) {
+    for (const { from, to, read } of findVisibilityPath(found, step, level)) {
       all.add(from)
       all.add(to)
-      // // A list read is identified by its last element, so that element's writer is needed too.
+      // Keep the writer of the list's last element too. Without it, the read would have no source in the restricted history.
       if (read !== NONE) all.add(found.dependencies.source[read]!)
     }
   }
   return [...all].sort((a, b) => a - b)
 }
 
-/** The transactions with the longest read of each list that both ends of the step appended to. They show the append order. */
-const readersOf = ({ dependencies }: WeakSearchResult, { from, to }: Step): readonly number[] => {
+/**
+ * Finds the transactions whose reads prove a ww edge. For each list that both ends of the edge appended to, that is the
+ * transaction with the longest read.
+ */
+const findOrderWitnesses = (
+  { dependencies }: WeakSearchResult,
+  { from, to }: Step,
+): readonly number[] => {
   const { key, length, owner, outcome } = dependencies.transactions
   const longest = new Map<number, number>()
   for (let at = 0; at < owner.length; at++) {
@@ -121,8 +141,11 @@ const readersOf = ({ dependencies }: WeakSearchResult, { from, to }: Step): read
   return [...longest.values()].map((at) => owner[at]!)
 }
 
-/** How the step's reader had seen `from`: by a direct read, or else by the shortest causal path. O(n) */
-const chainOf = (
+/**
+ * Finds the path by which a reader saw transaction `from`: a direct read if there is one, otherwise the shortest causal
+ * path. O(n)
+ */
+const findVisibilityPath = (
   { dependencies, lists }: WeakSearchResult,
   { from, read }: Step,
   { view }: Level,

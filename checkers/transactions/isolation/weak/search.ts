@@ -25,23 +25,23 @@ import { Lists, listWriteOrder } from './lists.ts'
 import { monotonicOrder } from './monotonic.ts'
 import { precedenceOf } from './precedence.ts'
 
-/** A cycle of steps, or one step to INITIAL. */
+/** A violation: either a cycle of edges, or a single edge to INITIAL, which stands for a stale read of the initial state. */
 export type Finding = readonly Step[]
 
 export interface WeakSearchResult {
   readonly dependencies: Dependencies
-  /** Undefined for registers. */
+  /** Which transactions each list read saw. Undefined for registers. */
   readonly lists: Lists | undefined
-  /** At most `most`. */
+  /** The first violations found, at most `MAX_FINDINGS`. */
   readonly findings: readonly Finding[]
   /** The number of cyclic components plus the number of stale reads of the initial state. */
   readonly total: number
 }
 
-/** How many findings are shown. */
+/** The maximum number of violations that one search returns. */
 export const MAX_FINDINGS = 10
 
-/** @throws OutOfLimits */
+/** Searches the transactions for violations of one weak level. @throws OutOfLimits */
 export const search = (
   transactions: Transactions,
   level: Level,
@@ -55,16 +55,19 @@ export const search = (
   const lists = transactions.names.lists.size === 0 ? undefined : new Lists(dependencies, writers)
   meter.hold(lists?.bytes ?? 0)
   const pairs = listWriteOrder(dependencies, writers)
-  pairs.addAll(orderOf(dependencies, lists, level, meter))
-  // // Account for the edge list and for the graph that is built from it.
+  pairs.addAll(impliedOrder(dependencies, lists, level, meter))
+  // Account for the edge list and for the graph that is built from it.
   meter.hold(pairs.bytes + (transactions.size + dependencies.source.length + pairs.length) * 20)
-  const found = findingsIn(dependencies, pairs)
+  const found = collectViolations(dependencies, pairs)
   meter.bytes = held
   return { dependencies, lists, ...found }
 }
 
-/** The orderings that the level implies. For `causal` there are none if session and wr edges already form a cycle. */
-const orderOf = (
+/**
+ * Computes the commit orderings that the level implies. For `causal`, it returns none if the session and wr edges already
+ * form a cycle.
+ */
+const impliedOrder = (
   dependencies: Dependencies,
   lists: Lists | undefined,
   { view, sessions }: Level,
@@ -84,17 +87,20 @@ const orderOf = (
   }
 }
 
-const findingsIn = (
+const collectViolations = (
   dependencies: Dependencies,
   pairs: OrderConstraints,
 ): Pick<WeakSearchResult, 'findings' | 'total'> => {
-  const alone: Finding[] = []
+  const staleInitialReads: Finding[] = []
   for (let at = 0; at < pairs.length; at++)
-    if (pairs.to[at] === INITIAL) alone.push([impliedStep(pairs, at)])
+    if (pairs.to[at] === INITIAL) staleInitialReads.push([impliedStep(pairs, at)])
   const { cycles, total } = findCycles(
     dependencies,
     pairs,
-    Math.max(0, MAX_FINDINGS - alone.length),
+    Math.max(0, MAX_FINDINGS - staleInitialReads.length),
   )
-  return { findings: [...alone.slice(0, MAX_FINDINGS), ...cycles], total: alone.length + total }
+  return {
+    findings: [...staleInitialReads.slice(0, MAX_FINDINGS), ...cycles],
+    total: staleInitialReads.length + total,
+  }
 }

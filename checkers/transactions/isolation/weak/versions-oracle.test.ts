@@ -1,6 +1,6 @@
 /**
- * The lattice assumes that a weak-level violation also violates some of Adya's levels. This test checks that assumption on
- * register histories by trying every version order.
+ * The checker assumes that a violation of a weak level, such as read atomic, also violates certain Adya levels. This test
+ * confirms that on register histories by trying every version order.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -14,7 +14,10 @@ const numRuns = Number(process.env.SCHISM_RUNS ?? 300)
 type Step = readonly [f: string, key: string, value: unknown]
 type Txn = readonly Step[]
 
-/** A read of another transaction's write: the reader, its step, the key, and the writer (-1 for the initial state). */
+/**
+ * A read of another transaction's write. `by` is the reader, `at` is the micro-operation, and `from` is the writer (-1 for
+ * the initial state).
+ */
 interface Read {
   readonly by: number
   readonly at: number
@@ -22,8 +25,11 @@ interface Read {
   readonly from: number
 }
 
-/** The committed transactions, for every choice of outcomes for the indeterminate ones. Their reads are dropped. */
-const choices = (history: History): readonly (readonly Txn[])[] => {
+/**
+ * Lists every possible set of committed transactions, since each indeterminate transaction may or may not have committed.
+ * Reads of indeterminate transactions are dropped.
+ */
+const possibleCommittedSets = (history: History): readonly (readonly Txn[])[] => {
   let all: (readonly Txn[])[] = [[]]
   for (const { invoke, completion, outcome } of history.operations()) {
     if (outcome === 'fail') continue
@@ -35,16 +41,19 @@ const choices = (history: History): readonly (readonly Txn[])[] => {
   return all
 }
 
-const orders = <T>(all: readonly T[]): readonly (readonly T[])[] =>
+const permutations = <T>(all: readonly T[]): readonly (readonly T[])[] =>
   all.length === 0
     ? [[]]
     : all.flatMap((one) =>
-        orders(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
+        permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
       )
 
-/** Returns undefined if a read saw a value that is not another transaction's final write. */
+/**
+ * Lists the external reads with their writers. Returns undefined if a read saw a value that is not another transaction's
+ * final write.
+ */
 const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
-  const left = (txn: Txn, key: string) =>
+  const finalValue = (txn: Txn, key: string) =>
     txn.findLast(([f, other]) => f === 'w' && other === key)?.[2]
   const reads: Read[] = []
   for (const [by, txn] of txns.entries())
@@ -53,7 +62,7 @@ const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
         .slice(0, at)
         .some((one) => one[0] === 'w' && one[1] === key && one[2] === value)
       if (f !== 'r' || own) continue
-      const from = value === null ? -1 : txns.findIndex((other) => left(other, key) === value)
+      const from = value === null ? -1 : txns.findIndex((other) => finalValue(other, key) === value)
       if (from === by || (from === -1 && value !== null)) return undefined
       reads.push({ by, at, key, from })
     }
@@ -61,26 +70,29 @@ const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
 }
 
 /** The transitive closure of the edges. */
-const closed = (size: number, edges: readonly (readonly [number, number])[]): boolean[][] => {
-  const leads = Array.from({ length: size }, () => new Array<boolean>(size).fill(false))
-  for (const [from, to] of edges) leads[from]![to] = true
+const transitiveClosure = (
+  size: number,
+  edges: readonly (readonly [number, number])[],
+): boolean[][] => {
+  const reaches = Array.from({ length: size }, () => new Array<boolean>(size).fill(false))
+  for (const [from, to] of edges) reaches[from]![to] = true
   for (let by = 0; by < size; by++)
-    for (const row of leads)
+    for (const row of reaches)
       if (row[by])
-        leads[by]!.forEach((on, to) => {
+        reaches[by]!.forEach((on, to) => {
           if (on) row[to] = true
         })
-  return leads
+  return reaches
 }
 
 /** Adya's levels that hold under one given version order. */
-const keptIn = (
+const levelsUnderVersionOrder = (
   size: number,
   reads: readonly Read[],
   versions: ReadonlyMap<string, readonly number[]>,
 ): readonly string[] => {
   const ww = [...versions.values()].flatMap((writers) =>
-    writers.slice(1).map((to, place) => [writers[place]!, to] as const),
+    writers.slice(1).map((to, index) => [writers[index]!, to] as const),
   )
   const wr = reads.flatMap(({ from, by }) => (from === -1 ? [] : [[from, by] as const]))
   const rw = reads.flatMap(({ by, at, key, from }) => {
@@ -88,9 +100,13 @@ const keptIn = (
     const later = writers.slice(writers.indexOf(from) + 1).filter((to) => to !== by)
     return later.map((to) => ({ by, at, to }))
   })
-  const along = closed(size, [...ww, ...wr])
-  const every = closed(size, [...ww, ...wr, ...rw.map(({ by, to }) => [by, to] as const)])
-  const cyclic = (leads: readonly boolean[][]): boolean => leads.some((row, one) => row[one])
+  const along = transitiveClosure(size, [...ww, ...wr])
+  const every = transitiveClosure(size, [
+    ...ww,
+    ...wr,
+    ...rw.map(({ by, to }) => [by, to] as const),
+  ])
+  const cyclic = (reaches: readonly boolean[][]): boolean => reaches.some((row, one) => row[one])
   if (cyclic(along)) return []
   const sawBefore = (by: number, at: number, to: number): boolean =>
     reads.some(
@@ -105,9 +121,9 @@ const keptIn = (
 }
 
 /** Adya's levels that hold under at least one version order. */
-const kept = (history: History): ReadonlySet<string> => {
+const satisfiedAdyaLevels = (history: History): ReadonlySet<string> => {
   const found = new Set<string>()
-  for (const txns of choices(history)) {
+  for (const txns of possibleCommittedSets(history)) {
     const reads = readsOf(txns)
     if (reads === undefined) continue
     const keys = new Set(txns.flat().map(([, key]) => key))
@@ -117,15 +133,17 @@ const kept = (history: History): ReadonlySet<string> => {
       )
     let all: ReadonlyMap<string, readonly number[]>[] = [new Map()]
     for (const key of keys)
-      all = all.flatMap((some) => orders(writers(key)).map((one) => new Map([...some, [key, one]])))
+      all = all.flatMap((some) =>
+        permutations(writers(key)).map((one) => new Map([...some, [key, one]])),
+      )
     for (const versions of all)
-      for (const level of keptIn(txns.length, reads, versions)) found.add(level)
+      for (const level of levelsUnderVersionOrder(txns.length, reads, versions)) found.add(level)
   }
   return found
 }
 
-test("Adya's levels that a weak violation rules out are violated under every version order", () => {
-  let told = 0
+test('an Adya level that the checker reports as violated is violated under every version order', () => {
+  let checkedHistories = 0
   fc.assert(
     fc.property(transactionalHistories('rw-register', 5), (history) => {
       const { stats = {} } = rwRegister('causal')(history, unlimited)
@@ -133,11 +151,11 @@ test("Adya's levels that a weak violation rules out are violated under every ver
       const levels = ['monotonic-view', 'consistent-view', 'repeatable-read']
       const wrong = broken.filter((level) => levels.includes(level))
       if (wrong.length === 0) return
-      told++
-      const holds = kept(history)
+      checkedHistories++
+      const holds = satisfiedAdyaLevels(history)
       expect(wrong.filter((level) => holds.has(level))).toEqual([])
     }),
     { numRuns },
   )
-  expect(told).toBeGreaterThan(0)
+  expect(checkedHistories).toBeGreaterThan(0)
 })
