@@ -8,7 +8,7 @@ import ClosingLine from './scripts/closing-line.ts'
 import { plainExports } from './scripts/plain-exports.ts'
 import { listUnportableTests } from './scripts/unportable-tests.ts'
 
-const exclude = ['node_modules/**', 'dist/**', 'results/runs/**', ...listUnportableTests()]
+const exclude = ['**/node_modules/**', 'dist/**', 'results/runs/**', ...listUnportableTests()]
 
 /** Node loads the built code itself. */
 const server = { deps: { external: [/\/dist\//] } }

@@ -50,6 +50,13 @@ export const build = () => {
   npm('run --silent build')
 }
 
+/** Installs the tools that build the site and check the package, if they are missing or outdated. */
+export const installDocsTools = () => {
+  if (modified('docs/node_modules/.package-lock.json') >= modified('docs/package-lock.json')) return
+  console.error('installing the tools of docs/package.json…')
+  npm('ci --prefix docs --include=dev --ignore-scripts --no-audit --no-fund')
+}
+
 /** Builds schism and, if allowed, installs Docker. Returns the reason why Docker is unavailable, or undefined if it responds. */
 export const setUp = async () => {
   build()

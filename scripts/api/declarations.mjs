@@ -13,6 +13,7 @@ import { root } from '../setup.mjs'
  * @property {string} file
  * @property {'function' | 'value' | 'type'} kind
  * @property {string} signature without comments
+ * @property {string} documentedSignature with the docstrings of its members
  * @property {string} docstring
  * @property {string[]} uses the names that it mentions
  */
@@ -63,15 +64,20 @@ const declare = (module, statement, node, { program, comments, source }) => {
   const isAttached = comment && source.slice(comment.end, statement.start).trim() === ''
   const docstring = isAttached ? source.slice(comment.start, comment.end) : ''
   const code = source.slice(statement.start, statement.end)
-  const signature = code
-    .replaceAll(/^ *\/\*\*[\s\S]*?\*\/\n|^ *private .*\n|import\(["'][^"']*["']\)\./gm, '')
+  const documented = code
+    .replaceAll(
+      /^( *\/\*\*((?!\*\/)[\s\S])*\*\/\n)? *private .*\n|import\(["'][^"']*["']\)\./gm,
+      '',
+    )
     .replace(/^(export )?(declare )?/, '')
+  const signature = documented.replaceAll(/^ *\/\*\*[\s\S]*?\*\/\n/gm, '')
   const earlier = module.declared.get(name)
   module.declared.set(name, {
     name,
     file: module.file,
     kind: earlier && earlier.kind !== 'type' ? earlier.kind : kindOf(node),
     signature: earlier ? `${earlier.signature}\n${signature}` : signature,
+    documentedSignature: earlier ? `${earlier.documentedSignature}\n${documented}` : documented,
     docstring: (earlier?.docstring ?? '') + docstring,
     uses: [...(earlier?.uses ?? []), ...listUses(program, statement)],
   })
@@ -138,13 +144,20 @@ export const listExports = (file) =>
   [...new Set(listExportNames(file))].toSorted().map((name) => [name, findExport(name, file)])
 
 /**
+ * Lists the declarations that one declaration references directly.
+ * @type {(declaration: Declaration) => Declaration[]}
+ */
+export const listUsed = ({ uses, file }) => [
+  ...new Set(uses.flatMap((use) => resolve(use, file) ?? [])),
+]
+
+/**
  * Adds every declaration that the given ones reference, directly or indirectly.
  * @type {(declarations: Declaration[]) => Declaration[]}
  */
 export const listReached = (declarations) => {
   const reached = new Set(declarations)
-  for (const { uses, file } of reached)
-    for (const found of uses.map((use) => resolve(use, file))) if (found) reached.add(found)
+  for (const declaration of reached) for (const used of listUsed(declaration)) reached.add(used)
   return [...reached]
 }
 
