@@ -169,5 +169,5 @@ const COMMANDS = [
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',
   '  a finding of a campaign (`F1`), or the name of a [known bug](known-bugs.md).',
-  '- [json.md](json.md) describes the output of `--json`, and [What a run does](../concepts/runs.md#exit-codes) the exit codes.',
+  '- [JSON output](json.md) describes the output of `--json`, and [What a run does](../concepts/runs.md#exit-codes) the exit codes.',
 ].join('\n')
