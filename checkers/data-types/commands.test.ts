@@ -5,7 +5,7 @@ import { History } from '../core/history/history.ts'
 import { commands, findDifference } from './commands.ts'
 
 const value = { send: 'SELECT 1', expect: [[1]] }
-const historyOf = (...outcomes: readonly (readonly [type: string, answer?: unknown])[]) =>
+const buildHistory = (...outcomes: readonly (readonly [type: string, answer?: unknown])[]) =>
   History.from(
     outcomes.flatMap(([type, answer], process) => [
       { type: 'invoke', process, f: 'command', value, time: process * 10 },
@@ -14,7 +14,7 @@ const historyOf = (...outcomes: readonly (readonly [type: string, answer?: unkno
   )
 
 test('an unexpected answer is a violation that names its command', () => {
-  const verdict = commands(historyOf(['ok', [[1]]], ['ok', [[0]]]), unlimited)
+  const verdict = commands(buildHistory(['ok', [[1]]], ['ok', [[0]]]), unlimited)
   expect(verdict).toMatchObject({
     valid: false,
     anomalies: [
@@ -28,8 +28,8 @@ test('an unexpected answer is a violation that names its command', () => {
 })
 
 test('expected answers are valid, and an indeterminate command makes the verdict unknown', () => {
-  expect(commands(historyOf(['ok', [[1]]]), unlimited).valid).toBe(true)
-  expect(commands(historyOf(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
+  expect(commands(buildHistory(['ok', [[1]]]), unlimited).valid).toBe(true)
+  expect(commands(buildHistory(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
 })
 
 const isAsExpected = (answer: unknown, expected: unknown): boolean =>
@@ -54,7 +54,7 @@ describe('findDifference', () => {
     [null, {}, false],
     [[], {}, false],
     [{ a: [1] }, { a: [1] }, true],
-  ])('%j matches the expected %j: %s', (answer, expected, isRight) => {
+  ])('whether the answer %j matches the expectation %j is %s', (answer, expected, isRight) => {
     expect(isAsExpected(answer, expected)).toBe(isRight)
   })
 })

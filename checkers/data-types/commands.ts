@@ -10,7 +10,7 @@ import { getOwnValue } from '../core/maps.ts'
 import { NotInModel } from '../core/model.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 
-interface Value {
+interface Command {
   readonly send: unknown
   readonly expect?: unknown
   readonly answer?: unknown
@@ -32,20 +32,20 @@ export const commands: Checker = defineChecker('commands', (history, meter) => {
     compared++
     const { send, answer, expect } = readCommand(completion!)
     const difference = findDifference(answer, expect)
-    if (difference !== undefined) wrong.push(describe(invoke.index, send, difference))
+    if (difference !== undefined) wrong.push(formatAnomaly(invoke.index, send, difference))
   }
-  const doubt =
+  const unknownReason =
     unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
   return makeVerdict(
     wrong,
-    [doubt],
+    [unknownReason],
     { compared, wrong: wrong.length },
     compared === 0 ? 'no command has an expected answer' : undefined,
   )
 })
 
-const readCommand = ({ index, value }: HistoryEvent): Value => {
-  if (typeof value === 'object' && value !== null) return value as Value
+const readCommand = ({ index, value }: HistoryEvent): Command => {
+  if (typeof value === 'object' && value !== null) return value as Command
   throw new NotInModel(`event ${index}: value ${format(value)}: expected {send, expect, answer}`)
 }
 
@@ -63,11 +63,11 @@ export const findDifference = (
   place = 'answer',
 ): Difference | undefined => {
   const isObject = typeof expected === 'object' && expected !== null
-  const hasKind =
+  const isSameKind =
     typeof found === 'object' && found !== null && Array.isArray(found) === Array.isArray(expected)
-  const isWhole =
-    !Array.isArray(expected) || (hasKind && expected.length === Object.keys(found).length)
-  if (!isObject || !hasKind || !isWhole)
+  const hasLength =
+    !Array.isArray(expected) || (isSameKind && expected.length === Object.keys(found).length)
+  if (!isObject || !isSameKind || !hasLength)
     return !isObject && found === expected ? undefined : { place, found, expected }
   for (const [name, one] of Object.entries(expected)) {
     const part = getOwnValue(found as Readonly<Record<string, unknown>>, name)
@@ -78,14 +78,14 @@ export const findDifference = (
   return undefined
 }
 
-const LONGEST = 200
+const MAX_TEXT_LENGTH = 200
 
 const format = (value: unknown): string => {
   const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing')
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text
+  return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text
 }
 
-const describe = (
+const formatAnomaly = (
   index: number,
   send: unknown,
   { place, found, expected }: Difference,

@@ -22,7 +22,7 @@ import {
   type RuleContext,
 } from '../shared/rules.ts'
 
-/** The ids of changes, in order. */
+/** The result of a read: the IDs of the changes that the consumer has processed and the database has committed, in order. */
 export interface Deliveries {
   readonly delivered: readonly number[]
   readonly committed: readonly number[]
@@ -56,7 +56,7 @@ export const deliveryWith = (options: DeliveryOptions): Checker =>
       const { reads, updates, report, name, precedes, isOverdue } = aggregate
       const commits = new Map(updates.map((one) => [one.value.id, one]))
       if (commits.size < updates.length) return 'two commits have the same id'
-      const known = findFirstSightings(aggregate)
+      const known = findCommitEvidence(aggregate)
       for (const read of reads) {
         checkRead(aggregate, read, commits, options)
         const committed = new Set(read.value.committed)
@@ -96,8 +96,8 @@ export const deliveryWith = (options: DeliveryOptions): Checker =>
 
 type Aggregate = RuleContext<DeliveryCall>
 
-/** Each committed change, with the operation that first showed it. */
-const findFirstSightings = ({
+/** Pairs the ID of each committed change with its earliest evidence: the acknowledged commit, or a read that returned it. */
+const findCommitEvidence = ({
   reads,
   updates,
 }: Aggregate): readonly (readonly [number, KeyOperation])[] => {
@@ -117,55 +117,56 @@ const checkRead = (
   { delivery }: DeliveryOptions,
 ): void => {
   const { committed } = read.value
-  const complain = (type: string, text: string, ...ids: readonly number[]): void =>
+  const reportChange = (type: string, text: string, ...ids: readonly number[]): void =>
     report(
       type,
       `${name(read)} found change ${ids[0]} ${text}`,
       read,
       ...ids.map((id) => commits.get(id)),
     )
-  const places = new Map<number, number>()
-  let youngest: Aggregate['updates'][number] | undefined
-  for (const [place, id] of committed.entries()) {
+  const commitOrder = new Map<number, number>()
+  let latestCommit: Aggregate['updates'][number] | undefined
+  for (const [index, id] of committed.entries()) {
     meter.step()
     const commit = commits.get(id)
     if (!commit || commit.outcome === 'fail' || commit.value.rollsBack || commit.start > read.end)
-      complain('phantom', 'committed, although its transaction had failed or not begun', id)
-    else if (places.has(id)) complain('duplicated', 'committed twice', id)
-    else if (youngest && precedes(commit, youngest))
-      complain(
+      reportChange('phantom', 'committed, although its transaction had failed or not begun', id)
+    else if (commitOrder.has(id)) reportChange('duplicated', 'committed twice', id)
+    else if (latestCommit && precedes(commit, latestCommit))
+      reportChange(
         'reordered',
-        `committed after ${youngest.value.id}, which began later`,
+        `committed after ${latestCommit.value.id}, which began later`,
         id,
-        youngest.value.id,
+        latestCommit.value.id,
       )
-    else if (commit.start > (youngest?.start ?? -1)) youngest = commit
-    places.set(id, place)
+    else if (commit.start > (latestCommit?.start ?? -1)) latestCommit = commit
+    commitOrder.set(id, index)
   }
-  checkDelivered(read.value, places, delivery, complain)
+  checkDelivered(read.value, commitOrder, delivery, reportChange)
 }
 
 const checkDelivered = (
   { committed, delivered }: Deliveries,
-  places: ReadonlyMap<number, number>,
+  commitOrder: ReadonlyMap<number, number>,
   delivery: DeliveryOptions['delivery'],
-  complain: (type: string, text: string, ...ids: readonly number[]) => void,
+  reportChange: (type: string, text: string, ...ids: readonly number[]) => void,
 ): void => {
   const seen = new Set<number>()
   let latest = -1
   for (const id of delivered) {
-    const place = places.get(id)
-    if (place === undefined) complain('phantom', 'delivered, but not committed', id)
-    else if (!seen.has(id) && place < latest)
-      complain(
+    const index = commitOrder.get(id)
+    if (index === undefined) reportChange('phantom', 'delivered, but not committed', id)
+    else if (!seen.has(id) && index < latest)
+      reportChange(
         'reordered',
         `delivered after ${committed[latest]}, which was committed later`,
         id,
         committed[latest]!,
       )
-    if (seen.has(id) && delivery === 'exactly-once') complain('duplicated', 'processed twice', id)
+    if (seen.has(id) && delivery === 'exactly-once')
+      reportChange('duplicated', 'processed twice', id)
     seen.add(id)
-    latest = Math.max(latest, place ?? -1)
+    latest = Math.max(latest, index ?? -1)
   }
 }
 

@@ -10,7 +10,7 @@ const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
-const saw = (process: number, value: unknown): string[] => [
+const observeLeader = (process: number, value: unknown): string[] => [
   `${process} invoke leader`,
   `${process} ok leader ${JSON.stringify(value)}`,
 ]
@@ -18,9 +18,9 @@ const judge = (...text: readonly string[]): Verdict => electionSafety(lines(...t
 
 test('one leader per term is valid, even if it is observed repeatedly or late', () => {
   const text = [
-    ...saw(0, { term: 1, leader: 'n1' }),
-    ...saw(1, { term: 2, leader: 'n2' }),
-    ...saw(2, [
+    ...observeLeader(0, { term: 1, leader: 'n1' }),
+    ...observeLeader(1, { term: 2, leader: 'n2' }),
+    ...observeLeader(2, [
       { term: 1, leader: 'n1' },
       { term: 3, leader: null },
     ]),
@@ -31,7 +31,10 @@ test('one leader per term is valid, even if it is observed repeatedly or late', 
 describe('a term with two leaders is a violation', () => {
   // Ongaro and Ousterhout 2014, figure 3: "at most one leader can be elected in a given term".
   test('when two clients observe them', () => {
-    const text = [...saw(0, { term: 4, leader: 'n1' }), ...saw(1, { term: 4, leader: 'n3' })]
+    const text = [
+      ...observeLeader(0, { term: 4, leader: 'n1' }),
+      ...observeLeader(1, { term: 4, leader: 'n3' }),
+    ]
     expect(found(judge(...text))).toEqual([
       {
         type: 'two-leaders',
@@ -49,7 +52,7 @@ describe('a term with two leaders is a violation', () => {
       { term: 4, leader: 'n1' },
       { term: 4, leader: 'n2' },
     ]
-    expect(found(judge(...saw(0, both)))[0]?.ops).toEqual([0])
+    expect(found(judge(...observeLeader(0, both)))[0]?.ops).toEqual([0])
   })
 
   test('when the nemesis observes them', () => {
@@ -75,13 +78,13 @@ test('each key has its own terms, and a history without observations is unknown'
   })
 })
 
-test('on random histories it finds exactly the terms with two leaders', () => {
+test('on random histories, the checker finds exactly the terms with two leaders', () => {
   const call = fc.constant({ f: 'leader', value: null })
   const answer = (_: unknown, pick: number) => ({
     term: pick % 7,
     leader: pick % 9 < 7 ? pick % 7 : 8,
   })
-  const split = (history: History): readonly string[] => {
+  const findSplitTerms = (history: History): readonly string[] => {
     const all = [...history.operations()]
       .filter(({ outcome }) => outcome === 'ok')
       .map(({ completion }) => completion!.value as { term: number; leader: number })
@@ -91,12 +94,12 @@ test('on random histories it finds exactly the terms with two leaders', () => {
   fc.assert(
     fc.property(interleavings({ call, answer, most: 20 }), (history) => {
       const [anomaly] = found(electionSafety(history, unlimited))
-      expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(split(history))
+      expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(findSplitTerms(history))
       if (anomaly === undefined) return
-      expect(split(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
+      expect(findSplitTerms(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
       for (const op of anomaly.ops)
         expect(
-          split(
+          findSplitTerms(
             restrictToOperations(
               history,
               anomaly.ops.filter((o) => o !== op),

@@ -4,7 +4,7 @@
  *
  * Leaders are observed in `observe` events of the nemesis with `{"kind": "leader", "term": 3, "leader": "n1"}`,
  * and in client operations of any `f` that complete ok with `{"term": 3, "leader": "n1"}` or a list of such. A
- * null leader is unknown. Late observations count, as a term never changes its leader.
+ * null leader is unknown. Late observations count too, because the leader of a term never changes.
  *
  * `two-leaders`: two observations name different leaders of one term. Each key, such as a shard, has terms of
  * its own. O(n).
@@ -18,21 +18,22 @@ import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 export const electionSafety: Checker = defineChecker('election-safety', (history, meter) => {
   const { type, process, value, partner, key } = history.columns
   const leaders = new Map<string, Leader>()
-  const splits = new Map<string, Split>()
+  const splits = new Map<string, TwoLeaders>()
   let observed = 0
   for (let position = 0; position < history.length; position++) {
     meter.step()
-    const told = process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
-    if (!told) continue
+    const isObservation =
+      process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
+    if (!isObservation) continue
     const start = process[position] === NEMESIS ? position : partner[position]!
     for (const { term, leader } of readLeaders(value.at(position))) {
       observed++
-      const of = `${key[start]} ${show(primitive(term))}`
+      const termKey = `${key[start]} ${show(primitive(term))}`
       const other = { name: primitive(leader), position: start }
-      const one = leaders.get(of)
-      if (one === undefined) leaders.set(of, other)
-      else if (one.name !== other.name && !splits.has(of))
-        splits.set(of, { term: show(primitive(term)), one, other })
+      const one = leaders.get(termKey)
+      if (one === undefined) leaders.set(termKey, other)
+      else if (one.name !== other.name && !splits.has(termKey))
+        splits.set(termKey, { term: show(primitive(term)), one, other })
     }
     meter.bytes = leaders.size * 200
   }
@@ -51,7 +52,7 @@ interface Leader {
   readonly position: number
 }
 
-interface Split {
+interface TwoLeaders {
   readonly term: string
   readonly one: Leader
   readonly other: Leader
@@ -67,15 +68,15 @@ const readLeaders = (
     return known ? [{ term, leader }] : []
   })
 
-const formatTwoLeaders = (history: History, splits: readonly Split[]): Anomaly | undefined => {
+const formatTwoLeaders = (history: History, splits: readonly TwoLeaders[]): Anomaly | undefined => {
   const [example] = splits
   if (example === undefined) return undefined
   const { term, one, other } = example
-  const told = [one, other].map(
+  const observations = [one, other].map(
     ({ name, position }) => `${formatObserver(history, position)} saw ${show(name)} lead`,
   )
   const terms = splits.map((split) => split.term)
-  const summary = `${pluralize(terms.length, 'term')} had two leaders: ${abbreviateList(terms)}; in term ${term} ${told.join(', and ')}`
+  const summary = `${pluralize(terms.length, 'term')} had two leaders: ${abbreviateList(terms)}; in term ${term} ${observations.join(', and ')}`
   return makeAnomaly(history, 'two-leaders', summary, [one.position, other.position], terms)
 }
 

@@ -19,22 +19,25 @@ import { defineOptions } from '../shared/checker-options.ts'
 import { defineRuleChecker, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
 export interface Mutation {
-  /** Unique in its file. */
+  /** Identifies the mutation within its file. The mutation writes this number into each of its cells. */
   readonly record: number
   readonly size: number
-  /** An append is invoked without it, and completes with the one that the system chose. */
+  /** The first cell to write. For an append, the system chooses the offset, so only the completion has it. */
   readonly offset?: number
 }
 type Cells = readonly (number | null)[]
 
 export type FileCall =
   | { readonly f: 'append' | 'write'; readonly key?: Key; readonly value: Mutation }
-  /** Invoked with null; completes with all cells. Padding and holes are null. */
+  /** A read is invoked with null and returns all cells of the file. Padding and holes are null. */
   | { readonly f: 'read'; readonly key?: Key; readonly value: Cells | null }
 
 export interface FileOptions {
   readonly appends: 'at-least-once' | 'exactly-once'
-  /** How long reads may miss an acknowledged mutation, as with cached locations of replicas; ms. */
+  /**
+   * How long (ms) a read may miss an acknowledged mutation, for example because the client has cached a stale replica's
+   * address.
+   */
   readonly staleMs: number
 }
 
@@ -55,10 +58,10 @@ export const fileContentsWith = (options: FileOptions): Checker =>
       for (const read of file.reads) checkOrigins(file, read, byRecord, options)
       for (const [cell, mutations] of listMutationsByCell(file))
         checkCell(file, cell, mutations, options)
-      const isUnplaced = file.updates.some(
+      const lacksOffset = file.updates.some(
         ({ outcome, value }) => outcome === 'ok' && value.offset === undefined,
       )
-      if (isUnplaced) return 'an append completed without its offset'
+      if (lacksOffset) return 'an append completed without its offset'
       const last = file.reads.at(-1)
       const unread = file.updates.find(
         (one) => one.outcome === 'ok' && !(last && file.precedes(one, last, options.staleMs)),
@@ -119,7 +122,10 @@ const checkCell = (
   mutations: readonly KeyOperation<Mutation>[],
   { staleMs }: FileOptions,
 ): void => {
-  /** Maps a number of completed mutations to the first read that followed them while no mutation was in progress. */
+  /**
+   * Reads that follow the same mutations, with none in progress, must agree on the cell. This map holds the first such read
+   * for each number of completed mutations.
+   */
   const settled = new Map<number, KeyOperation<Cells>>()
   const show = (read: KeyOperation<Cells>): string =>
     `${name(read)} has ${read.value[cell] ?? 'nothing'}`

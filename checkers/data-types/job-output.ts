@@ -1,9 +1,9 @@
 /**
- * Whether batch jobs produce "the same output as would have been produced by a non-faulting sequential execution" (Dean and
- * Ghemawat, "MapReduce", 2004, section 3.3). Each key is one job that counts the words of some texts.
+ * Checks that batch jobs produce "the same output as would have been produced by a non-faulting sequential execution" (Dean
+ * and Ghemawat, "MapReduce", 2004, section 3.3). Each key is one job that counts the words of some texts.
  *
- * - `wrong-output`: a finished job has other counts than a sequential run, or has a word twice.
- * - `lost`: a job is unknown after it was accepted or seen.
+ * - `wrong-output`: a finished job has different counts than a sequential run, or lists a word twice.
+ * - `lost`: the system does not know a job that it had accepted or reported earlier.
  * - `phantom`: a job exists that nobody has submitted.
  * - `unfinished`: a job still runs a grace period after the last fault.
  *
@@ -22,7 +22,7 @@ export interface JobStatus {
 }
 
 export type JobCall =
-  /** The input splits: words, separated by spaces. */
+  /** Submits a job. Each string is one input split, with words separated by spaces. */
   | { readonly f: 'submit'; readonly key?: Key; readonly value: readonly string[] }
   | { readonly f: 'read'; readonly key?: Key; readonly value: JobStatus | null }
 

@@ -20,7 +20,7 @@ import { watchOrder } from './watch-order.ts'
 type Outcome = 'ok' | 'fail' | 'info'
 type Op = readonly [f: string, value: unknown, outcome?: Outcome]
 
-/** The operations of a round are concurrent. Events are a second apart. */
+/** Builds a history from successive rounds. The operations within a round are concurrent. Events are one second apart. */
 const inRounds = (...rounds: readonly (readonly Op[])[]): History => {
   let fresh = 100
   const events = rounds.flatMap((round) => {
@@ -35,7 +35,7 @@ const inRounds = (...rounds: readonly (readonly Op[])[]): History => {
   return History.from(events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })))
 }
 
-/** The anomalies, or else the verdict. Each proof must show its anomaly by itself. */
+/** Returns the types of the anomalies, or the verdict if there are none. Also asserts that each proof reproduces its anomaly. */
 const judge = (check: Checker, history: History): string => {
   const verdict = check(history, unlimited)
   if (verdict.valid !== false) return String(verdict.valid)
@@ -43,14 +43,16 @@ const judge = (check: Checker, history: History): string => {
     expect(typesOf(check(restrictToOperations(history, ops), unlimited))).toContain(type)
   return typesOf(verdict).join()
 }
-const inTurn = (check: Checker, ...ops: readonly Op[]): string =>
+const judgeSequence = (check: Checker, ...ops: readonly Op[]): string =>
   judge(check, inRounds(...ops.map((op) => [op])))
 const isAccepted = (verdict: string): boolean => ['true', 'unknown'].includes(verdict)
 
-const orders = <T>(items: readonly T[]): T[][] =>
+const permutations = <T>(items: readonly T[]): T[][] =>
   items.length === 0
     ? [[]]
-    : items.flatMap((item, at) => orders(items.toSpliced(at, 1)).map((rest) => [item, ...rest]))
+    : items.flatMap((item, at) =>
+        permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]),
+      )
 const subsets = <T>(items: readonly T[]): T[][] =>
   items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
 
@@ -68,18 +70,21 @@ describe('file-contents', () => {
 
   test('a retried append may leave a copy, unless appends are exactly-once', () => {
     const ops: Op[] = [append, ['read', [1, 1, 1, 1]], ['read', [null, null, 1, 1]]]
-    expect(inTurn(relaxed, ...ops)).toBe('true')
-    expect(inTurn(fileContentsWith({ appends: 'exactly-once', staleMs: 0 }), ...ops)).toBe(
+    expect(judgeSequence(relaxed, ...ops)).toBe('true')
+    expect(judgeSequence(fileContentsWith({ appends: 'exactly-once', staleMs: 0 }), ...ops)).toBe(
       'duplicated',
     )
   })
 
-  test('a record must be complete at its offset unless reads may be stale, and must not appear before its append', () => {
-    expect(inTurn(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
+  test('an appended record must be read in full at its offset unless stale reads are allowed, and never before its append', () => {
+    expect(judgeSequence(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
     expect(
-      inTurn(fileContentsWith({ appends: 'at-least-once', staleMs: 1500 }), append, ['read', []]),
+      judgeSequence(fileContentsWith({ appends: 'at-least-once', staleMs: 1500 }), append, [
+        'read',
+        [],
+      ]),
     ).toBe('unknown')
-    expect(inTurn(relaxed, ['read', [1]], append)).toBe('phantom')
+    expect(judgeSequence(relaxed, ['read', [1]], append)).toBe('phantom')
   })
 
   test('concurrent writes may interleave, but all readers must see the same result', () => {
@@ -91,7 +96,7 @@ describe('file-contents', () => {
   })
 
   test('accepts a read exactly if some order of the writes explains each cell', () => {
-    const drawn = fc.array(
+    const randomWrites = fc.array(
       fc.record({
         offset: fc.nat(1),
         size: fc.integer({ min: 1, max: 2 }),
@@ -102,7 +107,7 @@ describe('file-contents', () => {
     )
     fc.assert(
       fc.property(
-        drawn,
+        randomWrites,
         fc.array(fc.constantFrom(null, 0, 0, 1, 1, 2), { maxLength: 3 }),
         (some, cells) => {
           const writes = some.map((one, record) => ({ ...one, record }))
@@ -112,7 +117,7 @@ describe('file-contents', () => {
                 (one) => one.how === 'info' || done.includes(one) === (one.how === 'ok'),
               ),
             )
-            .flatMap(orders)
+            .flatMap(permutations)
             .filter((order) =>
               order.every((one, at) =>
                 order.slice(at).every((later) => later.how === 'info' || later.round >= one.round),
@@ -154,38 +159,41 @@ describe('delivery', () => {
     [[2, 1], [2, 1], 'reordered'],
     [[1, 2, 2], [1, 2], 'duplicated'],
     [[1], [1], 'lost,undelivered'],
-  ])('committed %j and delivered %j: %s', (committed, delivered, expected) => {
-    expect(inTurn(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
-  })
+  ])(
+    'if the changes %j are committed and %j are delivered, the result is %s',
+    (committed, delivered, expected) => {
+      expect(judgeSequence(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
+    },
+  )
 
   test('at-least-once allows duplicates, and an undelivered change is unknown during the grace period', () => {
     const lenient = deliveryWith({ delivery: 'at-least-once', graceMs: 9000 })
-    expect(inTurn(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }])).toBe(
-      'true',
-    )
-    expect(inTurn(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }])).toBe(
-      'unknown',
-    )
+    expect(
+      judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }]),
+    ).toBe('true')
+    expect(
+      judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }]),
+    ).toBe('unknown')
   })
 
-  test('accepts a final state exactly if both lists are one possible order of the commits', () => {
+  test('accepts a final read exactly if the committed and the delivered changes are the same possible order of the commits', () => {
     const ids = fc.uniqueArray(fc.nat(2), { maxLength: 3 })
     fc.assert(
       fc.property(
         fc.array(outcome, { maxLength: 3 }),
         ids,
         fc.option(fc.array(fc.nat(2), { maxLength: 3 }), { freq: 2 }),
-        (hows, committed, other) => {
+        (outcomes, committed, other) => {
           const delivered = other ?? committed
-          const isPossible = subsets([...hows.keys()])
+          const isPossible = subsets([...outcomes.keys()])
             .filter((done) =>
-              hows.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')),
+              outcomes.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')),
             )
-            .flatMap(orders)
+            .flatMap(permutations)
             .some((order) => order.join() === committed.join() && order.join() === delivered.join())
           const read: Op = ['read', { committed, delivered }]
           const history = inRounds(
-            hows.map((how, id): Op => ['commit', { id }, how]),
+            outcomes.map((how, id): Op => ['commit', { id }, how]),
             [read],
             [read],
           )
@@ -207,20 +215,24 @@ describe('job-output', () => {
       ['a', 1],
       ['a', 2],
       ['b', 1],
-    ]).flatMap(orders))
-      expect(inTurn(jobOutputWith(0), submit, done(...lines))).toBe(
+    ]).flatMap(permutations))
+      expect(judgeSequence(jobOutputWith(0), submit, done(...lines))).toBe(
         ['a,2,b,1', 'b,1,a,2'].includes(lines.join()) ? 'true' : 'wrong-output',
       )
   })
 
   test('an accepted job must exist and finish', () => {
-    expect(inTurn(jobOutputWith(0), submit, ['read', { state: 'unknown' }])).toBe('lost')
-    expect(inTurn(jobOutputWith(0), ['submit', [], 'info'], ['read', { state: 'unknown' }])).toBe(
-      'true',
+    expect(judgeSequence(jobOutputWith(0), submit, ['read', { state: 'unknown' }])).toBe('lost')
+    expect(
+      judgeSequence(jobOutputWith(0), ['submit', [], 'info'], ['read', { state: 'unknown' }]),
+    ).toBe('true')
+    expect(judgeSequence(jobOutputWith(0), ['submit', [], 'fail'], done())).toBe('phantom')
+    expect(judgeSequence(jobOutputWith(500), submit, ['read', { state: 'running' }])).toBe(
+      'unfinished',
     )
-    expect(inTurn(jobOutputWith(0), ['submit', [], 'fail'], done())).toBe('phantom')
-    expect(inTurn(jobOutputWith(500), submit, ['read', { state: 'running' }])).toBe('unfinished')
-    expect(inTurn(jobOutputWith(5000), submit, ['read', { state: 'running' }])).toBe('unknown')
+    expect(judgeSequence(jobOutputWith(5000), submit, ['read', { state: 'running' }])).toBe(
+      'unknown',
+    )
   })
 
   test('a malformed value is reported with its operation and the expected shape', () => {
@@ -238,7 +250,9 @@ describe('saga-outcome', () => {
     const accepted = ['unknown', 'running', 'completed', 'compensated'].flatMap((state) =>
       counts
         .flatMap((first) => counts.map((second) => [first, second]))
-        .filter((steps) => isAccepted(inTurn(check, ['start', {}], ['read', { state, steps }])))
+        .filter((steps) =>
+          isAccepted(judgeSequence(check, ['start', {}], ['read', { state, steps }])),
+        )
         .map((steps) => `${state} ${steps.join(' ')}`),
     )
     expect(accepted).toEqual([
@@ -264,16 +278,16 @@ describe('saga-outcome', () => {
 
   test('an outcome must not change, and a forgotten saga must leave no step done', () => {
     const read = (state: string, undone: number): Op => ['read', { state, steps: [[1, undone]] }]
-    expect(inTurn(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(
+    expect(judgeSequence(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(
       'changed-outcome',
     )
-    expect(inTurn(check, ['start', {}, 'info'], read('unknown', 0), read('unknown', 0))).toBe(
-      'uncompensated',
-    )
+    expect(
+      judgeSequence(check, ['start', {}, 'info'], read('unknown', 0), read('unknown', 0)),
+    ).toBe('uncompensated')
   })
 })
 
-test('watch-order accepts a session exactly if a cache that is invalidated by its notifications is never stale', () => {
+test('watch-order accepts a history exactly if a client-side cache, invalidated on each notification, would never be stale', () => {
   const steps = fc.array(
     fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }),
     { minLength: 1, maxLength: 5 },
@@ -288,7 +302,7 @@ test('watch-order accepts a session exactly if a cache that is invalidated by it
         cached = value
         return ['read', { value, session, notifications }]
       })
-      expect(inTurn(watchOrder, ...reads)).toBe(isStale ? 'late-notification' : 'true')
+      expect(judgeSequence(watchOrder, ...reads)).toBe(isStale ? 'late-notification' : 'true')
     }),
     runs,
   )
@@ -299,11 +313,14 @@ test.each([
   [{ b: 1 }, true],
   [{ a: 1, b: 1 }, false],
   [{}, false],
-])('after a rename of unknown outcome, the directory %j is valid: %s', (names, valid) => {
-  const history = inRounds(
-    [['create', ['a', 1]]],
-    [['rename', ['a', 'b'], 'info']],
-    [['list', names]],
-  )
-  expect(linearizable(directory)(history, unlimited).valid).toBe(valid)
-})
+])(
+  'after an indeterminate rename of a to b, the verdict on the directory listing %j is %s',
+  (names, valid) => {
+    const history = inRounds(
+      [['create', ['a', 1]]],
+      [['rename', ['a', 'b'], 'info']],
+      [['list', names]],
+    )
+    expect(linearizable(directory)(history, unlimited).valid).toBe(valid)
+  },
+)

@@ -1,5 +1,5 @@
 /**
- * Whether sagas are atomic in the end: "either all the transactions in a saga are successfully completed or compensating
+ * Checks that sagas end atomically: "either all the transactions in a saga are successfully completed or compensating
  * transactions are run to amend a partial execution" (Garcia-Molina and Salem, "Sagas", 1987). Each key is one saga. A read asks
  * the coordinator for the state, and afterwards each service how often it has done and undone its step.
  *
@@ -7,7 +7,7 @@
  * - `uncompensated`: the saga is compensated, but a step is still done; or a step is done, and the coordinator has no such saga.
  * - `duplicated`: a step was done twice, or undone more often than done.
  * - `changed-outcome`: one read found the saga completed, and another one compensated.
- * - `lost`, `phantom`, `unfinished`: as for jobs.
+ * - `lost`, `phantom`, `unfinished`: as in job-output.ts.
  *
  * O(reads × steps).
  */
@@ -41,19 +41,26 @@ export type SagaCall =
 const isStatus = ({ state, steps }: SagaStatus): boolean =>
   states.includes(state) && Array.isArray(steps) && steps.every(Array.isArray)
 
-/** Whether a step is done and not undone. */
+/** Whether any step of the saga has been done and not compensated. */
 export const hasEffect = ({ steps }: SagaStatus): boolean =>
   steps.some(([done, undone]) => done > undone)
 
-/** A coordinator may compensate any saga. But a run is vacuous if no saga completes and this many are compensated needlessly. */
-const MOST_GIVEN_UP = 20
+/**
+ * The verdict is unknown if no saga completes and at least this many are compensated needlessly. Compensating every saga is
+ * legal, but such a run tests nothing.
+ */
+const MAX_NEEDLESS_COMPENSATIONS = 20
 
 export const sagaOutcomeWith = (graceMs: number): Checker =>
   Object.assign<Checker, Checker>(
     (history, limits) => {
       const ended = { completed: 0, givenUp: 0 }
       const verdict = checkSagas(graceMs, ended)(history, limits)
-      if (verdict.valid !== true || ended.completed > 0 || ended.givenUp < MOST_GIVEN_UP)
+      if (
+        verdict.valid !== true ||
+        ended.completed > 0 ||
+        ended.givenUp < MAX_NEEDLESS_COMPENSATIONS
+      )
         return verdict
       const reason = `no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
       return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
@@ -61,7 +68,10 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
     checkSagas(graceMs, { completed: 0, givenUp: 0 }),
   )
 
-/** @param ended counters that the check updates for each saga */
+/**
+ * Checks each saga.
+ * @param ended counts the sagas that completed, and those that were compensated needlessly
+ */
 const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
   defineRuleChecker<SagaCall>(
     'saga-outcome',
@@ -105,20 +115,20 @@ const checkSteps = (
   const { state, steps } = read.value
   for (const [nth, [done, undone]] of steps.entries()) {
     meter.step()
-    const complain = (type: string): void =>
+    const reportStep = (type: string): void =>
       report(
         type,
         `${name(read)} found the saga ${state}, and step ${nth} done ${done}× and undone ${undone}×`,
         ...updates,
         read,
       )
-    if (done > 1 || undone > done) complain('duplicated')
+    if (done > 1 || undone > done) reportStep('duplicated')
     else if (
       state === 'completed' &&
       (done === undone || updates.some(({ value }) => value.refusedAt === nth))
     )
-      complain('incomplete')
-    else if (state === 'compensated' && done > undone) complain('uncompensated')
+      reportStep('incomplete')
+    else if (state === 'compensated' && done > undone) reportStep('uncompensated')
   }
 }
 

@@ -8,13 +8,18 @@ import { uniqueIds } from './unique-ids.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
-const given = (process: number, id: unknown): string[] => [
+const generate = (process: number, id: unknown): string[] => [
   `${process} invoke generate`,
   `${process} ok generate ${JSON.stringify(id)}`,
 ]
 
 test('distinct IDs of any type are valid', () => {
-  const text = [...given(0, 1), ...given(1, '1'), ...given(0, ['n1', 1]), ...given(0, 'a')]
+  const text = [
+    ...generate(0, 1),
+    ...generate(1, '1'),
+    ...generate(0, ['n1', 1]),
+    ...generate(0, 'a'),
+  ]
   expect(uniqueIds(lines(...text), unlimited)).toEqual({
     valid: true,
     stats: { attempted: 4, acknowledged: 4, duplicated: 0 },
@@ -23,7 +28,7 @@ test('distinct IDs of any type are valid', () => {
 
 // Jepsen's own `unique-ids` docstring: all ok :generate operations must have distinct values.
 test('an ID that is returned repeatedly is a duplicate, and the proof has its first two operations', () => {
-  const text = [...given(0, 7), ...given(1, 8), ...given(2, 7), ...given(3, 7)]
+  const text = [...generate(0, 7), ...generate(1, 8), ...generate(2, 7), ...generate(3, 7)]
   expect(uniqueIds(lines(...text), unlimited)).toMatchObject({
     valid: false,
     stats: { duplicated: 1, lowest: 7, highest: 8 },
@@ -43,11 +48,11 @@ test('an ID that is returned repeatedly is a duplicate, and the proof has its fi
 describe('the verdict is unknown when', () => {
   const reasons: Record<string, readonly [readonly string[], string]> = {
     'no id was generated': [['0 invoke generate', '0 fail generate'], 'no id was generated'],
-    'an answer has no id': [
-      given(0, null),
+    'a successful generate returns no ID': [
+      generate(0, null),
       'unique-ids cannot read this history: operation 0: generate completed without an id',
     ],
-    'it holds other operations': [
+    'the history has operations other than generate': [
       ['0 invoke read'],
       'unique-ids cannot read this history: operation 0: f "read": expected generate',
     ],

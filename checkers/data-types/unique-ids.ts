@@ -14,7 +14,7 @@ import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
 export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, meter) => {
   const { type, process, f, value, partner, index } = history.columns
-  const given = new Map<Primitive, number>()
+  const firstReturnedAt = new Map<Primitive, number>()
   const duplicates = new Map<Primitive, Duplicate>()
   let attempted = 0
   let acknowledged = 0
@@ -31,21 +31,26 @@ export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, me
       throw new NotInModel(
         `operation ${index[partner[position]!]}: generate completed without an id`,
       )
-    const first = given.get(id)
-    if (first === undefined) given.set(id, position)
+    const first = firstReturnedAt.get(id)
+    if (first === undefined) firstReturnedAt.set(id, position)
     else {
       const known = duplicates.get(id)
       if (known === undefined) duplicates.set(id, { first, second: position, times: 2 })
       else known.times++
     }
-    meter.bytes = given.size * 40 + duplicates.size * 80
+    meter.bytes = firstReturnedAt.size * 40 + duplicates.size * 80
   }
-  const stats: Stats = { attempted, acknowledged, duplicated: duplicates.size, ...findRange(given) }
+  const stats: Stats = {
+    attempted,
+    acknowledged,
+    duplicated: duplicates.size,
+    ...findRange(firstReturnedAt),
+  }
   const vacuous = acknowledged === 0 ? 'no id was generated' : undefined
   return makeVerdict([formatDuplicated(history, duplicates)], [], stats, vacuous)
 })
 
-/** The positions of the first two completions that returned an ID, and the total number of them. */
+/** An ID that was returned repeatedly: the positions of the first two completions that returned it, and how many did. */
 interface Duplicate {
   readonly first: number
   readonly second: number
@@ -60,26 +65,26 @@ const formatDuplicated = (
   if (example === undefined) return undefined
   const [id, { first, second, times }] = example
   const { partner, process } = history.columns
-  const told = [first, second].map(
+  const receivers = [first, second].map(
     (position) => `process ${process[position]} at ${history.moment(position)}`,
   )
   const ids = [...duplicates.keys()]
   const summary =
     `${pluralize(ids.length, 'id')} given more than once: ${abbreviateList(ids.map(show))}; ` +
-    `${show(id)} was given ${times} times, first to ${told.join(' and then to ')}`
+    `${show(id)} was given ${times} times, first to ${receivers.join(' and then to ')}`
   return makeAnomaly(history, 'duplicated', summary, [partner[first]!, partner[second]!], ids)
 }
 
 /** The lowest and the highest ID, if all IDs are numbers. */
-const findRange = (given: ReadonlyMap<Primitive, number>): Stats => {
+const findRange = (firstReturnedAt: ReadonlyMap<Primitive, number>): Stats => {
   let lowest = Number.POSITIVE_INFINITY
   let highest = Number.NEGATIVE_INFINITY
-  for (const id of given.keys()) {
+  for (const id of firstReturnedAt.keys()) {
     if (typeof id !== 'number') return {}
     lowest = Math.min(lowest, id)
     highest = Math.max(highest, id)
   }
-  return given.size === 0 ? {} : { lowest, highest }
+  return firstReturnedAt.size === 0 ? {} : { lowest, highest }
 }
 
 export default {

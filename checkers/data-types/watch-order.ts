@@ -1,7 +1,7 @@
 /**
- * Whether a client is notified of a change before it can read the new value (Hunt et al., "ZooKeeper: Wait-free coordination
- * for Internet-scale systems", 2010, section 2.3). Caches rely on this. Every read sets a one-time watch, and says how many
- * notifications for its key the session had received when the answer arrived.
+ * Checks that a client is notified of a change before it can read the new value (Hunt et al., "ZooKeeper: Wait-free
+ * coordination for Internet-scale systems", 2010, section 2.3). Caches rely on this. Every read sets a one-time watch, and
+ * records how many notifications for its key the session had received when the answer arrived.
  *
  * `late-notification`: two successive reads of a key in one session returned different values, with no notification between
  * them. O(n).
@@ -12,7 +12,7 @@ import { defineRuleChecker, type KeyOperation } from '../shared/rules.ts'
 
 export interface WatchedRead {
   readonly value: number | null
-  /** Changes when the client has lost its watches. */
+  /** Identifies the client's session. A new value means that the client has lost its watches. */
   readonly session: number | string
   readonly notifications: number
 }

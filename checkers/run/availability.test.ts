@@ -9,7 +9,7 @@ import { availability } from './availability.ts'
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
 
-/** `[ms, process, type, f, error]` of a client, `[ms, phase, type]` of fault number 1. */
+/** Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`. */
 const at = (...rows: readonly (readonly [number, number | string, string, string?, string?])[]) =>
   History.from(
     rows.map(([ms, who, type, f, error]): EventInput => {
@@ -28,7 +28,7 @@ const at = (...rows: readonly (readonly [number, number | string, string, string
     }),
   )
 
-/** A read every 100 ms; those from 400 ms on fail until 700 ms; a fault from 350 to 650 ms. */
+/** A history with a read every 100 ms and a fault from 350 to 650 ms. The reads from 400 to 700 ms get no answer. */
 const outage = at(
   ...[0, 100, 200, 300].flatMap((ms) => [
     [ms, 0, 'invoke', 'read'] as const,
@@ -48,7 +48,7 @@ const outage = at(
   [830, 1, 'fail', 'cas'],
 )
 
-test('answers and gaps are counted before, during and after the faults', () => {
+test('the share of answered operations and the longest gap are reported before, during and after the faults', () => {
   expect(availability(outage, unlimited)).toEqual({
     valid: true,
     stats: {
@@ -69,7 +69,7 @@ test('answers and gaps are counted before, during and after the faults', () => {
   })
 })
 
-test('idle time before an answered operation is not part of a gap', () => {
+test('idle time before an answered operation does not count as unavailability', () => {
   const idle = at(
     ...([
       [0, 0, 'invoke', 'read'],
@@ -95,12 +95,11 @@ test('overlapping faults form one window, and an unhealed fault lasts forever', 
     value: { phase, episode, evidence: { held: true, summary: '' } },
   })
   const events = [
-    ...[fault(10, 1, 'inject', 'invoke'), fault(20, 2, 'inject', 'invoke')],
-    ...[
-      fault(30, 1, 'healed', 'ok'),
-      fault(40, 2, 'healed', 'ok'),
-      fault(60, 3, 'inject', 'invoke'),
-    ],
+    fault(10, 1, 'inject', 'invoke'),
+    fault(20, 2, 'inject', 'invoke'),
+    fault(30, 1, 'healed', 'ok'),
+    fault(40, 2, 'healed', 'ok'),
+    fault(60, 3, 'inject', 'invoke'),
   ]
   const ms = findFaultWindows(History.from(events)).map(({ phase, from, to }) => [
     phase,
@@ -115,7 +114,10 @@ test('overlapping faults form one window, and an unhealed fault lasts forever', 
   ])
 })
 
-/** Reference implementation: between two answers, a gap spans the intervals in which a client was waiting. */
+/**
+ * A slow reference implementation of the longest gap. Between each two answers, it merges the intervals in which some
+ * operation was pending.
+ */
 const longestGap = (history: History): number | undefined => {
   const all = [...history.operations()]
   const isAnswered = ({ outcome, completion }: (typeof all)[number]): boolean =>
@@ -134,23 +136,23 @@ const longestGap = (history: History): number | undefined => {
       }))
       .filter((wait) => wait.from < wait.to || (wait.from === wait.to && wait.from === to))
       .filter((wait) => wait.from <= to && wait.to >= from)
-    const parts: { from: number; to: number; disappointed: boolean }[] = []
+    const parts: { from: number; to: number; hasFailure: boolean }[] = []
     for (const { one, ...wait } of waits.toSorted((a, b) => a.from - b.from)) {
-      const disappointed =
+      const hasFailure =
         one.completion !== undefined && !isAnswered(one) && one.completion.time <= to
       const last = parts.at(-1)
-      if (last === undefined || wait.from > last.to) parts.push({ ...wait, disappointed })
+      if (last === undefined || wait.from > last.to) parts.push({ ...wait, hasFailure })
       else
         parts[parts.length - 1] = {
           from: last.from,
           to: Math.max(last.to, wait.to),
-          disappointed: last.disappointed || disappointed,
+          hasFailure: last.hasFailure || hasFailure,
         }
     }
     const [first, ...rest] = parts
     if (first === undefined) return
     const last = rest.at(-1)
-    const alone = last !== undefined && !last.disappointed
+    const alone = last !== undefined && !last.hasFailure
     const hull = alone ? (rest.at(-2) ?? first) : (last ?? first)
     gaps.push(hull.to - first.from)
     if (alone) gaps.push(last.to - last.from)

@@ -42,7 +42,7 @@ export const availability: Checker = defineChecker('availability', (history, met
   return { valid: true, stats }
 })
 
-/** Whether the operation invoked at a position was answered. */
+/** Whether the operation invoked at `position` was answered: it completed ok, or it failed without an error. */
 export const isAnswer = (history: History, position: number): boolean => {
   const { type, partner } = history.columns
   const completion = partner[position]!
@@ -56,7 +56,7 @@ interface Tally {
   answered: number
 }
 
-/** By kind of operation. O(n) */
+/** Counts all operations and the answered ones, for each `f` and each fault phase. O(n). */
 const countAnswered = (
   history: History,
   windows: readonly FaultWindow[],
@@ -77,7 +77,10 @@ const countAnswered = (
   return tallies
 }
 
-/** `answered.PHASE`, and by kind of operation `answered.PHASE.F`; empty if none was invoked. */
+/**
+ * Builds the statistics of one phase: the share of answered operations, overall and for each `f`. Returns no statistics if
+ * the phase has no operations.
+ */
 const makeStats = (
   { fs }: History,
   tallies: readonly Readonly<Record<FaultPhase, Tally>>[],
@@ -108,7 +111,7 @@ const findLongestGaps = (
   const longestMs: Partial<Record<FaultPhase, number>> = {}
   let window = 0
   /** Records a gap. Must be called in time order. */
-  const note = (from: number, to: number): void => {
+  const recordGap = (from: number, to: number): void => {
     while (window < windows.length - 1 && from >= windows[window]!.to) window++
     for (let at = window; at < windows.length && windows[at]!.from < to; at++) {
       const { phase, from: begin, to: end } = windows[at]!
@@ -117,33 +120,34 @@ const findLongestGaps = (
     }
   }
   /** How many operations are pending. */
-  let open = 0
+  let pending = 0
   /** When the current gap began; undefined if no operation has been pending since the last answer. */
-  let since: number | undefined
-  /** When the last operation of the gap ended without an answer, and when the next one was invoked after that. */
-  let idle = 0
-  let resumed: number | undefined
+  let gapStart: number | undefined
+  /** `idleSince` is when the last pending operation ended unanswered. `resumedAt` is when the next operation was invoked. */
+  let idleSince = 0
+  let resumedAt: number | undefined
   for (let position = 0; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
     const now = time[position]!
     if (type[position] === INVOKE) {
-      if (since === undefined) since = now
-      else if (open === 0) resumed = now
-      open++
+      if (gapStart === undefined) gapStart = now
+      else if (pending === 0) resumedAt = now
+      pending++
       continue
     }
-    open--
+    pending--
     if (isAnswer(history, partner[position]!)) {
-      if (since !== undefined) note(since, resumed === undefined ? now : idle)
-      if (resumed !== undefined) note(resumed, now)
-      since = open > 0 ? now : undefined
-    } else if (open === 0) idle = now
-    resumed = undefined
+      if (gapStart !== undefined) recordGap(gapStart, resumedAt === undefined ? now : idleSince)
+      if (resumedAt !== undefined) recordGap(resumedAt, now)
+      gapStart = pending > 0 ? now : undefined
+    } else if (pending === 0) idleSince = now
+    resumedAt = undefined
   }
   const end = time[history.length - 1]!
-  if (since !== undefined) note(since, open > 0 && resumed === undefined ? end : idle)
-  if (resumed !== undefined) note(resumed, end)
+  if (gapStart !== undefined)
+    recordGap(gapStart, pending > 0 && resumedAt === undefined ? end : idleSince)
+  if (resumedAt !== undefined) recordGap(resumedAt, end)
   return longestMs
 }
 

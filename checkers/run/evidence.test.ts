@@ -6,7 +6,7 @@ import { faultsTookEffect } from './faults.ts'
 import { forScript } from './script.ts'
 import { withinTolerance } from './tolerance.ts'
 
-describe('the completion of a run', () => {
+describe('the verdict of the completion check', () => {
   const main = [phase(0, 'main'), read(1, { key: 1 }), read(2, { key: 2 }), phase(5, 'final')]
   const judge = (...parts: readonly Events[]) => completion(historyOf(...main, ...parts), unlimited)
   const error = 'refused'
@@ -24,7 +24,7 @@ describe('the completion of a run', () => {
     expect(verdict).toEqual({ valid: true, notes: [], stats: { keys: 2, keysRead: 2 } })
   })
 
-  test('says which keys and nodes the final reads missed', () => {
+  test('notes which keys and nodes the final reads missed', () => {
     const reads = [read(6, { key: 1 }), read(7, { key: 2, node: 'n2', error })]
     expect(judge(...reads, phase(9, 'end')).notes).toEqual([
       'the final reads covered only 1 of 2 keys',
@@ -35,26 +35,29 @@ describe('the completion of a run', () => {
 
 describe('planned faults', () => {
   const good = episode(1, 2)
-  const unheld = episode(3, 4, { episode: 1, evidence: { held: false, summary: 'no leader' } })
+  const ineffective = episode(3, 4, { episode: 1, evidence: { held: false, summary: 'no leader' } })
   const empty = episode(3, 4, {
     episode: 1,
     evidence: { held: true, summary: 'no link', changesNothing: true },
   })
 
   test.each([
-    ['none is planned', 0, [], true, true],
-    ['all took effect', 1, [good], true, true],
-    ['one of two never began', 2, [good], 'unknown', true],
-    ['one of two had no effect', 2, [good, unheld], 'unknown', true],
-    ['one of two changed nothing', 2, [good, empty], 'unknown', true],
-    ['the only one changed nothing', 1, [empty], 'unknown', 'unknown'],
-  ])('%s', (_, planned, parts, strict, lenient) => {
-    const judge = (isLenient: boolean) =>
-      faultsTookEffect({ planned, isLenient })(historyOf(...parts), unlimited).valid
-    expect([judge(false), judge(true)]).toEqual([strict, lenient])
-  })
+    ['no fault is planned', 0, [], true, true],
+    ['all planned faults took effect', 1, [good], true, true],
+    ['one of two faults never began', 2, [good], 'unknown', true],
+    ['one of two faults had no effect', 2, [good, ineffective], 'unknown', true],
+    ['one of two faults changed nothing', 2, [good, empty], 'unknown', true],
+    ['the only fault changed nothing', 1, [empty], 'unknown', 'unknown'],
+  ])(
+    'if %s, the strict and the lenient check give the expected verdicts',
+    (_, planned, parts, strict, lenient) => {
+      const judge = (isLenient: boolean) =>
+        faultsTookEffect({ planned, isLenient })(historyOf(...parts), unlimited).valid
+      expect([judge(false), judge(true)]).toEqual([strict, lenient])
+    },
+  )
 
-  test('a fault has no effect if the system could notice none of its episodes', () => {
+  test('the verdict is unknown if the system could not have noticed any episode of a fault', () => {
     const unnoticed = (number: number) =>
       observed(5, { kind: 'warning', message: 'no traffic', unnoticedEpisode: number })
     const check = faultsTookEffect({ planned: 2, isLenient: false, mustBeNoticed: true })
@@ -85,9 +88,13 @@ describe('in a run with a fault that harms data, an anomaly', () => {
   })
 
   test.each([
-    ['before a forced loss', [0], episode(4, 5, { harm: 'deletes-data', ...forced })],
-    ['after a loss that the system must survive', [0, 6], episode(4, 5, { harm: 'deletes-data' })],
-    ['after forced damage', [0, 6], episode(4, 5, { harm: 'damages-data', ...forced })],
+    ['before a forced loss of data', [0], episode(4, 5, { harm: 'deletes-data', ...forced })],
+    [
+      'after a loss of data that the system claims to survive',
+      [0, 6],
+      episode(4, 5, { harm: 'deletes-data' }),
+    ],
+    ['after forced corruption of data', [0, 6], episode(4, 5, { harm: 'damages-data', ...forced })],
   ])('is a violation %s', (_, ops, fault) => {
     expect(judge(ops, fault).valid).toBe(false)
   })
@@ -99,7 +106,7 @@ test.each<[UnknownCode, string | undefined, unknown]>([
   ['vacuous', 'refused', 'unknown'],
   ['no-final-reads', undefined, 'unknown'],
 ])(
-  'for a script with the code %s and the read error %s, the verdict is %s',
+  'in a scripted run, an unknown verdict with the code %s and the read error %s becomes %s',
   (code, error, valid) => {
     const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
     expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)

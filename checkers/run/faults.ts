@@ -13,7 +13,7 @@ import { pluralize } from '../shared/format.ts'
 export interface PlannedFaults {
   /** The number of episodes in the schedule. */
   readonly planned: number
-  /** Whether one episode is enough, because overlapping faults may prevent each other. */
+  /** If true, it is enough that one episode took effect. Use this when overlapping faults may prevent each other. */
   readonly isLenient: boolean
   /** If true, a fault counts as ineffective when the system could not have noticed any of its episodes. */
   readonly mustBeNoticed?: boolean
@@ -36,8 +36,8 @@ export const faultsTookEffect =
   }
 
 /**
- * Returns the warnings for faults whose episodes all went unnoticed. A single unnoticed episode is fine, because some links
- * are idle by design, such as those between two replicas of one primary.
+ * Returns a warning for each episode of a fault that the system never noticed. One noticed episode per fault is enough,
+ * because some links carry no traffic by design, such as a link between two replicas of one primary.
  */
 const findUnnoticed = (episodes: readonly Episode[], history: History): readonly string[] => {
   const warnings = readUnnoticedEpisodes(history)
@@ -52,12 +52,12 @@ const findUnnoticed = (episodes: readonly Episode[], history: History): readonly
 const tookEffect = ({ installedAt, evidence }: Episode): boolean =>
   installedAt !== undefined && evidence?.held === true && evidence.changesNothing !== true
 
-/** Explains the first planned episode that did not take effect. */
+/** Explains why the first ineffective or missing episode did not take effect. */
 const explainMissing = (episodes: readonly Episode[], history: History): string => {
-  const idle = episodes.find((episode) => !tookEffect(episode))
-  if (idle !== undefined) {
-    const why = idle.evidence?.summary ?? 'the run ended during its injection'
-    return `${nameEpisode(idle)} had no effect: ${why}`
+  const ineffective = episodes.find((episode) => !tookEffect(episode))
+  if (ineffective !== undefined) {
+    const why = ineffective.evidence?.summary ?? 'the run ended during its injection'
+    return `${nameEpisode(ineffective)} had no effect: ${why}`
   }
   const [skipped] = readSkippedEpisodes(history)
   return skipped === undefined

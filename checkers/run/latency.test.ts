@@ -4,9 +4,14 @@ import { type EventInput, History } from '../core/history/history.ts'
 import { lines } from '../testing/histories.ts'
 import { latency } from './latency.ts'
 
-const operation = (ms: number, took: number, type: 'ok' | 'info', f = 'read'): EventInput[] => [
+const operation = (
+  ms: number,
+  durationMs: number,
+  type: 'ok' | 'info',
+  f = 'read',
+): EventInput[] => [
   { process: ms, type: 'invoke', f, value: null, time: ms * 1e6 },
-  { process: ms, type, f, value: null, time: (ms + took) * 1e6 },
+  { process: ms, type, f, value: null, time: (ms + durationMs) * 1e6 },
 ]
 const fault = (ms: number, phase: string, type: 'invoke' | 'ok'): EventInput => ({
   process: 'nemesis',

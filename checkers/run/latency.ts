@@ -1,7 +1,7 @@
 /**
- * Latencies and rates: quantiles of the time from invocation to completion, by kind of operation and outcome,
- * before, during and after the faults, and completions per second. An operation counts for the phase of its
- * invocation. Never a violation; `unknown` if the history has no times.
+ * Measures latency quantiles for each kind of operation and outcome, before, during and after the faults. An operation
+ * counts for the phase in which it was invoked. Also measures completions per second. This checker never reports a
+ * violation; the verdict is unknown if the history has no timestamps.
  *
  * Jepsen draws these as `latency-graph` and `rate-graph`. Quantiles are by nearest rank. O(n log n).
  */
@@ -17,10 +17,10 @@ export const latency: Checker = defineChecker('latency', (history, meter) => {
     return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
   const samples = collectLatencies(history, meter)
   const stats: Record<string, number | string> = { ...measureRates(history) }
-  const width = faultPhases.length * outcomes.length
+  const slotsPerF = faultPhases.length * outcomes.length
   history.fs.forEach((f, at) => {
-    for (let slot = 0; slot < width; slot++) {
-      const values = samples[at * width + slot]!
+    for (let slot = 0; slot < slotsPerF; slot++) {
+      const values = samples[at * slotsPerF + slot]!
       const phase = faultPhases[slot % faultPhases.length]!
       const outcome = outcomes[Math.floor(slot / faultPhases.length)]!
       if (values.length > 0) stats[`count.${f}.${outcome}.${phase}`] = values.length
@@ -37,8 +37,8 @@ const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
 const collectLatencies = (history: History, meter: Meter): readonly (readonly number[])[] => {
   const { type, process, f, partner, time } = history.columns
   const windows = findFaultWindows(history)
-  const width = faultPhases.length * outcomes.length
-  const samples = Array.from({ length: history.fs.length * width }, (): number[] => [])
+  const slotsPerF = faultPhases.length * outcomes.length
+  const samples = Array.from({ length: history.fs.length * slotsPerF }, (): number[] => [])
   let window = 0
   for (let position = 0; position < history.length; position++) {
     meter.step()
@@ -46,7 +46,7 @@ const collectLatencies = (history: History, meter: Meter): readonly (readonly nu
     if (type[position] !== INVOKE || process[position] === NEMESIS || completion === NONE) continue
     window = findWindowAt(windows, time[position]!, window)
     const phase = faultPhases.indexOf(windows[window]!.phase)
-    const slot = f[position]! * width + type[completion]! * faultPhases.length + phase
+    const slot = f[position]! * slotsPerF + type[completion]! * faultPhases.length + phase
     samples[slot]!.push((time[completion]! - time[position]!) / 1e6)
     meter.bytes += 8
   }
@@ -62,7 +62,7 @@ const measureRates = (history: History): Stats => {
   outcomes.forEach((outcome, code) => {
     if (code === INVOKE) return
     let all = 0
-    let most = 0
+    let peak = 0
     let current = -1
     let inSecond = 0
     for (let position = 0; position < length; position++) {
@@ -70,12 +70,12 @@ const measureRates = (history: History): Stats => {
       const second = Math.floor(time[position]! / 1e9)
       inSecond = second === current ? inSecond + 1 : 1
       current = second
-      most = Math.max(most, inSecond)
+      peak = Math.max(peak, inSecond)
       all++
     }
     if (all === 0) return
     if (seconds > 0) numbers[`perSecond.${outcome}`] = roundToThousandths(all / seconds)
-    numbers[`perSecond.${outcome}.max`] = most
+    numbers[`perSecond.${outcome}.max`] = peak
   })
   return numbers
 }

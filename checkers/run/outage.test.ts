@@ -28,7 +28,7 @@ test('an exit is not a crash if Docker was shutting down', () => {
   expect(judge(check, read(1), exit, outage(12, 3))).toBe(false)
 })
 
-test('a wrong answer stays a violation, unless an outage has cut the final reads short', () => {
+test('a wrong answer stays a violation, unless contact with the containers was lost during the final reads', () => {
   const blameLastRead = exceptOutages('final reads', (history) => {
     const last = [...history.operations()].findLast(({ invoke }) => invoke.f === 'read')!
     return { valid: false, anomalies: [{ type: 'lost', summary: '', ops: [last.invoke.index] }] }

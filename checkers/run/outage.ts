@@ -1,6 +1,7 @@
 /**
- * While the controller has no contact with its containers, a correct system looks dead. In a run with such an outage,
- * anomalies that depend on missing answers or on a deadline prove nothing. Wrong answers are still violations.
+ * Excuses anomalies that an outage may have caused. An outage is a period in which schism had no contact with its
+ * containers, so even a correct system looks dead. Missing answers and missed deadlines then prove nothing, but wrong
+ * answers are still violations.
  */
 import type { Anomaly, Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -15,18 +16,19 @@ type Outage = TimedObservation<'outage'>
 type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean
 
 /**
- * When Docker shuts down it stops its containers, so their exits may be reported up to this long (ns) before contact is
- * lost. Its default grace period is 15 s.
+ * An exit up to this long (ns) before contact was lost for good is blamed on Docker. When Docker shuts down, it first stops
+ * its containers, with a default grace period of 15 s.
  */
 const SHUTDOWN_NS = 20e9
 
-const beginOf = ({ time, forMs }: Outage): number => time - forMs * 1e6
+const getOutageStart = ({ time, forMs }: Outage): number => time - forMs * 1e6
 
 const rules = {
-  /** For progress, recovery and latency. */
+  /** Any outage may explain a failed check of progress, recovery or latency. */
   liveness: () => true,
-  exits: (outage, { time = 0 }) => outage.isFinal === true && time >= beginOf(outage) - SHUTDOWN_NS,
-  /** Final reads wait a limited time for replicas to converge, and an outage uses up part of that time. */
+  exits: (outage, { time = 0 }) =>
+    outage.isFinal === true && time >= getOutageStart(outage) - SHUTDOWN_NS,
+  /** An outage may explain an anomaly in the final reads, because it uses up the limited time that replicas get to converge. */
   'final reads': (outage, anomaly, history) => {
     const finalAt = findPhase(history, 'final')
     return (
@@ -35,7 +37,7 @@ const rules = {
   },
 } satisfies Record<string, MayCause>
 
-/** Makes a checker answer unknown if outages may have caused all its anomalies. */
+/** Wraps a checker to drop the anomalies that an outage may have caused. If no anomaly remains, the verdict is unknown. */
 export const exceptOutages = (evidence: keyof typeof rules, check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
@@ -46,7 +48,7 @@ export const exceptOutages = (evidence: keyof typeof rules, check: Checker): Che
     const [first, ...rest] = verdict.anomalies.filter((one) => findCause(one) === undefined)
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const [anomaly] = verdict.anomalies
-    const when = formatTime(Math.max(0, beginOf(findCause(anomaly)!)))
+    const when = formatTime(Math.max(0, getOutageStart(findCause(anomaly)!)))
     const reason = `schism had no contact or only slow contact with the containers from ${when}, which may explain this: ${anomaly.summary}`
     return { valid: 'unknown', code: 'lost-contact', reason }
   }, check)

@@ -5,11 +5,11 @@ import { type Goals, performanceWithin } from './performance.ts'
 
 const operation = (
   ms: number,
-  tookMs: number,
+  durationMs: number,
   type: 'ok' | 'info' = 'ok',
 ): readonly EventInput[] => [
   { process: ms, type: 'invoke', f: 'add', value: ms, time: ms * 1e6 },
-  { process: ms, type, f: 'add', value: ms, time: (ms + tookMs) * 1e6 },
+  { process: ms, type, f: 'add', value: ms, time: (ms + durationMs) * 1e6 },
 ]
 const observe = (ms: number, value: object): EventInput => ({
   process: 'nemesis',
@@ -32,12 +32,15 @@ test.each([
   [{ latencyMs: { p50: 19, max: 29 } }, ['too-slow', 'too-slow']],
   [{ messagesPerOp: 9.9 }, ['too-many-messages']],
   [{ availability: 0.76 }, ['unavailable']],
-])('with goals that are just met, only those tightened by %j are reported', (goals, expected) => {
+])('if goals that are just met are tightened to %j, the anomalies are %j', (goals, expected) => {
   const verdict = performanceWithin({ ...met, ...goals })(history, unlimited)
   expect(verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []).toEqual(expected)
 })
 
-/** 100 operations in one second, each of which takes 410 ms, with 30 messages for each. */
+/**
+ * Checks a run of 100 operations in one second, on a host that delivers messages `late`. Each operation takes 410 ms and
+ * costs 30 messages between servers.
+ */
 const judgeOnHost = (late: object, goals: Partial<Goals>, rate = 100) => {
   const operations = Array.from({ length: 100 }, (_, nth) => operation(nth, 410)).flat()
   const events = [
@@ -62,13 +65,13 @@ test.each([
   [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 40 }, 300, 'unknown'],
   [{ meanMs: 118, maxMs: 400 }, { messagesPerOp: 2 }, 100, 'unknown'],
 ])(
-  'on a host that is late by %j, the goal %j at a rate of %i is %s',
+  'if the host delays messages by %j, then with the goal %j and a requested rate of %i, the verdict is %s',
   (late, goals, rate, valid) => {
     expect(judgeOnHost(late, goals, rate).valid).toBe(valid)
   },
 )
 
-test('a valid run says if it had a lower rate or a higher latency than requested, and why', () => {
+test('a valid verdict has a note that explains a lower rate or a higher latency than requested', () => {
   const punctual = { meanMs: 1, maxMs: 9 }
   expect(judgeOnHost(punctual, {}).notes).toEqual([])
   expect(judgeOnHost(punctual, {}, 500).notes![0]).toMatch(/^clients made 100 of .* 500 .*waiting/)

@@ -1,7 +1,7 @@
 /**
- * Whether a run meets goals for latency, messages per operation and availability, such as those of the Gossip Glomers
- * challenges. Latency and availability are those of the main phase. As in Maelstrom, messages per operation are counted up
- * to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n log n).
+ * Checks that a run meets its goals for latency, messages per operation and availability, such as those of the Gossip
+ * Glomers challenges. Latency and availability are measured in the main phase. As in Maelstrom, messages per operation are
+ * counted up to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n log n).
  */
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
@@ -14,18 +14,21 @@ import { findPhase } from './phases.ts'
 import { HostSpeed, type Requested } from './slow-host.ts'
 
 export interface Goals {
-  /** By quantile (`p50`, `p99`, `max`), ms. */
+  /** The highest allowed latency in ms for each quantile (`p50`, `p99`, `max`). */
   readonly latencyMs: Readonly<Record<string, number>>
   /** The limit on messages between servers, per operation. */
   readonly messagesPerOp: number | undefined
-  /** The share of operations that get an answer, 0 to 1. */
+  /** The minimum share of operations that must be answered, from 0 to 1. */
   readonly availability: number | undefined
-  /** Set only if schism carries the messages itself, and so can tell whether the host kept up. */
+  /**
+   * The requested load and latency. Set only if schism routes the messages itself, because only then can it detect a slow
+   * host.
+   */
   readonly requested?: Requested | undefined
 }
 
 /** A goal that the run has missed. */
-interface Miss {
+interface MissedGoal {
   readonly anomaly: Anomaly
   readonly isExcused: boolean
 }
@@ -35,13 +38,17 @@ interface Limit {
   readonly what: string
   readonly unit: string
   readonly found: number | undefined
-  readonly most: number
+  readonly max: number
   isExcused(host: HostSpeed, found: number): boolean
 }
 
-type Numbers = Readonly<Record<string, number>>
+type NumericStats = Readonly<Record<string, number>>
 
-/** @param convergence a checker that measures `stableMs`. The goals for latency then apply to that, and not to operations. */
+/**
+ * Creates a checker for the given performance goals.
+ * @param convergence a checker that measures `stableMs`, the time until an update is visible everywhere. If it is given, the
+ * latency goals apply to that time instead of the latency of operations.
+ */
 export const performanceWithin =
   (goals: Goals, convergence?: Checker): Checker =>
   (history, limits) =>
@@ -54,7 +61,7 @@ export const performanceWithin =
         ...summarizeQuantiles('latencyMs', main.latencies),
         ...countMessages(history),
         ...Object.fromEntries(stable),
-      } as Numbers
+      } as NumericStats
       const host =
         goals.requested && main.hasEnded
           ? new HostSpeed(history, goals.requested, main.count, main.busyMs)
@@ -68,9 +75,9 @@ export const performanceWithin =
     })(history, limits)
 
 const conclude = (
-  misses: readonly Miss[],
+  misses: readonly MissedGoal[],
   limits: readonly Limit[],
-  stats: Numbers,
+  stats: NumericStats,
   host: HostSpeed | undefined,
 ): Verdict => {
   const anomalies = misses.filter(({ isExcused }) => !isExcused).map(({ anomaly }) => anomaly)
@@ -88,35 +95,35 @@ const conclude = (
   return { ...makeVerdict(anomalies, reasons, stats, undefined), notes: host?.listNotes() ?? [] }
 }
 
-const listLimits = (goals: Goals, stats: Numbers, isStable: boolean): readonly Limit[] => {
+const listLimits = (goals: Goals, stats: NumericStats, isStable: boolean): readonly Limit[] => {
   const [name, latency] = isStable ? ['stableMs', 'stable latency'] : ['latencyMs', 'latency']
   const limits = Object.entries(goals.latencyMs).map(
-    ([quantile, most]): Limit => ({
+    ([quantile, max]): Limit => ({
       type: 'too-slow',
       what: `the ${latency} (${quantile})`,
       unit: ' ms',
       found: stats[`${name}.${quantile}`],
-      most,
-      isExcused: (host, found) => host.explainsLatency(quantile, found, most),
+      max,
+      isExcused: (host, found) => host.explainsLatency(quantile, found, max),
     }),
   )
-  const { messagesPerOp: most } = goals
-  if (most !== undefined)
+  const { messagesPerOp: max } = goals
+  if (max !== undefined)
     limits.push({
       type: 'too-many-messages',
       what: 'the number of messages per operation',
       unit: '',
       found: stats.messagesPerOp,
-      most,
-      isExcused: (host, found) => host.explainsMessages(found, most),
+      max,
+      isExcused: (host, found) => host.explainsMessages(found, max),
     })
   return limits
 }
 
-const findMiss = (limit: Limit, host: HostSpeed | undefined): Miss | undefined => {
-  const { type, what, unit, found, most } = limit
-  if (found === undefined || found <= most) return undefined
-  const summary = `${what} is ${found}${unit}: expected at most ${most}${unit}`
+const findMiss = (limit: Limit, host: HostSpeed | undefined): MissedGoal | undefined => {
+  const { type, what, unit, found, max } = limit
+  if (found === undefined || found <= max) return undefined
+  const summary = `${what} is ${found}${unit}: expected at most ${max}${unit}`
   const isExcused = host !== undefined && limit.isExcused(host, found)
   return { anomaly: { type, summary, ops: [] }, isExcused }
 }
@@ -126,7 +133,7 @@ const findUnavailable = (
   { count, unanswered }: ReturnType<typeof measureMainPhase>,
   { availability = 0, requested }: Goals,
   host: HostSpeed | undefined,
-): readonly Miss[] => {
+): readonly MissedGoal[] => {
   const isTooMany = (failures: number): boolean => (count - failures) / count < availability
   if (!isTooMany(unanswered.length)) return []
   const summary = `${unanswered.length} of ${count} operations failed or timed out: expected answers to ${100 * availability} %`
@@ -155,9 +162,9 @@ const measureMainPhase = (history: History) => {
   const unanswered: number[] = []
   let busyMs = 0
   for (const position of listInvocations(history, end ?? Number.POSITIVE_INFINITY)) {
-    const tookMs = measureMs(history, position)
-    busyMs += tookMs
-    if (isAnswer(history, position)) latencies.push(tookMs)
+    const durationMs = measureMs(history, position)
+    busyMs += durationMs
+    if (isAnswer(history, position)) latencies.push(durationMs)
     // In an interrupted run, unanswered operations may simply have been cut off, so they do not count.
     else if (end !== undefined) unanswered.push(position)
   }
@@ -165,7 +172,7 @@ const measureMainPhase = (history: History) => {
   return { count, latencies, unanswered, busyMs, hasEnded: end !== undefined }
 }
 
-const countMessages = (history: History): Numbers => {
+const countMessages = (history: History): NumericStats => {
   const messages = findObservations(history, 'messages').at(-1)
   const operations = messages === undefined ? 0 : listInvocations(history, messages.time).length
   if (messages === undefined || operations === 0) return {}

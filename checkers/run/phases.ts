@@ -2,7 +2,7 @@
 import type { History } from '../core/history/history.ts'
 import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
 
-/** When a phase began, ns; undefined if the run did not reach it. */
+/** Returns the time (ns) at which a phase began, or undefined if the run did not reach it. */
 export const findPhase = (
   history: History,
   phase: TimedObservation<'phase'>['phase'],

@@ -4,7 +4,7 @@ import type { Exit } from '../shared/fault-events.ts'
 import { type Events, episode, historyOf, observed, read } from '../testing/run-histories.ts'
 import { processes } from './processes.ts'
 
-/** The exit of n1, which has run since the beginning unless `upMs` says otherwise. */
+/** An event in which the process of n1 exits at second `at`. Unless `upMs` is given, it has run since the start. */
 const exit = (at: number, fields: Partial<Exit> = {}) =>
   observed(at, { kind: 'exit', node: 'n1', exitCode: 1, upMs: at * 1000, ...fields })
 
@@ -15,7 +15,7 @@ const partition = episode(10, 20)
 const powerFailure = episode(10, 20, { harm: 'tears-data' })
 const supervised = { isSupervised: true } as const
 
-test('a crash names the node, the time and the line of its log', () => {
+test('the report of a crash names the node and the time, and quotes the log', () => {
   expect(judge(exit(2, { logLine: 'KeyError: 7' }), exit(3))).toMatchObject({
     anomalies: [
       {
@@ -34,7 +34,7 @@ test.each([
   ['during a partition', [partition, exit(15)]],
   ['before the disk error', [diskError, exit(5)]],
   ['long after the disk error', [diskError, exit(60)]],
-  ['of another node than the one with the disk error', [diskError, exit(15, { node: 'n2' })]],
+  ['of one node while a different node has a disk error', [diskError, exit(15, { node: 'n2' })]],
   ['of a process that started after the disk was healed', [diskError, exit(22, { upMs: 1000 })]],
   ['of a simulated program during a disk error', [diskError, exit(15, { isNeverIntended: true })]],
   ['of a supervised node without a fault', [exit(2, supervised)]],
@@ -45,10 +45,13 @@ test.each([
   ['of a supervised node by SIGSEGV', [partition, exit(15, { ...supervised, signal: 'SIGSEGV' })]],
   ['with a panic at a restart', [partition, exit(15, { upMs: 1000, hasFatalError: true })]],
   [
-    'with a panic at a start after a power failure',
+    'with a panic at startup after a power failure',
     [powerFailure, exit(60, { upMs: 5, hasFatalError: true })],
   ],
-  ['of a restarted process that has served', [partition, read(14.5), exit(15, { upMs: 1000 })]],
+  [
+    'of a restarted process that has already answered a client',
+    [partition, read(14.5), exit(15, { upMs: 1000 })],
+  ],
 ])('an exit %s is a crash', (_, parts) => {
   expect(judge(...parts)).toMatchObject({ anomalies: [{ type: 'crash' }] })
 })
@@ -58,18 +61,18 @@ test.each([
   ['soon after a disk error', [diskError, exit(25)]],
   ['by the kernel under a memory limit', [diskError, exit(15, { killedBy: 'lack-of-memory' })]],
   [
-    'at any later start with damaged data',
+    'at startup, long after the data was corrupted,',
     [episode(1, 2, { harm: 'damages-data' }), exit(99, { upMs: 5 })],
   ],
   [
-    'of any node while members change',
+    'of any node during a membership change',
     [episode(1, 9, { harm: 'may-end-any-node' }), exit(5, { node: 'n2' })],
   ],
-  ['at a start after a power failure', [powerFailure, exit(60, { upMs: 5 })]],
-  ['at a start during a partition', [partition, exit(15, { upMs: 1000 })]],
+  ['at startup after a power failure', [powerFailure, exit(60, { upMs: 5 })]],
+  ['at startup during a partition', [partition, exit(15, { upMs: 1000 })]],
   ['of a supervised node during a partition', [partition, exit(15, supervised)]],
   ['of a supervised node with exit code 0', [exit(2, { ...supervised, exitCode: 0 })]],
-])('an exit %s is only a note', (_, parts) => {
+])('an exit %s is reported as a note, not as a crash', (_, parts) => {
   expect(judge(...parts)).toMatchObject({
     valid: true,
     notes: [expect.stringContaining(' ended ')],

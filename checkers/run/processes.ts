@@ -1,5 +1,5 @@
 /**
- * `crash`: the process of a node ended by itself, and no fault explains that.
+ * Reports a `crash` if the process of a node exited by itself, and no fault explains the exit.
  *
  * A correct server may stop on purpose. The following exits are reported as notes, not as crashes:
  * - The process hit a fault after which servers stop by design, such as a disk error (`FaultHarm`).
@@ -26,7 +26,7 @@ import { findTearing, harmsData } from './tolerance.ts'
 type Exit = TimedObservation<'exit'>
 
 /** How long after a heal an exit may still be attributed to the fault, in ns. */
-const AFTERMATH_NS = 30e9
+const EXIT_GRACE_NS = 30e9
 
 /** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
@@ -54,7 +54,7 @@ const judgeExits = (exits: readonly Exit[]): Verdict => {
     : { valid: 'unknown', code: 'killed-from-outside', reason: `${what}, and not by a fault` }
 }
 
-/** Later crashes often follow from the first one, so only that one is described. */
+/** Describes the first crash and only counts the others, because they are often its consequences. */
 const describeCrashes = (crashes: readonly Exit[]): Anomaly => {
   const first = crashes[0]!
   const others = crashes.length - 1
@@ -69,14 +69,14 @@ const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string =
   return `${node} ended with ${status} at ${formatTime(time)}${log}`
 }
 
-/** Why a correct system may exit like this; undefined if it must not. */
+/** Returns the reason why even a correct system might exit like this, or undefined if there is none. */
 const findExcuse = (
   exit: Exit,
   episodes: readonly Episode[],
   history: History,
 ): string | undefined => {
   if (exit.isNeverIntended === true) return undefined
-  const harmful = episodes.findLast((episode) => mayHaveEnded(episode, exit))
+  const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
   if (harmful !== undefined) return `a server may stop after the fault ${nameEpisode(harmful)}`
   if (exit.killedBy !== undefined) return undefined
   const isOrderly = exit.hasFatalError !== true && !FATAL_SIGNALS.includes(exit.signal)
@@ -84,7 +84,7 @@ const findExcuse = (
   if (tearing !== undefined && isOrderly && hasFailedToStart(exit, tearing, history))
     return `a server may refuse a file that the fault ${nameEpisode(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
-  const fault = episodes.findLast((episode) => hasMet(exit, episode))
+  const fault = episodes.findLast((episode) => wasExposedTo(exit, episode))
   if (isSupervised && isOrderly && (fault !== undefined || exit.exitCode === 0))
     return 'the node expects a supervisor to restart it'
   if (fault === undefined || !(isSupervised || isOrderly)) return undefined
@@ -93,19 +93,19 @@ const findExcuse = (
     : undefined
 }
 
-const mayHaveEnded = (episode: Episode, exit: Exit): boolean => {
+const mayHaveCausedExit = (episode: Episode, exit: Exit): boolean => {
   const { harm, targets, requestedAt } = episode
   if (harm === undefined) return false
-  // An injection that failed halfway has recorded no targets.
+  // An injection that failed halfway records no targets, so assume that it may have hit any node.
   const isHit = harm === 'may-end-any-node' || targets.length === 0 || targets.includes(exit.node)
-  return isHit && (harmsData(episode) ? requestedAt <= exit.time : hasMet(exit, episode))
+  return isHit && (harmsData(episode) ? requestedAt <= exit.time : wasExposedTo(exit, episode))
 }
 
 const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => time - upMs * 1e6
 
-/** Whether the process ran while the fault was in place, and ended then or soon after. */
-const hasMet = (exit: Exit, { requestedAt, endedAt = Number.POSITIVE_INFINITY }: Episode) =>
-  findStart(exit) <= endedAt && requestedAt <= exit.time && exit.time <= endedAt + AFTERMATH_NS
+/** Whether the process was running during the fault, and exited during the fault or soon after it was healed. */
+const wasExposedTo = (exit: Exit, { requestedAt, endedAt = Number.POSITIVE_INFINITY }: Episode) =>
+  findStart(exit) <= endedAt && requestedAt <= exit.time && exit.time <= endedAt + EXIT_GRACE_NS
 
 /** Whether the process started during the fault and answered no client. O(events) */
 const hasFailedToStart = (exit: Exit, { requestedAt }: Episode, history: History): boolean => {

@@ -19,7 +19,7 @@ const client = ([ms, process, type, error]: Row): EventInput => ({
   ...(error === undefined ? {} : { error }),
 })
 
-/** An episode of a kill; without a second time it is never healed. */
+/** The events of one kill fault. If `healed` is not given, the fault is never healed. */
 const kill = (episode: number, from: number, healed?: number): readonly EventInput[] => {
   const evidence = { held: true, summary: '' }
   const event = (ms: number, type: 'invoke' | 'ok', phase: string): EventInput => ({
@@ -51,8 +51,8 @@ const at = (...events: readonly (Row | readonly EventInput[] | EventInput)[]): H
         if ('process' in one) return [one]
         return typeof one[0] === 'number' ? [client(one as Row)] : (one as readonly EventInput[])
       })
-      .map((event, place) => ({ event, place }))
-      .sort((a, b) => a.event.time! - b.event.time! || a.place - b.place)
+      .map((event, position) => ({ event, position }))
+      .sort((a, b) => a.event.time! - b.event.time! || a.position - b.position)
       .map(({ event }) => event),
   )
 
@@ -98,7 +98,7 @@ describe('no-progress', () => {
     })
   })
 
-  test('is reported for an interval between two answers', () => {
+  test('is reported if operations hang for too long between two answers', () => {
     const hung = at(
       kill(0, 0, 100),
       answered(0, 200),
@@ -125,27 +125,27 @@ describe('no-progress', () => {
   })
 
   test('is reported for a single key or node while the others answer', () => {
-    const on = (place: object, events: readonly EventInput[]) =>
-      events.map((event) => ({ ...event, ...place }))
-    for (const [place, other, says] of [
+    const on = (target: object, events: readonly EventInput[]) =>
+      events.map((event) => ({ ...event, ...target }))
+    for (const [target, other, expectedText] of [
       [{ key: 'a' }, { key: 'b' }, 'nothing on key a was answered for 0.610 s'],
       [{ node: 'n1' }, { node: 'n2' }, 'nothing on node n1 was answered for 0.610 s'],
     ] as const) {
       const partly = at(
         kill(0, 0, 100),
         ...[200, 500, 800].flatMap((ms) => [
-          on(place, refused(0, ms)),
+          on(target, refused(0, ms)),
           on(other, answered(1, ms + 1)),
         ]),
       )
       const [anomaly] = found(within(600, partly))
       expect(anomaly).toMatchObject({ type: 'no-progress', ops: [3, 7, 11] })
-      expect(anomaly!.summary).toContain(says)
+      expect(anomaly!.summary).toContain(expectedText)
       expect(within(610, partly).valid).toBe(true)
     }
   })
 
-  test('needs more failures at one node if most operations at the others fail too', () => {
+  test('is reported for a single node only after a longer series of failures if most operations at other nodes fail too', () => {
     const contended = (attempts: number) =>
       at(
         ...Array.from({ length: attempts }, (_, nth) => [
@@ -235,33 +235,37 @@ describe('the verdict is unknown for', () => {
   })
 })
 
-/** Reference implementation: between two answers after the heal, the time from the first wait to the last unanswered one. */
-const longest = (history: History, calm: number): number => {
+/**
+ * A slow reference implementation of the longest stall after the heal. Between each two answers, it measures from when the
+ * first operation was pending until the last unanswered operation ended.
+ */
+const findLongestStall = (history: History, healedAt: number): number => {
   const events = [...history]
   const all = [...history.operations()].map(({ invoke, completion, outcome }) => ({
     from: invoke.index,
     to: completion?.index ?? Number.POSITIVE_INFINITY,
     isAnswered: outcome === 'ok' || (outcome === 'fail' && completion!.error === undefined),
   }))
-  const answers = all.filter((one) => one.isAnswered && one.to > calm).map(({ to }) => to)
-  const cuts = [calm, ...answers.toSorted((a, b) => a - b), events.length]
-  const time = (place: number): number => events[Math.min(place, events.length - 1)]!.time
+  const answers = all.filter((one) => one.isAnswered && one.to > healedAt).map(({ to }) => to)
+  const cuts = [healedAt, ...answers.toSorted((a, b) => a - b), events.length]
+  const time = (position: number): number => events[Math.min(position, events.length - 1)]!.time
   const lengths = cuts.slice(1).flatMap((to, nth) => {
     const from = cuts[nth]!
-    const there = all.filter((one) => one.from > calm && one.from < to && one.to > from)
-    const ended = there.filter((one) => one.to < to && !one.isAnswered)
+    const overlapping = all.filter((one) => one.from > healedAt && one.from < to && one.to > from)
+    const ended = overlapping.filter((one) => one.to < to && !one.isAnswered)
     // The start of the last period in which some operation was always pending.
-    const isIdle = (place: number) => !there.some((one) => one.from <= place && one.to > place)
-    const places = Array.from({ length: to - from - 1 }, (_, place) => from + 1 + place)
-    const busyFrom = places.findLast(isIdle) ?? from
+    const isIdle = (position: number) =>
+      !overlapping.some((one) => one.from <= position && one.to > position)
+    const positions = Array.from({ length: to - from - 1 }, (_, position) => from + 1 + position)
+    const busyFrom = positions.findLast(isIdle) ?? from
     const isWaiting = ended.length === 0 || ended.some((one) => one.to > busyFrom)
-    const vain = there.filter(
+    const unanswered = overlapping.filter(
       (one) => (one.to !== to || !one.isAnswered) && (isWaiting || one.to < to),
     )
-    if (vain.length < ATTEMPTS) return []
-    const begun = time(Math.max(from, Math.min(...there.map((one) => one.from))))
-    const isAnyWaiting = isWaiting && there.some((one) => one.to >= to)
-    const over = time(isAnyWaiting ? to : Math.max(...vain.map((one) => one.to)))
+    if (unanswered.length < ATTEMPTS) return []
+    const begun = time(Math.max(from, Math.min(...overlapping.map((one) => one.from))))
+    const isAnyWaiting = isWaiting && overlapping.some((one) => one.to >= to)
+    const over = time(isAnyWaiting ? to : Math.max(...unanswered.map((one) => one.to)))
     return [(over - begun) / 1e6]
   })
   return Math.max(0, ...lengths)
@@ -270,19 +274,19 @@ const longest = (history: History, calm: number): number => {
 test('on random histories, the longest time without an answer matches the reference implementation', () => {
   const call = fc.constant({ f: 'write', value: null })
   const histories = interleavings({ call, answer: () => null, most: 30, threads: 5 })
-  const drawn = fc.record({
+  const scenarios = fc.record({
     history: histories,
     gapsMs: fc.array(fc.nat(40), { maxLength: 30 }),
     healed: fc.nat(20),
     unlucky: fc.nat(9),
   })
-  let departures = 0
+  let violations = 0
   fc.assert(
-    fc.property(drawn, ({ history, gapsMs, healed, unlucky }) => {
+    fc.property(scenarios, ({ history, gapsMs, healed, unlucky }) => {
       let time = 1
-      const events = [...history].map(({ index: _, ...event }, place): EventInput => {
-        time += 1 + (gapsMs[place] ?? 0)
-        const lucky = event.type !== 'ok' || place % 10 > unlucky
+      const events = [...history].map(({ index: _, ...event }, position): EventInput => {
+        time += 1 + (gapsMs[position] ?? 0)
+        const lucky = event.type !== 'ok' || position % 10 > unlucky
         return {
           ...event,
           time: time * 1e6,
@@ -290,23 +294,23 @@ test('on random histories, the longest time without an answer matches the refere
           ...(event.type === 'fail' || !lucky ? { error: 'refused' } : {}),
         }
       })
-      const calm = Math.min(healed, events.length)
-      const ms = calm === 0 ? 0 : events[calm - 1]!.time! / 1e6
+      const healedAt = Math.min(healed, events.length)
+      const ms = healedAt === 0 ? 0 : events[healedAt - 1]!.time! / 1e6
       const faulty = History.from([
         ...kill(0, 0).slice(0, 1),
-        ...events.slice(0, calm),
+        ...events.slice(0, healedAt),
         ...kill(0, ms, ms).slice(2),
-        ...events.slice(calm),
+        ...events.slice(healedAt),
       ])
-      const expected = longest(faulty, calm + 1)
+      const expected = findLongestStall(faulty, healedAt + 1)
       const verdict = within(20, faulty)
       expect(verdict.stats!.longestMs).toBe(expected)
       expect(verdict.valid === false).toBe(expected > 20)
-      if (verdict.valid === false) departures++
+      if (verdict.valid === false) violations++
     }),
     { numRuns, seed },
   )
-  expect(departures).toBeGreaterThan(numRuns / 20)
+  expect(violations).toBeGreaterThan(numRuns / 20)
 })
 
 test('the operations of a no-progress proof are a violation by themselves', () => {

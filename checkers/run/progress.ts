@@ -32,20 +32,20 @@ export interface ProgressOptions {
   readonly isEachPartJudged?: boolean
 }
 
-/** The default bound, equal to the time that a run waits for recovery. */
-const PATIENCE_MS = 60_000
-/** A single operation may fail by bad luck, so this many must have been tried. */
+/** The default for `withinMs`. It equals the time that a run waits for the system to recover. */
+const DEFAULT_WITHIN_MS = 60_000
+/** At least this many operations must go unanswered before a lack of progress is reported, because one may fail by chance. */
 export const ATTEMPTS = 3
 
 export const progressWithin = (options: ProgressOptions): Checker =>
   defineChecker('progress', (history, meter) => checkProgress(history, meter, options))
 
 /** An interval in which no operation was answered. */
-interface Stretch {
-  /** When the first operation was pending and the last one had ended, ns. */
+interface Stall {
+  /** The times (ns) at which the first unanswered operation was pending and the last one ended. */
   readonly from: number
   readonly to: number
-  /** The events around it, as positions in the history. */
+  /** The history positions that bound the interval: the previous answer or heal (`after`), and the next answer (`before`). */
   readonly after: number
   readonly before: number
 }
@@ -60,15 +60,15 @@ const checkProgress = (
   const storm = findStorm(history)
   if (storm !== undefined) return makeVerdict([storm], [], {}, undefined)
   const all = readEpisodes(history)
-  const left = all.find(({ healedAt }) => healedAt === undefined)
-  if (left !== undefined)
+  const unhealed = all.find(({ healedAt }) => healedAt === undefined)
+  if (unhealed !== undefined)
     return {
       valid: 'unknown',
-      reason: `the fault ${nameEpisode(left)} was not healed: nothing is promised while it is in place`,
+      reason: `the fault ${nameEpisode(unhealed)} was not healed: nothing is promised while it is in place`,
     }
-  const calm = findCalm(history)
-  const parts = listenToParts(history, calm, meter)
-  const { attempts, answered, longest } = parts[0]!.silence
+  const healedFrom = findHealedPosition(history)
+  const parts = trackStalls(history, healedFrom, meter)
+  const { attempts, answered, longest } = parts[0]!.stalls
   const stats = {
     attempts,
     answered,
@@ -78,31 +78,31 @@ const checkProgress = (
   // Check the whole system first: if nothing is answered, reports for single keys and nodes add nothing.
   const silent = (isEachPartJudged ? parts : parts.slice(0, 1)).find(
     (part) =>
-      part.silence.longest !== undefined &&
-      lengthMs(part.silence.longest) > withinMs &&
+      part.stalls.longest !== undefined &&
+      lengthMs(part.stalls.longest) > withinMs &&
       (part === parts[0] || !isBadLuck(history, part)),
   )
   const stuck = silent === undefined ? undefined : formatNoProgress(history, silent, withinMs)
   const serves = readObservations(history).some(({ kind }) => kind === 'recovered')
-  const tells = answered > 0 || serves
-  const unclear = tells
+  const hasEvidence = answered > 0 || serves
+  const unclear = hasEvidence
     ? undefined
     : `after the last heal ${pluralize(attempts, 'operation')} in ${stats.longestMs} ms and no word of the system: too little to tell`
   return makeVerdict([stuck, checkServiceRestored(history, withinMs)], [], stats, unclear)
 }
 
-/** A series of failures with a lower probability than this is not attributed to chance. */
-const LEAST_CHANCE = 1e-6
+/** A series of failures counts as a violation only if it is less likely than this to happen by chance. */
+const MIN_PROBABILITY = 1e-6
 
 /**
- * Whether chance can explain the failures of a key or node, given the failure rate of the other keys and nodes that answered
- * in the same interval. O(n).
+ * Whether the failures on one key or node could be chance. It estimates the failure rate from the other keys and nodes that
+ * answered in the same interval, and computes how likely this many failures in a row are. O(n).
  */
-const isBadLuck = (history: History, { silence, isNeededBy }: Part): boolean => {
+const isBadLuck = (history: History, { stalls, isNeededBy }: Part): boolean => {
   const { type, process, key } = history.columns
-  const stretch = silence.longest!
+  const stall = stalls.longest!
   const others = new Map<string, { failed: number; all: number }>()
-  for (let position = stretch.after; position < stretch.before; position++) {
+  for (let position = stall.after; position < stall.before; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS || isNeededBy(position)) continue
     const name = `${history.nodeName(position)} ${key[position]}`
     const { failed = 0, all = 0 } = others.get(name) ?? {}
@@ -110,12 +110,12 @@ const isBadLuck = (history: History, { silence, isNeededBy }: Part): boolean => 
   }
   const alive = [...others.values()].filter(({ failed, all }) => failed < all)
   const sum = (field: 'failed' | 'all') => alive.reduce((total, one) => total + one[field], 0)
-  const tried = listAttempts(history, stretch).filter(isNeededBy).length
-  return alive.length > 0 && (sum('failed') / sum('all')) ** tried > LEAST_CHANCE
+  const tried = listAttempts(history, stall).filter(isNeededBy).length
+  return alive.length > 0 && (sum('failed') / sum('all')) ** tried > MIN_PROBABILITY
 }
 
-/** The first position after both the last heal and the start of the main phase. */
-const findCalm = (history: History): number => {
+/** Returns the history position from which progress is required: after the last heal and after the start of the main phase. */
+const findHealedPosition = (history: History): number => {
   const { time, process } = history.columns
   const healed = Math.max(0, ...readEpisodes(history).map(({ healedAt = 0 }) => healedAt))
   const begun = readObservations(history).find(
@@ -124,25 +124,27 @@ const findCalm = (history: History): number => {
   const from = Math.max(healed, begun?.time ?? 0)
   let position = 0
   while (position < history.length && time[position]! < from) position++
-  // Events with the time of the heal that precede it in the file still belong to the fault.
+  // Several events may have the same timestamp as the heal. Skip those recorded before it, because the fault was still
+  // active.
   for (let at = position; at < history.length && time[at] === from; at++)
     if (process[at] === NEMESIS) position = at
   return position
 }
 
 /**
- * Finds the longest interval without an answer for a set of operations. Pass it their events in history order, starting at
- * the last heal.
+ * Tracks the longest interval in which a set of operations got no answer. Call `invoke` and `complete` for their events in
+ * history order, starting at the last heal.
  */
-class Silence {
+class StallTracker {
   attempts = 0
   answered = 0
   /** The longest interval in which at least `ATTEMPTS` operations went unanswered. */
-  longest: Stretch | undefined
+  longest: Stall | undefined
   private pending = 0
   /** The time since which at least one operation has been pending continuously. */
   private busySince = 0
-  // The current stretch: the position of the preceding answer, the number of failed operations, and its start and end times.
+  // These four fields describe the current stall: the position of the previous answer, the number of operations that have
+  // failed since, and its start and end times.
   private after: number
   private failed = 0
   private from: number | undefined
@@ -150,9 +152,9 @@ class Silence {
 
   constructor(
     private readonly history: History,
-    private readonly calm: number,
+    private readonly healedFrom: number,
   ) {
-    this.after = calm
+    this.after = healedFrom
   }
 
   invoke(position: number): void {
@@ -166,8 +168,8 @@ class Silence {
   complete(position: number): void {
     const { partner, time } = this.history.columns
     const start = partner[position]!
-    // Answers to operations from before the heal end a stretch, too.
-    const counts = start >= this.calm
+    // An operation invoked before the heal is not counted as an attempt, but its answer still ends the stall.
+    const counts = start >= this.healedFrom
     if (!isAnswer(this.history, start)) {
       if (!counts) return
       this.pending--
@@ -187,7 +189,7 @@ class Silence {
   }
 
   /**
-   * Ends the current stretch at the next answer, or at the end of the history.
+   * Ends the current stall at the next answer, or at the end of the history.
    * @param answers how many pending operations get an answer now
    */
   end(before: number, answers: number): void {
@@ -203,28 +205,28 @@ class Silence {
   }
 }
 
-/** Operations that need the same part of the system: all, those on one key, or those at one node. */
+/** A part of the system whose progress is checked separately: the whole system, one key, or one node. */
 interface Part {
-  /** Empty for the whole system. */
+  /** For example `key 3` or `node n1`; empty for the whole system. */
   readonly name: string
   /** Whether the operation invoked at `start` depends on this part. */
   readonly isNeededBy: (start: number) => boolean
-  readonly silence: Silence
+  readonly stalls: StallTracker
 }
 
 /** Tracks unanswered intervals for the whole system (the first part), for each key and for each node. O(n). */
-const listenToParts = (history: History, calm: number, meter: Meter): readonly Part[] => {
+const trackStalls = (history: History, healedFrom: number, meter: Meter): readonly Part[] => {
   const { type, process, partner, key } = history.columns
   const parts = new Map<string, Part>()
-  const partOf = (name: string, isNeededBy: Part['isNeededBy']): Part => {
+  const getPart = (name: string, isNeededBy: Part['isNeededBy']): Part => {
     const known = parts.get(name)
     if (known !== undefined) return known
-    const part = { name, isNeededBy, silence: new Silence(history, calm) }
+    const part = { name, isNeededBy, stalls: new StallTracker(history, healedFrom) }
     parts.set(name, part)
     return part
   }
-  const all = partOf('', () => true)
-  for (let position = calm; position < history.length; position++) {
+  const all = getPart('', () => true)
+  for (let position = healedFrom; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
     const start = type[position] === INVOKE ? position : partner[position]!
@@ -234,55 +236,55 @@ const listenToParts = (history: History, calm: number, meter: Meter): readonly P
       all,
       ...(ownKey === NONE
         ? []
-        : [partOf(`key ${history.keys[ownKey]}`, (other) => key[other] === ownKey)]),
+        : [getPart(`key ${history.keys[ownKey]}`, (other) => key[other] === ownKey)]),
       ...(node === undefined
         ? []
-        : [partOf(`node ${node}`, (other) => history.nodeName(other) === node)]),
+        : [getPart(`node ${node}`, (other) => history.nodeName(other) === node)]),
     ]
-    for (const { silence } of needed)
-      if (type[position] === INVOKE) silence.invoke(position)
-      else silence.complete(position)
+    for (const { stalls } of needed)
+      if (type[position] === INVOKE) stalls.invoke(position)
+      else stalls.complete(position)
   }
-  for (const { silence } of parts.values()) silence.end(history.length, 0)
+  for (const { stalls } of parts.values()) stalls.end(history.length, 0)
   return [...parts.values()]
 }
 
-const lengthMs = ({ from, to }: Stretch): number => (to - from) / 1e6
+const lengthMs = ({ from, to }: Stall): number => (to - from) / 1e6
 
 const formatNoProgress = (
   history: History,
-  { name, isNeededBy, silence }: Part,
+  { name, isNeededBy, stalls }: Part,
   withinMs: number,
 ): Anomaly => {
   const { index } = history.columns
-  const stretch = silence.longest!
-  const tried = listAttempts(history, stretch).filter(isNeededBy)
-  const last = findLastAnswer(history, stretch.after, isNeededBy)
+  const stall = stalls.longest!
+  const tried = listAttempts(history, stall).filter(isNeededBy)
+  const last = findLastAnswer(history, stall.after, isNeededBy)
   const before =
     last === undefined
       ? 'nothing was answered before'
       : `the last answer was to operation ${index[last]}, at ${history.moment(history.columns.partner[last]!)}`
-  const lastOf = (some: readonly number[]): readonly number[] =>
+  const lastToEnd = (some: readonly number[]): readonly number[] =>
     some.length === 0
       ? []
       : [some.reduce((a, b) => (findEnd(history, b) > findEnd(history, a) ? b : a))]
-  // Include the last operation that failed: it shows that the still pending ones belong to the same interval.
-  const ended = tried.filter((position) => findEnd(history, position) < stretch.before)
-  const shown = [...new Set([tried[0]!, ...lastOf(tried), ...lastOf(ended), ...tried])]
-  const next = stretch.before < history.length ? [history.columns.partner[stretch.before]!] : []
+  // Add the last failed operation to the proof. It shows that the operations still pending belong to the same stall.
+  const ended = tried.filter((position) => findEnd(history, position) < stall.before)
+  const shown = [...new Set([tried[0]!, ...lastToEnd(tried), ...lastToEnd(ended), ...tried])]
+  const next = stall.before < history.length ? [history.columns.partner[stall.before]!] : []
   const proof = [...(last === undefined ? [] : [last]), ...shown.slice(0, ATTEMPTS), ...next]
   const summary =
-    `nothing ${name === '' ? '' : `on ${name} `}was answered for ${formatSeconds(lengthMs(stretch))} ${formatLastHeal(history)}, from ` +
-    `${formatSeconds(stretch.from / 1e6)} to ${formatSeconds(stretch.to / 1e6)}, while ${pluralize(tried.length, 'operation')} ` +
+    `nothing ${name === '' ? '' : `on ${name} `}was answered for ${formatSeconds(lengthMs(stall))} ${formatLastHeal(history)}, from ` +
+    `${formatSeconds(stall.from / 1e6)} to ${formatSeconds(stall.to / 1e6)}, while ${pluralize(tried.length, 'operation')} ` +
     `were tried; ${before}; at most ${formatSeconds(withinMs)} are promised`
   return makeAnomaly(history, 'no-progress', summary, proof)
 }
 
-/** Operations of a stretch that were not answered, in the order of their invocations. */
-const listAttempts = (history: History, { after, before, to }: Stretch): readonly number[] => {
+/** Returns the positions of the operations that went unanswered during a stall, in invocation order. */
+const listAttempts = (history: History, { after, before, to }: Stall): readonly number[] => {
   const { type, process, time } = history.columns
   const tried: number[] = []
-  for (let position = findCalm(history); position < before; position++) {
+  for (let position = findHealedPosition(history); position < before; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS || time[position]! > to) continue
     const end = findEnd(history, position)
     const isItsAnswer = end === before && isAnswer(history, position)
@@ -291,11 +293,11 @@ const listAttempts = (history: History, { after, before, to }: Stretch): readonl
   return tried
 }
 
-/** The completion; the end of the history for an operation that never completed. */
+/** Returns the position of an operation's completion, or the length of the history if it never completed. */
 const findEnd = ({ columns, length }: History, position: number): number =>
   columns.partner[position] === NONE ? length : columns.partner[position]!
 
-/** The operation with the last answer up to a position. */
+/** Finds the last answer at or before `position`, and returns the position of that operation's invocation. */
 const findLastAnswer = (
   history: History,
   position: number,
@@ -309,7 +311,7 @@ const findLastAnswer = (
   return undefined
 }
 
-/** A message storm counts even during a fault, because no fault makes correct nodes send messages endlessly. */
+/** Reports a message storm. It is a violation even during a fault, because correct nodes never exchange messages endlessly. */
 const findStorm = (history: History): Anomaly | undefined => {
   const storm = readObservations(history).find((one) => one.kind === 'storm')
   if (storm?.kind !== 'storm') return undefined
@@ -344,7 +346,7 @@ const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`
 
 export default {
   summary: 'does the system answer again after the last fault?',
-  check: progressWithin({ withinMs: PATIENCE_MS }),
+  check: progressWithin({ withinMs: DEFAULT_WITHIN_MS }),
   configurable: defineOptions(
     {
       'within-ms': {
@@ -353,7 +355,7 @@ export default {
         unit: 'ms',
         min: 0,
         max: 86_400_000,
-        default: PATIENCE_MS,
+        default: DEFAULT_WITHIN_MS,
       },
     },
     ({ 'within-ms': withinMs }) => progressWithin({ withinMs }),

@@ -24,7 +24,7 @@ const host = (lateShare: number, loadPerCore: number) =>
   observed(71, { kind: 'host', lateShare, loadPerCore })
 const noProgress = { valid: false, anomalies: [{ type: 'no-progress' }] }
 
-test('a system that answers the probe has recovered', () => {
+test('a system has recovered if it answers the probing operations at the end of the run', () => {
   expect(judge(probe({ nodes: { n1: silent, n2: serving }, lacksWrite: false })).valid).toBe(true)
 })
 
@@ -34,7 +34,7 @@ test('without a probe, only an answer after the last heal shows a recovery', () 
 })
 
 describe('a system that does not answer at the end', () => {
-  test('makes no progress if it has served before; the proof is its last answer and two failures', () => {
+  test('is reported as no-progress if it answered earlier; the proof is its last answer and two failures', () => {
     const failures = [2, 3, 4].map((at) => read(at, { error: 'refused' }))
     expect(judge(read(1), ...failures, episode(5, 6), probe(), host(0.1, 4))).toMatchObject({
       anomalies: [{ type: 'no-progress', ops: [1, 3, 7], node: 'n1' }],
@@ -44,14 +44,18 @@ describe('a system that does not answer at the end', () => {
   test.each([
     ['too-few-operations', 'it never answered', [probe()]],
     ['not-recovered', 'the run did not wait long enough', [read(1), probe({ silentMs: 5000 })]],
-    ['not-recovered', 'it answers reads', [read(1), probe({ nodes: { n1: serving } })]],
+    [
+      'not-recovered',
+      'it answers reads but no writes',
+      [read(1), probe({ nodes: { n1: serving } })],
+    ],
     [
       'not-recovered',
       'a fault was not healed',
       [read(1), episode(2, 3, { isHealed: false }), probe()],
     ],
-    ['starved-host', 'timers were late', [read(1), probe(), host(0.5, 1)]],
-    ['starved-host', 'the load was high', [read(1), probe(), host(0, 20)]],
+    ['starved-host', 'the timers of the host were late', [read(1), probe(), host(0.5, 1)]],
+    ['starved-host', 'the load on the host was high', [read(1), probe(), host(0, 20)]],
     [
       'faults-beyond-tolerance',
       'data was damaged',
@@ -71,7 +75,7 @@ describe('a system that is not ready at the end', () => {
   const unready = (afterMs: number) => observed(69, { kind: 'unrecovered', afterMs, reason: '503' })
   const oneSilent = probe({ nodes: { n1: serving, n2: silent } })
 
-  test('makes no progress if a node is silent too, and the summary quotes the log of that node', () => {
+  test('is reported as no-progress if one node also answers no client, and the summary quotes the log of that node', () => {
     const errors = ['n1', 'n2'].map((node) =>
       observed(71, { kind: 'logged-error', node, logLine: `OSError on ${node}` }),
     )
@@ -90,7 +94,7 @@ describe('a system that is not ready at the end', () => {
 
   test.each([
     ['every node serves', [unready(60_000), probe({ nodes: { n1: serving } })]],
-    ['the wait ended early', [unready(500), oneSilent]],
+    ['the run did not wait for the whole timeout', [unready(500), oneSilent]],
   ])('is unknown if %s', (_, parts) => {
     expect(judge(read(1), ...parts)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
   })

@@ -24,7 +24,10 @@ import { beyondTolerance, findTearing, harmsData, isForced } from './tolerance.t
 
 type Probe = TimedObservation<'probe'>
 
-/** The host was starved if schism's own timers were late for this share of the time, or at this load. */
+/**
+ * The host counts as overloaded if schism's own timers were late for this share of the time, or the load per core was this
+ * high.
+ */
 const STARVED = { lateShare: 0.25, loadPerCore: 16 }
 
 export const recovery: Checker = (history) => {
@@ -41,7 +44,7 @@ export const recovery: Checker = (history) => {
     : notRecovered('nothing shows that the system answered after the last heal')
 }
 
-/** A damaged history may have a probe without counts, which proves nothing. */
+/** Whether the probe has its counts of attempts. A corrupt history may lack them, and such a probe is ignored. */
 const hasCounts = ({ nodes }: Probe): boolean =>
   nodes instanceof Object && Object.values(nodes).every((node) => Number.isInteger(node?.attempts))
 
@@ -54,7 +57,7 @@ const notRecovered = (reason: string): Verdict => ({
 const judgeProbe = (history: History, probe: Probe, last: number | undefined): Verdict => {
   const nodes = Object.entries(probe.nodes)
   const attempts = nodes.reduce((sum, [, node]) => sum + node.attempts, 0)
-  // A fully scripted workload cannot probe, so the readiness check has to suffice.
+  // A fully scripted workload sends no probing operations, so rely on the readiness check, which has passed.
   if (attempts === 0 && last !== undefined) return { valid: true }
   const error = probe.error === undefined ? '' : ` (${probe.error})`
   if (nodes.some(([, { answers }]) => answers > 0)) {
@@ -99,22 +102,25 @@ const judgeUnready = (
   return findExcuse(history, unready) ?? notRecovered(`${unready}${quoteLog(history, silent)}`)
 }
 
-/** @param silent the nodes that did not answer */
+/**
+ * Reports `no-progress` for a system that stopped answering, unless a fault or an overloaded host excuses it.
+ * @param silent the nodes that did not answer
+ */
 const judgeFailure = (
   history: History,
   failure: string,
   silent: readonly string[],
   detail?: string,
 ): Verdict => {
-  const whole = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`
-  const excuse = findExcuse(history, whole)
+  const description = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`
+  const excuse = findExcuse(history, description)
   if (excuse !== undefined) return excuse
   const faults = readEpisodes(history).length
   const when = faults === 0 ? 'without any fault' : `after ${pluralize(faults, 'healed fault')}`
   const last = findLastAnswer(history, silent) ?? findLastAnswer(history)!
   const anomaly: Anomaly = {
     type: 'no-progress',
-    summary: `${when}, ${whole}`,
+    summary: `${when}, ${description}`,
     ops: [last, ...findFailures(history, last, silent)].map((at) => history.columns.index[at]!),
     ...(silent.length === 1 ? { node: silent[0]! } : {}),
   }
@@ -138,7 +144,7 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
   return { valid: 'unknown', code: 'starved-host', reason }
 }
 
-/** The exception in the log of one of these nodes, or else of any node. */
+/** Quotes an error from the log of one of these nodes, or else of any node. Returns an empty string if no error was logged. */
 const quoteLog = (history: History, nodes: readonly string[]): string => {
   const errors = findObservations(history, 'logged-error')
   const error = errors.find(({ node }) => nodes.includes(node)) ?? errors[0]
@@ -157,7 +163,7 @@ const findLastAnswer = (history: History, nodes?: readonly string[]): number | u
   return undefined
 }
 
-/** The positions of the first and the last invocation after the last answer. */
+/** Returns the positions of the first and the last operation that these nodes left unanswered after their last answer. */
 const findFailures = (history: History, answer: number, nodes: readonly string[]) => {
   const failures: number[] = []
   for (let position = answer + 1; position < history.length; position++)

@@ -22,7 +22,7 @@ export const forScript = (check: Checker, reads: readonly string[]): Checker =>
     return isEnough && !refusesWrites(history, reads) ? { ...rest, valid: true } : verdict
   }, check)
 
-/** Whether writes were tried and none was answered, although no fault explains it. */
+/** Whether the system answered none of the attempted writes, in a run without faults. */
 const refusesWrites = (history: History, reads: readonly string[]): boolean => {
   const { type, process, f } = history.columns
   let hasTried = false

@@ -16,17 +16,20 @@ export interface Requested {
   readonly timeoutMs: number
 }
 
-/** Timers are never exact. Below these figures, the host counts as punctual. */
-const PUNCTUAL: DeliveryDelay = { meanMs: 2, maxMs: 50 }
+/** Message delays below these values are normal timer jitter, and do not count as a slow host. */
+const NORMAL_JITTER: DeliveryDelay = { meanMs: 2, maxMs: 50 }
 
-/** A mean lateness above both of these makes programs retry messages that are not lost. */
-const RETRIES = { ms: 25, shareOfLatency: 0.25 }
+/** If the mean extra delay of messages reaches both thresholds, programs are likely to retry messages that were not lost. */
+const RETRY_THRESHOLD = { ms: 25, shareOfLatency: 0.25 }
 
-/** The assumed number of hops per operation when the configured latency is 0 and gives no estimate. */
-const USUAL_HOPS = 4
+/**
+ * The number of message hops to assume per operation if the configured latency is 0, so that hops cannot be estimated from
+ * it.
+ */
+const DEFAULT_HOPS = 4
 
-/** With messages this late while the nodes settle, they may not have had the time to converge. */
-const UNSETTLED: DeliveryDelay = { meanMs: 250, maxMs: 3000 }
+/** If messages are delayed this much before the final reads, the nodes may not have had time to converge. */
+const TOO_LATE_TO_CONVERGE: DeliveryDelay = { meanMs: 250, maxMs: 3000 }
 
 /** At or above this load per core, processes have to wait for a CPU. */
 const BUSY_LOAD = 1.5
@@ -41,7 +44,7 @@ const describeLateness = ({ meanMs, maxMs }: DeliveryDelay): string =>
 export class HostSpeed {
   private readonly late: DeliveryDelay
   private readonly loadPerCore: number
-  /** The share of the requested operations that clients made; 1 if chance explains the difference. */
+  /** The number of invoked operations as a fraction of the requested number; 1 if the shortfall is within random variation. */
   private readonly rateShare: number
 
   /**
@@ -67,17 +70,23 @@ export class HostSpeed {
     const { meanMs, maxMs } = this.late
     const { latencyMs } = this.requested
     if (this.causesRetries) return true
-    if (!exceeds(this.late, PUNCTUAL)) return false
-    const hops = latencyMs > 0 ? Math.max(1, foundMs / (latencyMs + meanMs)) : USUAL_HOPS
+    if (!exceeds(this.late, NORMAL_JITTER)) return false
+    const hops = latencyMs > 0 ? Math.max(1, foundMs / (latencyMs + meanMs)) : DEFAULT_HOPS
     return foundMs - hops * meanMs - (quantile === 'p50' ? 0 : maxMs) <= limitMs
   }
 
-  /** Periodic gossip sends the same number of messages at any load, so a lower rate raises the count per operation. */
+  /**
+   * Whether a slow host can explain too many messages per operation. Delays cause retries. A low rate also raises the ratio,
+   * because periodic gossip sends the same number of messages at any load.
+   */
   explainsMessages(found: number, limit: number): boolean {
     return this.causesRetries || (this.limitsRate && found * this.rateShare <= limit)
   }
 
-  /** A goal that is met under a fraction of the load may be missed under all of it. */
+  /**
+   * Whether the host cut the load to less than half of the requested rate. Meeting a goal under so little load proves
+   * nothing.
+   */
   get hasSpoiledLoad(): boolean {
     return this.limitsRate && this.rateShare < 0.5
   }
@@ -104,16 +113,22 @@ export class HostSpeed {
   }
 
   private get causesRetries(): boolean {
-    const mostMs = Math.max(RETRIES.ms, RETRIES.shareOfLatency * this.requested.latencyMs)
-    return this.late.meanMs >= mostMs
+    const thresholdMs = Math.max(
+      RETRY_THRESHOLD.ms,
+      RETRY_THRESHOLD.shareOfLatency * this.requested.latencyMs,
+    )
+    return this.late.meanMs >= thresholdMs
   }
 
-  /** The host is to blame for a low rate if clients were mostly idle, messages were late, or the CPUs were overloaded. */
+  /**
+   * Whether the host caused a low rate. We assume so if clients were mostly idle, messages were late, or the CPUs were
+   * overloaded.
+   */
   private get limitsRate(): boolean {
     if (this.rateShare === 1) return false
     const { concurrency, timeLimitS } = this.requested
     const wereIdle = this.busyMs < 0.5 * concurrency * timeLimitS * 1000
-    return wereIdle || this.late.meanMs >= PUNCTUAL.meanMs || this.loadPerCore >= BUSY_LOAD
+    return wereIdle || this.late.meanMs >= NORMAL_JITTER.meanMs || this.loadPerCore >= BUSY_LOAD
   }
 
   private describeRate(): string {
@@ -124,12 +139,12 @@ export class HostSpeed {
 }
 
 /**
- * Returns an unknown verdict to use instead of a divergence if the host delivered messages too late for the nodes to
- * converge.
+ * Returns an unknown verdict if the host delivered messages too late for the nodes to converge. Callers report this verdict
+ * instead of a divergence.
  */
 export const excuseDivergence = (history: History): Verdict | undefined => {
   const [, settling] = findObservations(history, 'messages')
-  if (!exceeds(settling?.late, UNSETTLED)) return undefined
+  if (!exceeds(settling?.late, TOO_LATE_TO_CONVERGE)) return undefined
   const reason = `the host was too slow for the nodes to converge: ${describeLateness(settling!.late!)}`
   return { valid: 'unknown', code: 'starved-host', reason }
 }

@@ -30,7 +30,7 @@ export const stats =
 interface Counts {
   readonly byF: Map<string, { ok: number; fail: number; info: number; latenciesMs: number[] }>
   ok: number
-  /** The ok operations invoked in the main phase; all of them if the history has no phases. */
+  /** The number of ok operations invoked in the main phase. If the history records no phases, all ok operations count. */
   okInMain: number
 }
 
@@ -61,7 +61,7 @@ const countOperations = (history: History): Counts => {
   return counts
 }
 
-/** The start and end of the main phase, in which faults are injected, in ns. */
+/** Returns the start and end time (ns) of the main phase, the phase in which faults are injected. */
 const findMainPhase = (history: History): readonly [from: number, to: number] => {
   let from = 0
   let to = Number.POSITIVE_INFINITY
@@ -81,7 +81,7 @@ const explainTooFew = ({ byF }: Counts, needs: readonly string[]): string | unde
   return `0 ok operations of ${missing} (${rest}), at least 1 needed`
 }
 
-/** If no client operation succeeded, returns that as the reason why the history proves nothing. */
+/** Returns the reason for an unknown verdict if no client operation succeeded; otherwise undefined. */
 export const explainNoSuccess = ({ columns, length }: History): string | undefined => {
   const { type, process } = columns
   let invoked = 0

@@ -11,7 +11,7 @@ import {
 export const harmsData = ({ harm }: Episode): boolean =>
   harm === 'damages-data' || harm === 'deletes-data'
 
-/** The last fault that may have torn the files of a node before its process ended. */
+/** Finds the last fault before a node's exit that may have left partly written (torn) files on that node. */
 export const findTearing = (
   episodes: readonly Episode[],
   { node, time }: TimedObservation<'exit'>,
@@ -21,11 +21,14 @@ export const findTearing = (
       harm === 'tears-data' && targets.includes(node) && requestedAt <= time,
   )
 
-/** Whether the plan has `"force": true`. Without it, a fault rejects a plan that exceeds the system's claims. */
+/** Whether the episode was planned with `"force": true`, which lets a fault exceed what the system claims to survive. */
 export const isForced = ({ planned }: Pick<Episode, 'planned'>): boolean =>
   (Object(planned) as { readonly force?: unknown }).force === true
 
-/** The verdict on a failure that followed such a fault. @param failure what went wrong, as a sentence */
+/**
+ * Returns the unknown verdict for a failure after a fault that the system does not claim to survive.
+ * @param failure what went wrong, as a sentence
+ */
 export const beyondTolerance = (episode: Episode, failure: string): Verdict => ({
   valid: 'unknown',
   code: 'faults-beyond-tolerance',
@@ -33,8 +36,9 @@ export const beyondTolerance = (episode: Episode, failure: string): Verdict => (
 })
 
 /**
- * Makes a checker answer unknown for anomalies that follow a forced loss of data: no system can keep a write whose
- * every copy was deleted. Damaged data is no excuse, because a checksum would detect it.
+ * Wraps a checker to drop anomalies that follow a forced deletion of data, because no system can keep a write once all its
+ * copies are deleted. If no anomaly remains, the verdict is unknown. Corrupted data is no excuse, because a checksum would
+ * detect it.
  */
 export const withinTolerance = (check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
@@ -50,7 +54,7 @@ export const withinTolerance = (check: Checker): Checker =>
     return beyondTolerance(loss, `the history shows ${type}: ${summary}`)
   }, check)
 
-/** Whether all operations of the proof had completed before a time (ns). O(events) */
+/** Whether all operations in an anomaly's proof completed before the time `limit` (ns). O(events). */
 export const completedBefore = (
   { ops, time }: Anomaly,
   limit: number,

@@ -1,4 +1,4 @@
-/** Generates histories of a correct bank for tests. `falsified` then corrupts one balance in one read. */
+/** Generates histories of a correct bank for tests. `corruptBalance` then corrupts one balance in one read. */
 import fc from 'fast-check'
 import type { EventInput } from '../core/history/history.ts'
 import { interleave } from './interleavings.ts'
@@ -32,7 +32,10 @@ const call: fc.Arbitrary<Call> = fc.oneof(
   fc.constant({ f: 'read' as const, value: null }),
 )
 
-/** Each key is a separate bank. An operation takes effect at its invocation or its completion; some fail or are indeterminate. */
+/**
+ * Random histories of a correct bank, with one bank per key. Each operation takes effect at its invocation or its
+ * completion. Some operations fail or are indeterminate.
+ */
 export const banks: fc.Arbitrary<readonly EventInput[]> = fc
   .array(
     fc.record({
@@ -48,11 +51,11 @@ export const banks: fc.Arbitrary<readonly EventInput[]> = fc
     const states = { x: new Map<string, number>(), y: new Map<string, number>() }
     return interleave(steps, {
       threads: 3,
-      invoke: ({ call: drawn, key }) => ({ ...drawn, key }),
-      perform: (drawn) => perform(states[drawn.key], drawn),
-      complete: ({ fate }, { call: drawn, early, effect }) => {
-        if (fate === 0) return { type: 'info', value: drawn.value }
-        if (fate === 1 && !early) return { type: 'fail', value: drawn.value }
+      invoke: ({ call: request, key }) => ({ ...request, key }),
+      perform: (request) => perform(states[request.key], request),
+      complete: ({ fate }, { call: request, early, effect }) => {
+        if (fate === 0) return { type: 'info', value: request.value }
+        if (fate === 1 && !early) return { type: 'fail', value: request.value }
         const value = effect()
         return { type: value === 'refused' ? 'fail' : 'ok', value }
       },

@@ -35,8 +35,8 @@ export const readsOutOfBounds = (
     let sums = [initial]
     for (const add of adds) {
       const amount = add.invoke.value as number
-      const with_ = sums.map((sum) => sum + amount)
-      sums = certain(add) ? with_ : [...sums, ...with_]
+      const sumsWithAdd = sums.map((sum) => sum + amount)
+      sums = certain(add) ? sumsWithAdd : [...sums, ...sumsWithAdd]
     }
     const value = read.completion!.value as number
     if (value < Math.min(...sums)) tooLow++
@@ -46,26 +46,28 @@ export const readsOutOfBounds = (
 }
 
 /**
- * Tries every way to match dequeues (`outs`) with enqueues (`puts`), and returns the lowest cost. `weigh` computes the cost
- * from the operations that are left unmatched.
+ * Tries every way to match dequeues with enqueues, and returns the lowest cost. `weigh` computes the cost of a matching from
+ * the enqueues and dequeues that it leaves unmatched.
  */
-const unmatched = (
-  puts: readonly Operation[],
-  outs: readonly Operation[],
-  weigh: (puts: readonly Operation[], outs: readonly Operation[]) => number,
+const minimizeUnmatched = (
+  enqueued: readonly Operation[],
+  dequeued: readonly Operation[],
+  weigh: (enqueued: readonly Operation[], dequeued: readonly Operation[]) => number,
 ): number => {
-  const [out, ...rest] = outs
-  if (out === undefined) return weigh(puts, [])
-  const choices = puts
+  const [out, ...rest] = dequeued
+  if (out === undefined) return weigh(enqueued, [])
+  const choices = enqueued
     .filter((put) => put.invoke.index < out.completion!.index)
     .map((put) =>
-      unmatched(
-        puts.filter((other) => other !== put),
+      minimizeUnmatched(
+        enqueued.filter((other) => other !== put),
         rest,
         weigh,
       ),
     )
-  const skipped = unmatched(puts, rest, (left, outsLeft) => weigh(left, [...outsLeft, out]))
+  const skipped = minimizeUnmatched(enqueued, rest, (left, dequeuesLeft) =>
+    weigh(left, [...dequeuesLeft, out]),
+  )
   return Math.min(skipped, ...choices)
 }
 
@@ -80,7 +82,7 @@ export interface QueueFates {
 export const queueFates = (history: History): QueueFates => {
   const all = operations(history)
   const enqueues = all.filter(({ invoke, outcome }) => invoke.f === 'enqueue' && outcome !== 'fail')
-  const outsOf = (element: unknown): readonly Operation[] =>
+  const listDequeues = (element: unknown): readonly Operation[] =>
     all.filter(isOk).flatMap((one) => {
       const { f } = one.invoke
       const { value } = one.completion!
@@ -91,14 +93,14 @@ export const queueFates = (history: History): QueueFates => {
     (f === 'drain' && outcome === 'ok') ||
     (f === 'dequeue' && (outcome === 'fail' || (outcome === 'ok' && completion!.value === null)))
   const empty = all.findLast(isEmpty)
-  const givesLater = all.some(
+  const isDequeuedLater = all.some(
     (one) =>
       one.invoke.f === 'dequeue' &&
       isOk(one) &&
       one.completion!.value !== null &&
       one.invoke.index > (empty?.completion?.index ?? -1),
   )
-  const shown = empty === undefined || givesLater ? -1 : empty.invoke.index
+  const emptyAt = empty === undefined || isDequeuedLater ? -1 : empty.invoke.index
   const elements = new Set(
     all.flatMap(({ invoke, outcome, completion }) =>
       invoke.f === 'enqueue' ? [invoke.value] : outcome === 'ok' ? [completion!.value].flat() : [],
@@ -110,24 +112,26 @@ export const queueFates = (history: History): QueueFates => {
   const unexpected: unknown[] = []
   const duplicated: unknown[] = []
   for (const element of elements) {
-    const puts = enqueues.filter(({ invoke }) => invoke.value === element)
-    const outs = outsOf(element)
+    const enqueued = enqueues.filter(({ invoke }) => invoke.value === element)
+    const dequeued = listDequeues(element)
     const ackedBy = (until: number): readonly Operation[] =>
-      puts.filter((put) => isOk(put) && put.completion!.index < until)
-    const short = (some: readonly Operation[]): number =>
-      unmatched(some, outs, (left) => left.length)
-    lost += short(ackedBy(shown))
-    waiting += short(ackedBy(Number.POSITIVE_INFINITY)) - short(ackedBy(shown))
-    if (outs.some((out) => !puts.some((put) => put.invoke.index < out.completion!.index)))
+      enqueued.filter((put) => isOk(put) && put.completion!.index < until)
+    const countUnmatched = (some: readonly Operation[]): number =>
+      minimizeUnmatched(some, dequeued, (left) => left.length)
+    lost += countUnmatched(ackedBy(emptyAt))
+    waiting += countUnmatched(ackedBy(Number.POSITIVE_INFINITY)) - countUnmatched(ackedBy(emptyAt))
+    if (dequeued.some((out) => !enqueued.some((put) => put.invoke.index < out.completion!.index)))
       unexpected.push(element)
-    const later = outs.filter((out) => out.completion!.index > (puts[0]?.invoke.index ?? Infinity))
-    if (unmatched(puts, later, (_, left) => left.length) > 0) duplicated.push(element)
+    const later = dequeued.filter(
+      (out) => out.completion!.index > (enqueued[0]?.invoke.index ?? Infinity),
+    )
+    if (minimizeUnmatched(enqueued, later, (_, left) => left.length) > 0) duplicated.push(element)
   }
   const open = all.filter(({ invoke, outcome }) => invoke.f !== 'enqueue' && outcome === 'info')
-  const takers = open.some(({ invoke }) => invoke.f === 'drain')
+  const maybeRemoved = open.some(({ invoke }) => invoke.f === 'drain')
     ? Number.POSITIVE_INFINITY
     : open.length
-  return { lost: Math.max(0, lost - takers), waiting, unexpected, duplicated }
+  return { lost: Math.max(0, lost - maybeRemoved), waiting, unexpected, duplicated }
 }
 
 /** Whether two processes ever hold the same lock at once. A lease starts when the acquire is invoked. */
@@ -160,19 +164,19 @@ export const heldByTwo = (history: History, leaseMs = Number.POSITIVE_INFINITY):
 /** Whether fencing tokens went backwards in real time, or a token was reused by another process or after its release. */
 export const hasFencingViolation = (history: History): boolean => {
   type Token = number | string | null
-  const tokenOf = ({ completion }: Operation): bigint | null => {
+  const readToken = ({ completion }: Operation): bigint | null => {
     const value = completion!.value as Token | { readonly token: Token }
     const token = typeof value === 'object' && value !== null ? value.token : value
     return token === null ? null : BigInt(token)
   }
   const all = operations(history).filter(isOk)
-  const acquires = all.filter((one) => one.invoke.f === 'acquire' && tokenOf(one) !== null)
+  const acquires = all.filter((one) => one.invoke.f === 'acquire' && readToken(one) !== null)
   const isBefore = (one: Operation, other: Operation): boolean =>
     one.completion!.index < other.invoke.index
   return acquires.some((late) =>
     acquires.some((early) => {
       if (early === late || early.invoke.key !== late.invoke.key) return false
-      const [a, b] = [tokenOf(early)!, tokenOf(late)!]
+      const [a, b] = [readToken(early)!, readToken(late)!]
       if (isBefore(early, late) && a > b) return true
       if (a !== b) return false
       const { process, key } = early.invoke

@@ -25,7 +25,10 @@ export interface Op {
   readonly differs?: Primitive
 }
 
-/** Lists the operations that took effect, in invocation order, once for each subset of the indeterminate operations. */
+/**
+ * Lists every possible set of operations that took effect. Each set has the completed operations and some subset of the
+ * indeterminate ones, in invocation order.
+ */
 export const choices = (history: History): Op[][] => {
   let all: Op[][] = [[]]
   for (const operation of history.operations()) {
@@ -47,41 +50,41 @@ export const choices = (history: History): Op[][] => {
 }
 
 const nothing = primitive(null)
-/** Whether an operation may have observed the value. */
+/** Whether the result of an operation is consistent with the register holding `value`. */
 export const observes = ({ observed, differs }: Op, value: Primitive): boolean =>
   (observed === undefined || observed === value) && (differs === undefined || differs !== value)
 
-const before = (ops: readonly Op[], a: number, b: number): boolean =>
+const isInProgramOrder = (ops: readonly Op[], a: number, b: number): boolean =>
   a < b && ops[a]!.process === ops[b]!.process
 
 /**
- * Whether the operations in the bit set `set` have a total order that respects `precedes`, and in which each operation
- * selected by `asked` observes the last write to its key.
+ * Searches for a total order of the operations in the bit set `set`. The order must respect `precedes`, and each operation
+ * selected by `isChecked` must observe the last write to its key.
  */
-const someOrder = (
+const hasLegalOrder = (
   ops: readonly Op[],
   set: number,
   precedes: (a: number, b: number) => boolean,
-  asked: (op: number) => boolean,
+  isChecked: (op: number) => boolean,
 ): boolean => {
-  const go = (left: number, state: ReadonlyMap<unknown, Primitive>): boolean => {
+  const search = (left: number, state: ReadonlyMap<unknown, Primitive>): boolean => {
     if (left === 0) return true
     return ops.some((op, at) => {
       if ((left & (1 << at)) === 0) return false
       if (ops.some((_, other) => (left & (1 << other)) !== 0 && precedes(other, at))) return false
-      if (asked(at) && !observes(op, state.get(op.key) ?? nothing)) return false
+      if (isChecked(at) && !observes(op, state.get(op.key) ?? nothing)) return false
       const after = op.installed === undefined ? state : new Map(state).set(op.key, op.installed)
-      return go(left & ~(1 << at), after)
+      return search(left & ~(1 << at), after)
     })
   }
-  return go(set, new Map())
+  return search(set, new Map())
 }
 
 /**
- * Whether the causal past of `op` explains what it observed. `past` holds one bit set per operation; `order` lists the
- * operations placed so far.
+ * Decides whether the value that `op` observed is consistent with its causal past. `past` holds the causal past of each
+ * operation as a bit set. `order` lists the operations that the search has ordered so far.
  */
-type Explained = (
+type ResultCheck = (
   ops: readonly Op[],
   op: number,
   past: readonly number[],
@@ -92,26 +95,32 @@ type Explained = (
  * Whether some causal order (a strict partial order that contains program order) explains every operation. Places the
  * operations one by one, and tries each transitively closed set of placed operations as the causal past of the next.
  */
-const someCausalOrder = (ops: readonly Op[], explained: Explained): boolean => {
-  const place = (order: readonly number[], past: readonly number[], placed: number): boolean => {
+const hasCausalOrder = (ops: readonly Op[], isLegal: ResultCheck): boolean => {
+  const extendOrder = (
+    order: readonly number[],
+    past: readonly number[],
+    placed: number,
+  ): boolean => {
     if (order.length === ops.length) return true
     return ops.some((_, op) => {
       if ((placed & (1 << op)) !== 0) return false
       let own = 0
-      for (let other = 0; other < op; other++) if (before(ops, other, op)) own |= 1 << other
+      for (let other = 0; other < op; other++)
+        if (isInProgramOrder(ops, other, op)) own |= 1 << other
       if ((own & placed) !== own) return false
       for (let set = placed; ; set = (set - 1) & placed) {
         const closed = order.every((at) => (set & (1 << at)) === 0 || (past[at]! & ~set) === 0)
         if (closed && (set & own) === own) {
           const pasts = past.with(op, set)
           const next = [...order, op]
-          if (explained(ops, op, pasts, next) && place(next, pasts, placed | (1 << op))) return true
+          if (isLegal(ops, op, pasts, next) && extendOrder(next, pasts, placed | (1 << op)))
+            return true
         }
         if (set === 0) return false
       }
     })
   }
-  return place([], new Array<number>(ops.length).fill(0), 0)
+  return extendOrder([], new Array<number>(ops.length).fill(0), 0)
 }
 
 const inPast =
@@ -119,16 +128,27 @@ const inPast =
   (a: number, b: number): boolean =>
     (past[b]! & (1 << a)) !== 0
 
-/** CC: some order of its causal past explains the operation. */
-const explainedAlone: Explained = (ops, op, past) =>
-  someOrder(ops, past[op]! | (1 << op), inPast(past), (at) => at === op)
+/** Causal consistency (CC): the operation's result must be legal in some order of its causal past. */
+const isLegalUnderCC: ResultCheck = (ops, op, past) =>
+  hasLegalOrder(ops, past[op]! | (1 << op), inPast(past), (at) => at === op)
 
-/** CM: some order of its causal past explains the operation and those before it in its session. */
-const explainedInMemory: Explained = (ops, op, past) =>
-  someOrder(ops, past[op]! | (1 << op), inPast(past), (at) => at === op || before(ops, at, op))
+/**
+ * Causal memory (CM): in some order of the causal past, the results of the operation and of its session so far must be
+ * legal.
+ */
+const isLegalUnderCM: ResultCheck = (ops, op, past) =>
+  hasLegalOrder(
+    ops,
+    past[op]! | (1 << op),
+    inPast(past),
+    (at) => at === op || isInProgramOrder(ops, at, op),
+  )
 
-/** CCv: the operation observes the last write in its causal past, by one total order that all operations share. */
-const explainedByAll: Explained = (ops, op, past, order) => {
+/**
+ * Causal convergence (CCv): the operation must observe the last write in its causal past. All operations share one total
+ * order.
+ */
+const isLegalUnderCCv: ResultCheck = (ops, op, past, order) => {
   let value = nothing
   for (const at of order) {
     const { key, installed } = ops[at]!
@@ -137,16 +157,19 @@ const explainedByAll: Explained = (ops, op, past, order) => {
   return observes(ops[op]!, value)
 }
 
-const level =
-  (explained: Explained) =>
+const createOracle =
+  (isLegal: ResultCheck) =>
   (history: History): boolean =>
-    choices(history).some((ops) => someCausalOrder(ops, explained))
+    choices(history).some((ops) => hasCausalOrder(ops, isLegal))
 
-export const causal = level(explainedAlone)
-export const causalMemory = level(explainedInMemory)
-export const causalConvergence = level(explainedByAll)
+export const causal = createOracle(isLegalUnderCC)
+export const causalMemory = createOracle(isLegalUnderCM)
+export const causalConvergence = createOracle(isLegalUnderCCv)
 
-/** PRAM: for each session, some order of all writes and its own reads respects program order and explains those reads. */
+/**
+ * Whether a history satisfies PRAM. Each session must be able to order all writes and its own reads so that program order is
+ * respected and its reads return the latest write.
+ */
 export const pram = (history: History): boolean =>
   choices(history).some((ops) =>
     ops.every(({ process }) => {
@@ -155,30 +178,32 @@ export const pram = (history: History): boolean =>
         (all, op, at) => (own(at) || op.installed !== undefined ? all | (1 << at) : all),
         0,
       )
-      return someOrder(ops, set, (a, b) => before(ops, a, b), own)
+      return hasLegalOrder(ops, set, (a, b) => isInProgramOrder(ops, a, b), own)
     }),
   )
 
 /**
- * Consistent prefix: the writes have one total order that respects program order, and in which each compare-and-set observes
- * the preceding value. The reads of each session observe prefixes of that order that never shrink.
+ * Whether a history satisfies consistent prefix. The writes must have one total order that respects program order, and in
+ * which each compare-and-set observes the preceding value. Each read must observe a prefix of that order, and a session's
+ * prefixes must never shrink.
  */
 export const consistentPrefix = (history: History): boolean =>
   choices(history).some((ops) => {
     const writes = ops.flatMap(({ installed }, at) => (installed === undefined ? [] : [at]))
     return permutations(writes).some((order) => {
-      if (order.some((b, at) => order.slice(at).some((a) => before(ops, a, b)))) return false
+      if (order.some((b, at) => order.slice(at).some((a) => isInProgramOrder(ops, a, b))))
+        return false
       const value = (key: unknown, length: number): Primitive => {
         const last = order.slice(0, length).findLast((at) => ops[at]!.key === key)
         return last === undefined ? nothing : ops[last]!.installed!
       }
       if (order.some((op, at) => !observes(ops[op]!, value(ops[op]!.key, at)))) return false
-      const least = new Map<number, number>()
+      const minPrefix = new Map<number, number>()
       return ops.every((op) => {
         if (op.installed !== undefined) return true
-        let length = least.get(op.process) ?? 0
+        let length = minPrefix.get(op.process) ?? 0
         while (length <= order.length && !observes(op, value(op.key, length))) length++
-        least.set(op.process, length)
+        minPrefix.set(op.process, length)
         return length <= order.length
       })
     })

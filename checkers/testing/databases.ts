@@ -9,13 +9,19 @@ export interface Database {
   readonly transactions: number
   readonly keys: number
   readonly clients?: number
-  /** Snapshot isolation instead of serializability. */
+  /** If true, the database provides snapshot isolation instead of serializability. */
   readonly snapshots?: boolean
-  /** Written values repeat: they are below this number, and 0 is a delete. */
+  /**
+   * If set, written values are random numbers below this bound, so they repeat; 0 means a delete. By default they are
+   * unique.
+   */
   readonly values?: number
-  /** A third of the reads are predicate reads. */
+  /** If true, a third of the reads are predicate reads. */
   readonly scans?: boolean
-  /** How many commits a read-only transaction may lag behind. It still sees everything that its process has seen. */
+  /**
+   * How many commits the snapshot of a read-only transaction may lag behind. It never goes back behind the same process's
+   * earlier transactions.
+   */
   readonly lag?: number
   /** The number of reads that return the previous version instead of the correct one. This often causes no violation. */
   readonly staleReads?: number
@@ -65,9 +71,9 @@ export const FOUR_CASES: readonly (readonly Step[])[] = [
   ],
 ]
 
-/** The same seed gives the same history. */
+/** Simulates the database and passes each event to `emit`. The same seed gives the same history. */
 export const runDatabase = (database: Database, emit: (event: EventInput) => void): void =>
-  new Run(database, emit).run()
+  new Simulation(database, emit).run()
 
 export const eventsOf = (database: Database): readonly EventInput[] => {
   const events: EventInput[] = []
@@ -77,17 +83,20 @@ export const eventsOf = (database: Database): readonly EventInput[] => {
 
 interface Client {
   process: number
-  /** The number of commits that it has seen. */
+  /** The number of commits that the client has seen. */
   seen: number
   running?: { readonly steps: readonly Step[]; readonly snapshot: number } | undefined
   result?: Pick<EventInput, 'type' | 'value'> | undefined
 }
 
-class Run {
-  private readonly dice: (below: number) => number
+class Simulation {
+  private readonly randomBelow: (below: number) => number
   /** The versions of each key, with their commit numbers. */
   private readonly versions: { readonly value: number | null; readonly commit: number }[][]
-  /** Commit numbers, in descending order. After each of them, one read returns a stale value. */
+  /**
+   * When to inject stale reads: one read returns an old value after each of these commit numbers. Sorted in descending
+   * order.
+   */
   private readonly staleAfter: number[]
   private commits = 0
   private written = 0
@@ -97,9 +106,9 @@ class Run {
     private readonly emit: (event: EventInput) => void,
   ) {
     const { seed, keys, staleReads = 0, transactions } = database
-    this.dice = seededRandom(seed)
+    this.randomBelow = seededRandom(seed)
     this.versions = Array.from({ length: keys }, () => [{ value: null, commit: 0 }])
-    this.staleAfter = Array.from({ length: staleReads }, () => this.dice(transactions * 0.7))
+    this.staleAfter = Array.from({ length: staleReads }, () => this.randomBelow(transactions * 0.7))
     this.staleAfter.sort((a, b) => b - a)
   }
 
@@ -107,7 +116,7 @@ class Run {
     const { transactions, clients: count = 10 } = this.database
     const clients = Array.from({ length: count }, (_, process): Client => ({ process, seen: 0 }))
     for (let begun = 0, open = 0; begun < transactions || open > 0; ) {
-      const client = clients[this.dice(count)]!
+      const client = clients[this.randomBelow(count)]!
       if (client.result !== undefined) {
         this.emit({ process: client.process, f: 'txn', ...client.result })
         if (client.result.type === 'info') client.process += count
@@ -117,7 +126,7 @@ class Run {
       } else if (client.running !== undefined) client.result = this.finish(client)
       else if (begun < transactions) {
         if (++begun === transactions >> 1) this.plant()
-        const steps = Array.from({ length: 1 + this.dice(4) }, () => this.drawStep())
+        const steps = Array.from({ length: 1 + this.randomBelow(4) }, () => this.generateStep())
         client.running = { steps, snapshot: this.commits }
         this.emit({ type: 'invoke', process: client.process, f: 'txn', value: steps })
         open++
@@ -131,16 +140,16 @@ class Run {
         this.emit({ type, process: 1e8 + at, f: 'txn', value })
   }
 
-  private drawStep(): Step {
+  private generateStep(): Step {
     const { keys, values, scans } = this.database
-    if (this.dice(2) === 0)
+    if (this.randomBelow(2) === 0)
       return [
         'w',
-        this.dice(keys),
-        values === undefined ? ++this.written : this.dice(values) || null,
+        this.randomBelow(keys),
+        values === undefined ? ++this.written : this.randomBelow(values) || null,
       ]
-    if (scans && this.dice(3) === 0) return ['rp', ['mod', 2, this.dice(2)], null]
-    return ['r', this.dice(keys), null]
+    if (scans && this.randomBelow(3) === 0) return ['rp', ['mod', 2, this.randomBelow(2)], null]
+    return ['r', this.randomBelow(keys), null]
   }
 
   private finish(client: Client): NonNullable<Client['result']> {
@@ -148,10 +157,10 @@ class Run {
     const { steps, snapshot } = client.running!
     const written = steps.filter(([f]) => f === 'w').map(([, key]) => key as number)
     let seen = snapshots ? snapshot : this.commits
-    if (written.length === 0) seen = Math.max(client.seen, seen - this.dice(lag + 1))
+    if (written.length === 0) seen = Math.max(client.seen, seen - this.randomBelow(lag + 1))
     const hasConflict = written.some((key) => this.versions[key]!.at(-1)!.commit > seen)
-    const isUnknown = this.dice(100) < faults
-    if (hasConflict || this.dice(100) < (isUnknown ? 50 : faults))
+    const isUnknown = this.randomBelow(100) < faults
+    if (hasConflict || this.randomBelow(100) < (isUnknown ? 50 : faults))
       return { type: isUnknown ? 'info' : 'fail', value: steps }
     const own = new Map<number, number | null>()
     const get = (key: number) => (own.has(key) ? own.get(key)! : this.read(key, seen))

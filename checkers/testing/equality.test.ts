@@ -23,20 +23,24 @@ import { uniqueHistories } from './unique.ts'
 
 const runs = { seed: 20261218, numRuns: propertyRuns(300) }
 
-/** Replaces each number with a map that identifies it. `turn` selects one of two key orders. */
-const shaped = (value: unknown, turn: number): unknown => {
+/** Replaces each number with a map that identifies it. `keyOrder` selects one of two key orders. */
+const numbersToMaps = (value: unknown, keyOrder: number): unknown => {
   if (typeof value !== 'number')
-    return Array.isArray(value) ? value.map((part) => shaped(part, turn)) : value
-  return turn % 2 === 0
+    return Array.isArray(value) ? value.map((part) => numbersToMaps(part, keyOrder)) : value
+  return keyOrder % 2 === 0
     ? { id: value, of: [{ a: 1, b: null }] }
     : { of: [{ b: null, a: 1 }], id: value }
 }
 
-const inTransaction = (value: unknown, turn: number): unknown =>
-  (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [f, key, shaped(given, turn)])
+const inTransaction = (value: unknown, keyOrder: number): unknown =>
+  (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [
+    f,
+    key,
+    numbersToMaps(given, keyOrder),
+  ])
 
 /** Sequential histories with random results from a small range, so that some results are wrong. */
-const simple = (...fs: readonly string[]): fc.Arbitrary<History> =>
+const sequentialHistories = (...fs: readonly string[]): fc.Arbitrary<History> =>
   fc
     .array(
       fc.record({ f: fc.constantFrom(...fs), one: fc.nat(3), all: fc.subarray([0, 1, 2, 3]) }),
@@ -57,18 +61,23 @@ const simple = (...fs: readonly string[]): fc.Arbitrary<History> =>
       return History.from(events)
     })
 
-const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, typeof shaped])[] = [
+const subjects: readonly (readonly [
+  string,
+  Checker,
+  fc.Arbitrary<History>,
+  typeof numbersToMaps,
+])[] = [
   [
     'cas-register',
     linearizable(casRegister),
     uniqueHistories(6, { unknown: 20, wrong: 30, tells: true }),
-    shaped,
+    numbersToMaps,
   ],
-  ['queue', linearizable(queue), simple('enqueue', 'dequeue'), shaped],
-  ['set, linearizable', linearizable(setModel), simple('add', 'read'), shaped],
-  ['set', set, simple('add', 'read'), shaped],
-  ['total-queue', totalQueue, simple('enqueue', 'dequeue'), shaped],
-  ['unique-ids', uniqueIds, simple('generate'), shaped],
+  ['queue', linearizable(queue), sequentialHistories('enqueue', 'dequeue'), numbersToMaps],
+  ['set, linearizable', linearizable(setModel), sequentialHistories('add', 'read'), numbersToMaps],
+  ['set', set, sequentialHistories('add', 'read'), numbersToMaps],
+  ['total-queue', totalQueue, sequentialHistories('enqueue', 'dequeue'), numbersToMaps],
+  ['unique-ids', uniqueIds, sequentialHistories('generate'), numbersToMaps],
   [
     'list-append',
     listAppend('strict-serializable'),
@@ -83,17 +92,17 @@ const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, type
   ],
 ]
 
-describe.each(subjects)('%s', (_, check, histories, change) => {
+describe.each(subjects)('the %s checker', (_, check, histories, change) => {
   test('gives the same verdict when numbers are replaced with maps', () => {
     let violations = 0
     fc.assert(
       fc.property(
         histories,
         fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }),
-        (plain, turns) => {
+        (plain, keyOrders) => {
           const events = [...plain].map((event, at) => ({
             ...event,
-            value: change(event.value, turns[at % 20]!),
+            value: change(event.value, keyOrders[at % 20]!),
           }))
           const { valid } = check(plain, unlimited)
           if (valid === false) violations++
@@ -107,12 +116,12 @@ describe.each(subjects)('%s', (_, check, histories, change) => {
 })
 
 describe('two values', () => {
-  const shuffled = (value: unknown, draw: fc.GeneratorValue): unknown => {
+  const shuffled = (value: unknown, generate: fc.GeneratorValue): unknown => {
     if (typeof value !== 'object' || value === null) return value
-    if (Array.isArray(value)) return value.map((part) => shuffled(part, draw))
+    if (Array.isArray(value)) return value.map((part) => shuffled(part, generate))
     const entries = Object.entries(value)
-    const order = draw(fc.shuffledSubarray, entries, { minLength: entries.length })
-    return Object.fromEntries(order.map(([key, part]) => [key, shuffled(part, draw)]))
+    const order = generate(fc.shuffledSubarray, entries, { minLength: entries.length })
+    return Object.fromEntries(order.map(([key, part]) => [key, shuffled(part, generate)]))
   }
   const json = fc
     .jsonValue({ maxDepth: 3 })
@@ -120,15 +129,15 @@ describe('two values', () => {
 
   test('are equal when only the order of keys differs', () => {
     fc.assert(
-      fc.property(json, fc.gen(), (value, draw) => {
-        expect(primitive(shuffled(value, draw))).toBe(primitive(value))
+      fc.property(json, fc.gen(), (value, generate) => {
+        expect(primitive(shuffled(value, generate))).toBe(primitive(value))
       }),
       runs,
     )
   })
 
   test('are equal exactly when they are deeply equal', () => {
-    const few = fc.letrec<{ value: unknown }>((tie) => ({
+    const smallValues = fc.letrec<{ value: unknown }>((tie) => ({
       value: fc.oneof(
         { depthSize: 'small' },
         fc.constantFrom(null, true, 0, 1, '', '1', 'null', '[]', '\u0000[]', '\u0000"\u0000[]"'),
@@ -140,7 +149,7 @@ describe('two values', () => {
       ),
     })).value
     fc.assert(
-      fc.property(few, few, (one, other) => {
+      fc.property(smallValues, smallValues, (one, other) => {
         expect(primitive(one) === primitive(other)).toBe(isDeepStrictEqual(one, other))
       }),
       { ...runs, numRuns: runs.numRuns * 20 },

@@ -11,7 +11,7 @@ export interface EtcdRecords {
 const KEYS = ['a', 'b', 'c']
 const LEASE = '7587883012345678901'
 
-/** Keeps a log of all changes, and derives the state at any revision from it. */
+/** A simulated etcd server. It keeps a log of all changes, and derives the state at any revision from that log. */
 class Server {
   readonly changes: Json[] = []
   revision = 1
@@ -88,8 +88,12 @@ class Server {
   }
 }
 
-const drawRequest = (below: (most: number) => number, nth: number, server: Server): Json => {
-  const at = below(KEYS.length)
+const generateRequest = (
+  randomBelow: (bound: number) => number,
+  nth: number,
+  server: Server,
+): Json => {
+  const at = randomBelow(KEYS.length)
   const [Key, other] = [KEYS[at]!, KEYS[(at + 1) % KEYS.length]]
   const put = (LeaseID?: string) => ({
     Type: 'put-operation',
@@ -104,7 +108,7 @@ const drawRequest = (below: (most: number) => number, nth: number, server: Serve
     Type: 'range',
     Range: { Start: 'a', End: 'z', Limit: 2, Revision },
   })
-  const past = 1 + below(server.revision)
+  const past = 1 + randomBelow(server.revision)
   const all = [
     range(0),
     range(past),
@@ -117,29 +121,32 @@ const drawRequest = (below: (most: number) => number, nth: number, server: Serve
     { Type: 'leaseGrant', LeaseGrant: { LeaseID: LEASE } },
     { Type: 'leaseRevoke', LeaseRevoke: { LeaseID: LEASE } },
   ]
-  return all[nth === 0 ? 0 : below(all.length)]
+  return all[nth === 0 ? 0 : randomBelow(all.length)]
 }
 
-/** Four clients whose requests overlap. One write in `lossy` gets no response, and half of those take effect. */
+/**
+ * Simulates four clients with overlapping requests, and returns their records. One in `lossy` transactions gets no response,
+ * and half of those still take effect.
+ */
 export const recordEtcd = (seed: number, requests: number, lossy = 12): EtcdRecords => {
   let state = seed
-  const below = (most: number): number => {
+  const randomBelow = (bound: number): number => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((state / 2 ** 32) * most)
+    return Math.floor((state / 2 ** 32) * bound)
   }
   const server = new Server()
   const operations = Array.from({ length: requests }, (_, nth) => {
-    const Input = drawRequest(below, nth, server)
-    const isLost = Input.Type === 'txn' && below(lossy) === 0
-    const answer = isLost && below(2) === 0 ? undefined : server.serve(Input)
+    const Input = generateRequest(randomBelow, nth, server)
+    const isLost = Input.Type === 'txn' && randomBelow(lossy) === 0
+    const answer = isLost && randomBelow(2) === 0 ? undefined : server.serve(Input)
     const moment = 100 + nth * 10
     const Output = isLost ? { Error: 'context deadline exceeded' } : answer
     return {
       ClientId: nth % 4,
       Input,
-      Call: moment - below(19),
+      Call: moment - randomBelow(19),
       Output,
-      Return: moment + 1 + below(19),
+      Return: moment + 1 + randomBelow(19),
     }
   })
   const watch = (Key: string, Revision: number) => {
@@ -152,6 +159,6 @@ export const recordEtcd = (seed: number, requests: number, lossy = 12): EtcdReco
     const progress = { IsProgressNotify: true, Revision: server.revision }
     return { Request: { Key, Revision, WithPrefix: true }, Responses: [...batches, progress] }
   }
-  const watches = [watch('', 1), watch('b', 1 + below(server.revision))]
+  const watches = [watch('', 1), watch('b', 1 + randomBelow(server.revision))]
   return JSON.parse(JSON.stringify({ operations, watches }))
 }

@@ -29,12 +29,12 @@ export const eventualAnomalies = (
     .flatMap((key) => {
       const own = operations.filter(({ invoke }) => invoke.key === key)
       const nodes = new Set(operations.map(({ invoke }) => invoke.node).toSorted())
-      return ofKey({ own, rest: rest?.index ?? -1, isSet, nodes, order })
+      return findKeyAnomalies({ own, rest: rest?.index ?? -1, isSet, nodes, order })
     })
     .toSorted()
 }
 
-interface Problem {
+interface KeyHistory {
   readonly own: readonly Operation[]
   readonly rest: number
   readonly isSet: boolean
@@ -44,7 +44,7 @@ interface Problem {
 
 type State = string | number | null
 
-const ofKey = ({ own, rest, isSet, nodes, order }: Problem): string[] => {
+const findKeyAnomalies = ({ own, rest, isSet, nodes, order }: KeyHistory): string[] => {
   const reads = own.filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
   const updates = own.filter(({ invoke, outcome }) => invoke.f !== 'read' && outcome !== 'fail')
   const found = new Set<string>()
@@ -61,15 +61,15 @@ const ofKey = ({ own, rest, isSet, nodes, order }: Problem): string[] => {
         found.add('unknown')
   for (const cell of cells) {
     const shown = (read: Operation): State =>
-      isSet ? Number((read.completion!.value as unknown[]).includes(cell)) : answered(read)
+      isSet ? Number((read.completion!.value as unknown[]).includes(cell)) : readResult(read)
     const touching = isSet ? updates.filter(({ invoke }) => invoke.value === cell) : updates
-    const led = (update: Operation): State =>
-      isSet ? Number(update.invoke.f === 'add') : written(update)
+    const stateAfter = (update: Operation): State =>
+      isSet ? Number(update.invoke.f === 'add') : writtenValue(update)
     const initial = isSet ? 0 : null
     for (const read of reads) {
       const state = shown(read)
       const explained = touching.some(
-        (update) => led(update) === state && update.invoke.index < read.completion!.index,
+        (update) => stateAfter(update) === state && update.invoke.index < read.completion!.index,
       )
       if (state !== initial && !explained) found.add(`phantom ${cell}`)
       const twice = isSet && (read.completion!.value as unknown[]).filter((e) => e === cell)
@@ -83,24 +83,25 @@ const ofKey = ({ own, rest, isSet, nodes, order }: Problem): string[] => {
       return ends.some(({ invoke }) => invoke.index > rest) ? [new Set(ends.map(shown))] : []
     })
     if (last.length === 0) continue
-    const endings = endingsOf(touching, led, initial, order)
+    const finalStates = listFinalStates(touching, stateAfter, initial, order)
     const isLate = (state: State): boolean => {
-      const ways = touching.filter((update) => led(update) === state)
+      const causes = touching.filter((update) => stateAfter(update) === state)
       const early = reads.some((read) => shown(read) === state && read.completion!.index < rest)
       const settled = isSet
         ? state === 1 && touching.every(({ invoke }) => invoke.f === 'add')
-        : ways.length === 1
-      return ways.some(({ outcome }) => outcome === 'info') && !(early && settled)
+        : causes.length === 1
+      return causes.some(({ outcome }) => outcome === 'info') && !(early && settled)
     }
     const states = new Set(last.filter(({ size }) => size === 1).flatMap((some) => [...some]))
     const fits = (one: State, other: State): boolean =>
-      endings.has(one) && endings.has(other) && (isLate(one) || isLate(other))
+      finalStates.has(one) && finalStates.has(other) && (isLate(one) || isLate(other))
     const all = [...states]
-    const impossible = all.find((state) => !endings.has(state))
+    const impossible = all.find((state) => !finalStates.has(state))
     if (all.some((one) => all.some((other) => one !== other && !fits(one, other))))
       found.add(`divergence ${cell}`)
     else if (impossible !== undefined) {
-      const ever = impossible === initial || touching.some((update) => led(update) === impossible)
+      const ever =
+        impossible === initial || touching.some((update) => stateAfter(update) === impossible)
       if (ever) found.add(`${isSet && impossible === 1 ? 'resurrected' : 'lost'} ${cell}`)
     } else if (all.length > 1 || last.some(({ size }) => size > 1)) found.add('unknown')
   }
@@ -112,30 +113,33 @@ const elements = (invoked: unknown, completed: unknown): readonly unknown[] =>
     value === null || value === undefined ? [] : Array.isArray(value) ? value : [value],
   )
 
-const answered = ({ completion }: Operation): State => completion!.value as State
-const written = ({ invoke: { f, value } }: Operation): State =>
+const readResult = ({ completion }: Operation): State => completion!.value as State
+const writtenValue = ({ invoke: { f, value } }: Operation): State =>
   (f === 'cas' ? (value as State[])[1] : value) as State
 
-/** The possible final states: applies all acknowledged updates and any subset of the indeterminate ones, in every allowed order. */
-const endingsOf = (
+/**
+ * Computes the possible final states. It applies all acknowledged updates and any subset of the indeterminate updates, in
+ * every allowed order.
+ */
+const listFinalStates = (
   updates: readonly Operation[],
-  led: (update: Operation) => State,
+  stateAfter: (update: Operation) => State,
   initial: State,
   order: Order,
 ): ReadonlySet<State> => {
-  const endings = new Set<State>()
-  const go = (state: State, left: readonly Operation[]): void => {
-    if (left.every(({ outcome }) => outcome === 'info')) endings.add(state)
+  const finalStates = new Set<State>()
+  const search = (state: State, left: readonly Operation[]): void => {
+    if (left.every(({ outcome }) => outcome === 'info')) finalStates.add(state)
     for (const next of left) {
       const rest = left.filter((other) => other !== next)
       const waits = rest.some(
         ({ outcome, completion }) => outcome === 'ok' && completion!.index < next.invoke.index,
       )
-      if (order === 'any' || !waits) go(led(next), rest)
+      if (order === 'any' || !waits) search(stateAfter(next), rest)
     }
   }
-  go(initial, updates)
-  return endings
+  search(initial, updates)
+  return finalStates
 }
 
 const heal: EventInput = {

@@ -74,8 +74,8 @@ export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean 
 }
 
 /**
- * Whether `step` accepts the operations in some order in which each takes effect between its start and its end. An operation
- * whose end is infinite may also never take effect.
+ * Searches for an order of the operations that `step` accepts and that respects their start and end times. An operation with
+ * an infinite end is indeterminate, and may be left out.
  */
 export const someOrder = <S, O>(
   state: S,
@@ -96,7 +96,7 @@ export const someOrder = <S, O>(
 export interface Subject<S> {
   readonly model: Model
   readonly initial: S
-  /** An alternative initial state, and the same state in the form of `ModelSettings.initial`. */
+  /** An alternative initial state, in two forms: for the implementation, and for the model's `ModelSettings.initial`. */
   readonly begun?: readonly [state: S, initial: unknown]
   readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the state after the call, and the call's completion. */
@@ -104,7 +104,7 @@ export interface Subject<S> {
     state: S,
     call: GeneratedCall,
   ) => { readonly state: S; readonly type: 'ok' | 'fail'; readonly value: unknown }
-  /** A wrong answer to the call. */
+  /** Returns a random, probably wrong, result for the call. `pick` is a random number that selects the result. */
   readonly wrong: (call: GeneratedCall, pick: number, type: 'ok' | 'fail') => unknown
 }
 
@@ -117,11 +117,14 @@ export const withInitialStates = <S>(subject: Subject<S>): fc.Arbitrary<Subject<
 }
 
 /**
- * Random histories of up to `most` operations by three threads on one or two keys. Each operation is applied to a correct
+ * Random histories of up to `maxOperations` operations by three threads on one or two keys. Each operation is applied to a correct
  * object at its invocation or its completion, so most histories are linearizable. Some results are then corrupted, and some
  * operations become indeterminate.
  */
-export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitrary<History> =>
+export const randomHistories = <S>(
+  subject: Subject<S>,
+  maxOperations: number,
+): fc.Arbitrary<History> =>
   fc
     .array(
       fc.record({
@@ -132,7 +135,7 @@ export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitr
         fate: fc.nat(19),
         pick: fc.nat(100),
       }),
-      { minLength: 1, maxLength: most * 2 },
+      { minLength: 1, maxLength: maxOperations * 2 },
     )
     .map((steps) => {
       const { initial, begun, model, perform, wrong } = subject
@@ -140,7 +143,7 @@ export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitr
       if (begun !== undefined && model.ofKey !== undefined) states.set('x', begun[0])
       const events = interleave(steps, {
         threads: 3,
-        most,
+        most: maxOperations,
         invoke: ({ key, call }) => ({ ...call, key: key === 0 ? 'y' : 'x' }),
         perform: (call) => {
           const result = perform(states.get(call.key) ?? initial, call)

@@ -11,9 +11,9 @@ export interface GeneratedCall {
 /** An operation that was invoked and has not completed. */
 interface Pending<C, E> {
   readonly call: C
-  /** Whether it took effect at its invocation. */
+  /** Whether the operation took effect at its invocation. */
   readonly early: boolean
-  /** Applies the operation, at most once, and returns its result. Unless `early` is set, the operation has no effect until then. */
+  /** Applies the operation if it has not been applied yet, and returns its result. */
   readonly effect: () => E
 }
 
@@ -21,7 +21,7 @@ interface Clients<S, C extends GeneratedCall, E> {
   readonly threads: number
   /** The maximum number of operations to invoke. */
   readonly most?: number
-  /** Whether to complete the operations that are still pending at the end. They reuse the random values of the last step. */
+  /** If true, operations that are still pending after the last step are completed too, using that step's random values. */
   readonly completes?: boolean
   readonly invoke: (step: S) => C
   readonly perform: (call: C) => E
@@ -68,11 +68,11 @@ export const interleave = <S extends { readonly thread: number }, C extends Gene
 
 export interface Interleaving {
   readonly call: fc.Arbitrary<GeneratedCall>
-  /** The value of an ok completion. `pick` is a random integer from 0 to 99. */
+  /** Returns the result of a successful call. `pick` is a random integer from 0 to 99. */
   readonly answer: (call: GeneratedCall, pick: number) => unknown
   /** The maximum number of events. */
   readonly most: number
-  /** Default: 3. */
+  /** The number of concurrent threads. Default: 3. */
   readonly threads?: number
 }
 

@@ -21,7 +21,7 @@ type Step = readonly [f: string, key: string, value: unknown]
 const isolations = ['serial', 'guarded', 'snapshot', 'committed', 'old', 'part', 'loose'] as const
 type Isolation = (typeof isolations)[number]
 
-interface Draw {
+interface PlannedTransaction {
   readonly thread: number
   readonly steps: readonly {
     readonly write: boolean
@@ -33,12 +33,15 @@ interface Draw {
   readonly pick: number
 }
 
-/** At most `most` transactions of one to four steps. */
-export const transactionalHistories = (type: DataType, most: number): fc.Arbitrary<History> =>
+/** Random histories of at most `maxTransactions` transactions, each with one to four micro-operations. */
+export const transactionalHistories = (
+  type: DataType,
+  maxTransactions: number,
+): fc.Arbitrary<History> =>
   fc
     .record({
       isolation: fc.constantFrom(...isolations, 'part' as const, 'loose' as const),
-      draws: fc.array(
+      plans: fc.array(
         fc.record({
           thread: fc.nat(2),
           steps: fc.array(fc.record({ write: fc.boolean(), key: fc.nat(5), pick: fc.nat(63) }), {
@@ -48,24 +51,29 @@ export const transactionalHistories = (type: DataType, most: number): fc.Arbitra
           fate: fc.nat(19),
           pick: fc.nat(63),
         }),
-        { minLength: Math.min(3, most), maxLength: most },
+        { minLength: Math.min(3, maxTransactions), maxLength: maxTransactions },
       ),
-      turns: fc.array(fc.nat(2), { maxLength: most * 5 }),
+      turns: fc.array(fc.nat(2), { maxLength: maxTransactions * 5 }),
       wrong: fc.nat(9),
-      isApart: fc.boolean(),
+      isSeparated: fc.boolean(),
     })
-    .map(({ isolation, draws, turns, wrong, isApart }) =>
-      shown(new Database(type, isolation, wrong).play(isApart ? draws.map(apart) : draws, turns)),
+    .map(({ isolation, plans, turns, wrong, isSeparated }) =>
+      toPrintableHistory(
+        new Database(type, isolation, wrong).run(
+          isSeparated ? plans.map(separateReadsFromWrites) : plans,
+          turns,
+        ),
+      ),
     )
 
 /** Makes a transaction read-only or write-only, so that no write depends on a read. */
-const apart = (draw: Draw): Draw => {
-  const { write } = draw.steps[0]!
-  return { ...draw, steps: draw.steps.map((step) => ({ ...step, write })) }
+const separateReadsFromWrites = (plan: PlannedTransaction): PlannedTransaction => {
+  const { write } = plan.steps[0]!
+  return { ...plan, steps: plan.steps.map((step) => ({ ...step, write })) }
 }
 
 /** Builds a history that fast-check prints event by event when a property fails. */
-const shown = (events: readonly EventInput[]): History =>
+const toPrintableHistory = (events: readonly EventInput[]): History =>
   Object.assign(History.from(events), {
     [fc.toStringMethod]: () =>
       events
@@ -74,9 +82,9 @@ const shown = (events: readonly EventInput[]): History =>
   })
 
 interface Running {
-  readonly draw: Draw
+  readonly plan: PlannedTransaction
   readonly process: number
-  /** How many transactions had committed when it began. */
+  /** How many transactions had committed when this transaction began. */
   readonly snapshot: number
   readonly done: Step[]
 }
@@ -87,7 +95,7 @@ class Database {
   private readonly events: EventInput[] = []
   private readonly running = new Map<number, Running>()
   private readonly processes = [0, 1, 2]
-  private fresh = 1
+  private nextValue = 1
 
   constructor(
     private readonly type: DataType,
@@ -95,56 +103,56 @@ class Database {
     private readonly wrong: number,
   ) {}
 
-  /** Each turn lets one thread begin its next transaction, or do the next step, or commit. */
-  play(draws: readonly Draw[], turns: readonly number[]): EventInput[] {
-    const left = [0, 1, 2].map((thread) => draws.filter((draw) => draw.thread === thread))
-    const steps = draws.reduce((sum, draw) => sum + draw.steps.length + 2, 0)
+  /** Runs the transactions. Each entry of `turns` names a thread, which begins a transaction, runs its next step, or commits. */
+  run(plans: readonly PlannedTransaction[], turns: readonly number[]): EventInput[] {
+    const left = [0, 1, 2].map((thread) => plans.filter((plan) => plan.thread === thread))
+    const steps = plans.reduce((sum, plan) => sum + plan.steps.length + 2, 0)
     const all = [...turns, ...[0, 1, 2].flatMap((one) => new Array<number>(steps).fill(one))]
     for (const thread of all) {
       const running = this.running.get(thread)
-      if (running !== undefined) this.go(thread, running)
+      if (running !== undefined) this.advance(thread, running)
       else if (left[thread]!.length > 0) this.begin(thread, left[thread]!.shift()!)
     }
     return this.events
   }
 
-  private begin(thread: number, draw: Draw): void {
+  private begin(thread: number, plan: PlannedTransaction): void {
     const process = this.processes[thread]!
     const planned = {
-      ...draw,
-      steps: draw.steps.map((step) => (step.write ? { ...step, pick: this.fresh++ } : step)),
+      ...plan,
+      steps: plan.steps.map((step) => (step.write ? { ...step, pick: this.nextValue++ } : step)),
     }
     const value = planned.steps.map(({ write, key, pick }): Step => {
-      return write ? [this.written, keyOf(key), pick] : ['r', keyOf(key), null]
+      return write ? [this.written, pickKey(key), pick] : ['r', pickKey(key), null]
     })
     this.events.push({ process, type: 'invoke', f: 'txn', value })
-    this.running.set(thread, { draw: planned, process, snapshot: this.log.length, done: [] })
+    this.running.set(thread, { plan: planned, process, snapshot: this.log.length, done: [] })
   }
 
   private get written(): string {
     return this.type === 'list-append' ? 'append' : 'w'
   }
 
-  private go(thread: number, running: Running): void {
-    const { draw, done } = running
-    const next = draw.steps[done.length]
+  private advance(thread: number, running: Running): void {
+    const { plan, done } = running
+    const next = plan.steps[done.length]
     if (next === undefined || this.isolation === 'serial') {
-      while (done.length < draw.steps.length) this.step(running)
+      while (done.length < plan.steps.length) this.step(running)
       this.end(thread, running)
     } else this.step(running)
   }
 
-  private step({ draw, snapshot, done }: Running): void {
-    const { write, key, pick } = draw.steps[done.length]!
-    const name = keyOf(key)
+  private step({ plan, snapshot, done }: Running): void {
+    const { write, key, pick } = plan.steps[done.length]!
+    const name = pickKey(key)
     if (write) done.push([this.written, name, pick])
     else {
-      const sees = (at: number): boolean => this.sees(at, snapshot, draw.pick, pick)
+      const sees = (at: number): boolean => this.sees(at, snapshot, plan.pick, pick)
       done.push(['r', name, this.read(name, sees, done)])
     }
   }
 
-  /** Whether a read sees a transaction that committed. */
+  /** Whether a read sees the committed transaction at index `at` of the log, under the simulated isolation level. */
   private sees(at: number, snapshot: number, some: number, pick: number): boolean {
     switch (this.isolation) {
       case 'serial':
@@ -171,31 +179,33 @@ class Database {
     return this.type === 'list-append' ? values : (values.at(-1) ?? null)
   }
 
-  private end(thread: number, { draw, process, snapshot, done }: Running): void {
+  private end(thread: number, { plan, process, snapshot, done }: Running): void {
     this.running.delete(thread)
     const conflict = this.log
       .slice(snapshot)
       .flat()
       .some(([f, key]) => f !== 'r' && done.some((step) => step[0] !== 'r' && step[1] === key))
-    const { fate } = draw
+    const { fate } = plan
     const fails = fate === 14 || fate === 15 || (this.isolation === 'guarded' && conflict)
     if (!fails && fate < 18) this.log.push(done)
     const asked = done.map(([f, key, value]): Step => [f, key, f === 'r' ? null : value])
     if (!fails && fate >= 16) this.processes[thread]! += 3
     const type = fails ? 'fail' : fate >= 16 ? 'info' : 'ok'
-    const value = type === 'ok' ? done.map((step, at) => this.changed(step, draw.pick + at)) : asked
+    const value =
+      type === 'ok' ? done.map((step, at) => this.maybeCorrupt(step, plan.pick + at)) : asked
     this.events.push({ process, type, f: 'txn', value })
   }
 
   /** Occasionally corrupts the result of a read. */
-  private changed(step: Step, pick: number): Step {
+  private maybeCorrupt(step: Step, pick: number): Step {
     const [f, key, value] = step
     if (f !== 'r' || this.wrong > 2 || pick % 4 !== this.wrong) return step
-    if (!Array.isArray(value)) return [f, key, pick % this.fresh === 0 ? null : pick % this.fresh]
+    if (!Array.isArray(value))
+      return [f, key, pick % this.nextValue === 0 ? null : pick % this.nextValue]
     if (pick % 3 === 0) return [f, key, value.slice(0, -1)]
-    return [f, key, pick % 3 === 1 ? value.toReversed() : [...value, 1 + (pick % this.fresh)]]
+    return [f, key, pick % 3 === 1 ? value.toReversed() : [...value, 1 + (pick % this.nextValue)]]
   }
 }
 
-/** Mostly one key, often another one, seldom a third. */
-const keyOf = (key: number): string => ['x', 'x', 'x', 'y', 'y', 'z'][key]!
+/** Maps a random number from 0 to 5 to a key. The choice is skewed towards x, so that transactions often conflict. */
+const pickKey = (key: number): string => ['x', 'x', 'x', 'y', 'y', 'z'][key]!

@@ -13,36 +13,51 @@ const init = 'wx1wy1'
  * 1995).
  */
 const known: readonly (readonly [name: string, History, RequiredOrder, Kind | undefined])[] = [
-  ['nothing wrong', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
-  ['write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
+  ['a serial history', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
+  ['a write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
   [
-    'long fork',
+    'a long fork',
     registers(init, 'wx2', 'wy2', 'rx2ry1', 'rx1ry2', 'rx2ry2'),
     'nothing',
     'parallel-snapshot-isolation',
   ],
-  ['lost update', registers(init, 'rx1wx2', 'rx1wx3'), 'nothing', 'prefix'],
-  ['causality violation', registers('wx1', 'rx1wy1', 'ry1rx'), 'nothing', 'read-atomic'],
+  ['a lost update', registers(init, 'rx1wx2', 'rx1wx3'), 'nothing', 'prefix'],
+  ['a causality violation', registers('wx1', 'rx1wy1', 'ry1rx'), 'nothing', 'read-atomic'],
   [
-    'fractured read, the old value first',
+    'a fractured read that sees the old value first',
     registers(init, 'rxry1'),
     'nothing',
     'monotonic-atomic-view',
   ],
-  ['fractured read, the new value first', registers(init, 'ry1rx'), 'nothing', 'read-committed'],
-  ['circular flow', registers('wx1ry1', 'wy1rx1'), 'nothing', undefined],
-  ['intermediate read', registers('wx1wx2', 'rx1'), 'nothing', undefined],
+  [
+    'a fractured read that sees the new value first',
+    registers(init, 'ry1rx'),
+    'nothing',
+    'read-committed',
+  ],
+  ['circular information flow', registers('wx1ry1', 'wy1rx1'), 'nothing', undefined],
+  ['an intermediate read', registers('wx1wx2', 'rx1'), 'nothing', undefined],
   [
     'a session that does not see its own write',
     registers(by(0, init), by(0, 'rx')),
     'session',
     'monotonic-atomic-view',
   ],
-  ['a stale read', registers(init, 'rx'), 'session', 'serializable'],
-  ['a stale read in real time', registers(init, 'rx'), 'realtime', 'monotonic-atomic-view'],
-  ['lists that grew in two orders', lists('ax1', 'ax2', 'rx12', 'rx2'), 'nothing', undefined],
-  ['a list and its beginning', lists('ax1', 'rx', 'rx1'), 'nothing', 'serializable'],
-  ['what nobody wrote', registers('rx1'), 'nothing', undefined],
+  ['a stale read in another session', registers(init, 'rx'), 'session', 'serializable'],
+  [
+    'a stale read when real-time order is required',
+    registers(init, 'rx'),
+    'realtime',
+    'monotonic-atomic-view',
+  ],
+  [
+    'reads that disagree on the order of a list',
+    lists('ax1', 'ax2', 'rx12', 'rx2'),
+    'nothing',
+    undefined,
+  ],
+  ['a stale read of a list', lists('ax1', 'rx', 'rx1'), 'nothing', 'serializable'],
+  ['a read of a value that was never written', registers('rx1'), 'nothing', undefined],
 ]
 
 /** The levels that each level directly implies. A level that is not listed implies only itself. */
@@ -59,10 +74,13 @@ const implied: Readonly<Partial<Record<Kind, readonly Kind[]>>> = {
 const weaker = (kind: Kind): ReadonlySet<Kind> =>
   new Set([kind, ...(implied[kind] ?? []).flatMap((next) => [...weaker(next)])])
 
-test.each(known)('%s: exactly the expected levels hold', (_, one, given, strongest) => {
-  const kept = kinds.filter((kind) => satisfiesLevel(one, { kind, given }))
-  expect(new Set(kept)).toEqual(strongest === undefined ? new Set() : weaker(strongest))
-})
+test.each(known)(
+  'for %s, the oracle accepts exactly the levels that the literature allows',
+  (_, one, given, strongest) => {
+    const kept = kinds.filter((kind) => satisfiesLevel(one, { kind, given }))
+    expect(new Set(kept)).toEqual(strongest === undefined ? new Set() : weaker(strongest))
+  },
+)
 
 test('an indeterminate write may or may not be read, but a failed write must not be', () => {
   const level = { kind: 'serializable', given: 'realtime' } as const

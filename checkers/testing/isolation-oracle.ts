@@ -54,10 +54,15 @@ export type Initial = Readonly<Record<Key, unknown>>
 
 /** Whether a history of lists or registers satisfies an isolation level. */
 export const satisfiesLevel = (history: History, level: Level, initial: Initial = {}): boolean =>
-  choices(history).some((txns) => new Orders(level, initial).some(txns, []))
+  listCommittedSets(history).some((txns) =>
+    new CommitOrderSearch(level, initial).canCommit(txns, []),
+  )
 
-/** Lists the committed transactions, once for each subset of the indeterminate ones, whose reads are unknown and are dropped. */
-const choices = (history: History): Txn[][] => {
+/**
+ * Lists every possible set of committed transactions: the acknowledged ones plus any subset of the indeterminate ones. The
+ * reads of an indeterminate transaction are dropped, because their results are unknown.
+ */
+const listCommittedSets = (history: History): Txn[][] => {
   let all: Txn[][] = [[]]
   for (const { invoke, completion, outcome } of history.operations()) {
     if (outcome === 'fail') continue
@@ -76,35 +81,39 @@ const choices = (history: History): Txn[][] => {
 }
 
 /** A committed transaction. `seen` is a bit set of the transactions visible to it, by position in the commit order. */
-interface Placed {
+interface Committed {
   readonly txn: Txn
   readonly seen: number
 }
 
-class Orders {
+class CommitOrderSearch {
   constructor(
     private readonly level: Level,
     private readonly initial: Initial,
   ) {}
 
   /** Whether the transactions in `left` can commit in some order after those in `order`. */
-  some(left: readonly Txn[], order: readonly Placed[]): boolean {
+  canCommit(left: readonly Txn[], order: readonly Committed[]): boolean {
     return (
       left.length === 0 ||
       left.some((txn) => {
         if (left.some((other) => this.precedes(other, txn))) return false
         const rest = left.filter((other) => other !== txn)
         if (this.level.kind === 'read-committed' || this.level.kind === 'monotonic-atomic-view')
-          return this.reads(txn, order, 0, []) && this.some(rest, [...order, { txn, seen: 0 }])
-        return this.views(order.length).some(
-          (seen) => this.allows(txn, order, seen) && this.some(rest, [...order, { txn, seen }]),
+          return (
+            this.hasLegalWeakReads(txn, order, 0, []) &&
+            this.canCommit(rest, [...order, { txn, seen: 0 }])
+          )
+        return this.listVisibleSets(order.length).some(
+          (seen) =>
+            this.allows(txn, order, seen) && this.canCommit(rest, [...order, { txn, seen }]),
         )
       })
     )
   }
 
   /** The candidate sets of visible transactions, as bit sets, when `length` transactions have committed. */
-  private views(length: number): readonly number[] {
+  private listVisibleSets(length: number): readonly number[] {
     const { kind } = this.level
     if (kind === 'serializable') return [2 ** length - 1]
     if (kind === 'prefix' || kind === 'snapshot-isolation')
@@ -119,103 +128,123 @@ class Orders {
   }
 
   /** Whether `txn` may commit after `order` if it sees exactly the transactions in `seen`. */
-  private allows(txn: Txn, order: readonly Placed[], seen: number): boolean {
+  private allows(txn: Txn, order: readonly Committed[], seen: number): boolean {
     const { kind } = this.level
     const sees = (at: number): boolean => (seen & (1 << at)) !== 0
-    const every = (must: (placed: Placed, at: number) => boolean): boolean =>
-      order.every((placed, at) => sees(at) || !must(placed, at))
-    if (!every((placed) => this.precedes(placed.txn, txn))) return false
+    const every = (must: (committed: Committed, at: number) => boolean): boolean =>
+      order.every((committed, at) => sees(at) || !must(committed, at))
+    if (!every((committed) => this.precedes(committed.txn, txn))) return false
     const isTransitive = kind === 'causal' || kind === 'parallel-snapshot-isolation'
-    if (isTransitive && !order.every((placed, at) => !sees(at) || (placed.seen & ~seen) === 0))
+    if (
+      isTransitive &&
+      !order.every((committed, at) => !sees(at) || (committed.seen & ~seen) === 0)
+    )
       return false
-    const guards = kind === 'snapshot-isolation' || kind === 'parallel-snapshot-isolation'
-    if (guards && !every((placed) => writesOf(txn).some((key) => writes(placed.txn, key))))
+    const forbidsWriteConflicts =
+      kind === 'snapshot-isolation' || kind === 'parallel-snapshot-isolation'
+    if (
+      forbidsWriteConflicts &&
+      !every((committed) => listWrittenKeys(txn).some((key) => writes(committed.txn, key)))
+    )
       return false
-    return this.explains(txn, order, sees)
+    return this.hasLegalReads(txn, order, sees)
   }
 
   /** Whether each read returns the version of the last visible writer, with the transaction's own writes applied on top. */
-  private explains(txn: Txn, order: readonly Placed[], sees: (at: number) => boolean): boolean {
+  private hasLegalReads(
+    txn: Txn,
+    order: readonly Committed[],
+    sees: (at: number) => boolean,
+  ): boolean {
     const own = new Map<Key, unknown>()
     return txn.steps.every(([f, key, value]) => {
-      const last = order.findLastIndex((placed, at) => sees(at) && writes(placed.txn, key))
+      const last = order.findLastIndex((committed, at) => sees(at) && writes(committed.txn, key))
       const before = own.has(key) ? own.get(key) : this.version(key, order, last)
       const seesUntil = (end: number): boolean =>
-        order.every((placed, at) => at >= end || sees(at) || !writes(placed.txn, key))
+        order.every((committed, at) => at >= end || sees(at) || !writes(committed.txn, key))
       if (f === 'r') {
         own.set(key, before)
-        return same(before, value) && (!Array.isArray(value) || seesUntil(last))
+        return isSameValue(before, value) && (!Array.isArray(value) || seesUntil(last))
       }
-      own.set(key, written(before, f, value))
+      own.set(key, applyWrite(before, f, value))
       // A read of the transaction's own append also reveals every earlier append to that list.
       return f !== 'append' || !readsOwn(txn, key) || seesUntil(order.length)
     })
   }
 
   /**
-   * Whether each read from step `from` onward observes some version. Under monotonic atomic view, that version must not be
-   * older than a write by a transaction that an earlier read has observed.
+   * For the two weakest levels: whether each read of `txn`, from step `from` onward, returns a committed version or its own
+   * write. Under monotonic atomic view, once a read has seen a transaction, later reads must not return versions older than
+   * its writes.
    */
-  private reads(
+  private hasLegalWeakReads(
     txn: Txn,
-    order: readonly Placed[],
+    order: readonly Committed[],
     from: number,
     seen: readonly number[],
   ): boolean {
-    const at = txn.steps.findIndex(([f], place) => place >= from && f === 'r')
+    const at = txn.steps.findIndex(([f], index) => index >= from && f === 'r')
     if (at === -1) return true
     const [, key, value] = txn.steps[at]!
     const isMonotonic = this.level.kind === 'monotonic-atomic-view'
-    return this.sources(txn.steps.slice(0, at), order, key, value).some((source) => {
+    return this.listPossibleWriters(txn.steps.slice(0, at), order, key, value).some((source) => {
       const isOlder = seen.some((other) => other > source && writes(order[other]!.txn, key))
       if (isMonotonic && source !== OWN && isOlder) return false
       const isShown = (other: number): boolean =>
         other === source ||
         (Array.isArray(value) && other < source && writes(order[other]!.txn, key))
-      return this.reads(txn, order, at + 1, [...seen, ...[...order.keys()].filter(isShown)])
+      return this.hasLegalWeakReads(txn, order, at + 1, [
+        ...seen,
+        ...[...order.keys()].filter(isShown),
+      ])
     })
   }
 
   /** The writers that a read may have observed: positions in the commit order, INITIAL or OWN. */
-  private sources(
+  private listPossibleWriters(
     earlier: readonly Step[],
-    order: readonly Placed[],
+    order: readonly Committed[],
     key: Key,
     value: unknown,
   ): readonly number[] {
     const writers = order.flatMap(({ txn }, at) => (writes(txn, key) ? [at] : []))
-    const found = [INITIAL, ...writers].filter((at) => same(this.version(key, order, at), value))
+    const found = [INITIAL, ...writers].filter((at) =>
+      isSameValue(this.version(key, order, at), value),
+    )
     const last = writers.at(-1) ?? INITIAL
     let own = this.version(key, order, last)
     for (const [f, other, given] of earlier) {
       if (f === 'r' || other !== key) continue
-      own = written(own, f, given)
+      own = applyWrite(own, f, given)
       // A read of the transaction's own append also observes the earlier appends of other transactions.
-      if (same(own, value)) found.push(f === 'append' ? last : OWN)
+      if (isSameValue(own, value)) found.push(f === 'append' ? last : OWN)
     }
     return found
   }
 
   /** The value of a key after the transaction at position `at` has committed. */
-  private version(key: Key, order: readonly Placed[], at: number): unknown {
+  private version(key: Key, order: readonly Committed[], at: number): unknown {
     return order
       .slice(0, at + 1)
       .flatMap(({ txn }) => txn.steps)
       .filter(([f, other]) => f !== 'r' && other === key)
-      .reduce<unknown>((value, [f, , given]) => written(value, f, given), this.initial[key] ?? null)
+      .reduce<unknown>(
+        (value, [f, , given]) => applyWrite(value, f, given),
+        this.initial[key] ?? null,
+      )
   }
 }
 
 const INITIAL = -1
 const OWN = -2
 
-const written = (before: unknown, f: string, value: unknown): unknown =>
+const applyWrite = (before: unknown, f: string, value: unknown): unknown =>
   f === 'append' ? [...((before ?? []) as readonly unknown[]), value] : value
 
-const writesOf = ({ steps }: Txn): readonly Key[] =>
+const listWrittenKeys = ({ steps }: Txn): readonly Key[] =>
   steps.filter(([f]) => f !== 'r').map(([, key]) => key)
 
-const writes = (txn: Txn, key: Key): boolean => writesOf(txn).includes(key)
+const writes = (txn: Txn, key: Key): boolean => listWrittenKeys(txn).includes(key)
 
 /** Whether a transaction reads a list after it has appended to it. */
 const readsOwn = ({ steps }: Txn, key: Key): boolean => {
@@ -223,6 +252,6 @@ const readsOwn = ({ steps }: Txn, key: Key): boolean => {
   return steps.slice(first).some(([f, other]) => f === 'r' && other === key)
 }
 
-/** Treats a missing list as equal to the empty list. */
-const same = (one: unknown, other: unknown): boolean =>
+/** Compares two values, treating null as equal to the empty list. */
+const isSameValue = (one: unknown, other: unknown): boolean =>
   JSON.stringify(one ?? []) === JSON.stringify(other ?? [])

@@ -4,8 +4,8 @@ import { type EventInput, History, type Operation, type OpType } from '../core/h
 
 type Entry = readonly [offset: number, message: number]
 
-/** The second message of a transaction is its first message plus this number. */
-const SECOND = 100
+/** A transaction sends two messages, n and n + SECOND, so that all messages are distinct. */
+const SECOND_MESSAGE_SHIFT = 100
 
 const stepArbitrary = fc.record({
   process: fc.nat(2),
@@ -19,7 +19,7 @@ const stepArbitrary = fc.record({
   open: fc.boolean(),
 })
 
-/** Each message is sent at most once. Results are random offsets and messages from a small range, so many are wrong. */
+/** Random log histories. Each message is sent at most once, but polls return random offsets and messages, so many are wrong. */
 export const logHistories: fc.Arbitrary<History> = fc
   .array(stepArbitrary, { minLength: 1, maxLength: 9 })
   .map((steps) => {
@@ -43,10 +43,10 @@ export const logHistories: fc.Arbitrary<History> = fc
         txn: [
           [
             ['send', 0, message],
-            ['send', 0, message + SECOND],
+            ['send', 0, message + SECOND_MESSAGE_SHIFT],
             ['poll', null],
           ],
-          [['send', 0, sent], ['send', 0, [from, message + SECOND]], poll],
+          [['send', 0, sent], ['send', 0, [from, message + SECOND_MESSAGE_SHIFT]], poll],
         ],
       }[f]!
       events.push({ process, type: 'invoke', f, value: asked })
@@ -61,13 +61,13 @@ export const logHistories: fc.Arbitrary<History> = fc
 type Part = readonly [kind: string, ...rest: readonly unknown[]]
 
 /** An operation with the messages that it sent and polled. Both lists are empty unless it completed with ok. */
-interface Done extends Operation {
+interface ParsedOperation extends Operation {
   readonly sent: readonly (readonly [offset: number | undefined, message: number])[]
   readonly polled: readonly Entry[]
   readonly atEnd: boolean
 }
 
-const doneBy = (operation: Operation): Done => {
+const parseOperation = (operation: Operation): ParsedOperation => {
   const { f } = operation.invoke
   const parts =
     operation.outcome === 'ok' && f !== 'assign' ? (operation.completion!.value as Part[]) : []
@@ -86,59 +86,70 @@ const doneBy = (operation: Operation): Done => {
   }
 }
 
-/** The operations of one client during one assignment. An error outside a transaction ends the assignment. */
-interface Reading {
+/** One assignment of a consumer: its start offset and its operations. An error outside a transaction ends the assignment. */
+interface Assignment {
   readonly from: number | undefined
-  readonly operations: readonly Done[]
+  readonly operations: readonly ParsedOperation[]
 }
 
-const readingsOf = (all: readonly Done[]): readonly Reading[] =>
+const listAssignments = (all: readonly ParsedOperation[]): readonly Assignment[] =>
   [...new Set(all.map(({ invoke }) => invoke.process))].flatMap((process) => {
-    const readings: { from: number | undefined; operations: Done[] }[] = [
+    const assignments: { from: number | undefined; operations: ParsedOperation[] }[] = [
       { from: undefined, operations: [] },
     ]
     for (const one of all.filter(({ invoke }) => invoke.process === process)) {
       if (one.outcome !== 'ok') {
-        if (readings.at(-1)!.from !== undefined && one.invoke.f !== 'txn')
-          readings.push({ from: undefined, operations: [] })
+        if (assignments.at(-1)!.from !== undefined && one.invoke.f !== 'txn')
+          assignments.push({ from: undefined, operations: [] })
       } else if (one.invoke.f === 'assign')
-        readings.push({ from: (one.invoke.value as Entry[])[0]![1], operations: [] })
-      else readings.at(-1)!.operations.push(one)
+        assignments.push({ from: (one.invoke.value as Entry[])[0]![1], operations: [] })
+      else assignments.at(-1)!.operations.push(one)
     }
-    return readings
+    return assignments
   })
 
 /** Indexes the messages of a history, and collects the anomalies found so far. */
-const factsOf = (history: History) => {
+const indexHistory = (history: History) => {
   const all = [...history.operations()]
-    .map(doneBy)
+    .map(parseOperation)
     .toSorted((a, b) => (a.completion?.index ?? 0) - (b.completion?.index ?? 0))
   const found: Record<string, number[]> = {}
-  const note = (type: string, message: number): void => {
+  const report = (type: string, message: number): void => {
     found[type] = [...new Set([...(found[type] ?? []), message])].toSorted()
   }
   const seen = all.flatMap((one): Entry[] => [
     ...one.sent.filter((entry): entry is Entry => entry[0] !== undefined),
     ...one.polled,
   ])
-  const offsetOf = (message: number): number | undefined =>
+  const findOffset = (message: number): number | undefined =>
     seen.find((entry) => entry[1] === message)?.[0]
   const messageAt = (offset: number): number => seen.find((entry) => entry[0] === offset)![1]
   const offsets = [...new Set(seen.map(([offset]) => offset))].toSorted()
-  const senderOf = (message: number): Operation | undefined =>
+  const findSender = (message: number): Operation | undefined =>
     all.find(({ invoke }) =>
       (invoke.value as Part[]).some(([kind, , sent]) => kind === 'send' && sent === message),
     )
-  const pollersOf = (message: number): readonly Done[] =>
+  const listPollers = (message: number): readonly ParsedOperation[] =>
     all.filter(({ polled }) => polled.some((entry) => entry[1] === message))
-  const readings = readingsOf(all)
-  return { all, found, note, seen, offsetOf, messageAt, offsets, senderOf, pollersOf, readings }
+  const assignments = listAssignments(all)
+  return {
+    all,
+    found,
+    report,
+    seen,
+    findOffset,
+    messageAt,
+    offsets,
+    findSender,
+    listPollers,
+    assignments,
+  }
 }
-type Facts = ReturnType<typeof factsOf>
+type HistoryIndex = ReturnType<typeof indexHistory>
 
 /** Maps each anomaly type to the messages involved, sorted. A cycle is reported as message 0. */
 export const logAnomalies = (history: History): Readonly<Record<string, readonly number[]>> => {
-  const facts = factsOf(history)
+  const index = indexHistory(history)
   for (const judge of [
     judgeContents,
     judgePolls,
@@ -147,125 +158,153 @@ export const logAnomalies = (history: History): Readonly<Record<string, readonly
     judgeSends,
     judgeCycles,
   ])
-    judge(facts)
-  return facts.found
+    judge(index)
+  return index.found
 }
 
-const judgeContents = ({ all, note, seen, offsetOf, messageAt, senderOf }: Facts): void => {
+const judgeContents = ({
+  all,
+  report,
+  seen,
+  findOffset,
+  messageAt,
+  findSender,
+}: HistoryIndex): void => {
   for (const [offset, message] of seen) {
-    if (messageAt(offset) !== message) note('inconsistent-offsets', message)
-    if (offsetOf(message) !== offset) note('duplicate', message)
+    if (messageAt(offset) !== message) report('inconsistent-offsets', message)
+    if (findOffset(message) !== offset) report('duplicate', message)
   }
   for (const poll of all)
     for (const [, message] of poll.polled) {
-      const sender = senderOf(message)
-      if (sender?.outcome === 'fail') note('G1a', message)
+      const sender = findSender(message)
+      if (sender?.outcome === 'fail') report('G1a', message)
       else if (sender === undefined || sender.invoke.index > poll.completion!.index)
-        note('unexpected', message)
-      if (sender?.invoke.index === poll.invoke.index) note('precommitted-read', message)
+        report('unexpected', message)
+      if (sender?.invoke.index === poll.invoke.index) report('precommitted-read', message)
     }
 }
 
-const judgePolls = ({ note, offsets, messageAt, readings }: Facts): void => {
-  for (const { from, operations } of readings) {
+const judgePolls = ({ report, offsets, messageAt, assignments }: HistoryIndex): void => {
+  for (const { from, operations } of assignments) {
     let next = from
     for (const { polled } of operations)
       polled.forEach(([offset, message], at) => {
         const prefix = at === 0 ? '' : 'int-'
-        if (next !== undefined && offset < next) note(`${prefix}nonmonotonic-poll`, message)
+        if (next !== undefined && offset < next) report(`${prefix}nonmonotonic-poll`, message)
         const skipped = offsets.find((other) => other >= (next ?? offset) && other < offset)
-        if (skipped !== undefined) note(`${prefix}poll-skip`, messageAt(skipped))
+        if (skipped !== undefined) report(`${prefix}poll-skip`, messageAt(skipped))
         next = offset + 1
       })
   }
 }
 
-const messagesOf = ({ invoke }: Operation): readonly number[] =>
+const listSentMessages = ({ invoke }: Operation): readonly number[] =>
   (invoke.value as Part[]).flatMap(([kind, , message]) =>
     kind === 'send' ? [message as number] : [],
   )
 
-const judgeVanished = ({ all, note, offsetOf, pollersOf, readings }: Facts): void => {
+const judgeVanished = ({
+  all,
+  report,
+  findOffset,
+  listPollers,
+  assignments,
+}: HistoryIndex): void => {
   for (const [, message] of all.flatMap(({ polled }) => polled))
-    for (const { from, operations } of readings) {
+    for (const { from, operations } of assignments) {
       const got = operations.flatMap(({ polled }) => polled.map(([offset]) => offset))
-      const offset = offsetOf(message)!
+      const offset = findOffset(message)!
       const isAhead = (from ?? Infinity) <= offset && got.every((one) => one < offset)
-      const isLater = ({ atEnd, invoke }: Done): boolean =>
-        atEnd && pollersOf(message).every(({ completion }) => completion!.index < invoke.index)
-      if (isAhead && operations.some(isLater)) note('vanished', message)
+      const isLater = ({ atEnd, invoke }: ParsedOperation): boolean =>
+        atEnd && listPollers(message).every(({ completion }) => completion!.index < invoke.index)
+      if (isAhead && operations.some(isLater)) report('vanished', message)
     }
 }
 
-const judgeMissing = ({ all, note, offsetOf, senderOf, pollersOf, readings }: Facts): void => {
+const judgeMissing = ({
+  all,
+  report,
+  findOffset,
+  findSender,
+  listPollers,
+  assignments,
+}: HistoryIndex): void => {
   for (const sender of all)
-    for (const message of messagesOf(sender)) {
-      if (pollersOf(message).length > 0 || sender.outcome === 'fail') continue
-      const offset = offsetOf(message)
-      const proving = sender.outcome === 'ok' ? [sender] : messagesOf(sender).flatMap(pollersOf)
+    for (const message of listSentMessages(sender)) {
+      if (listPollers(message).length > 0 || sender.outcome === 'fail') continue
+      const offset = findOffset(message)
+      const proving =
+        sender.outcome === 'ok' ? [sender] : listSentMessages(sender).flatMap(listPollers)
       const end = Math.min(...proving.map(({ completion }) => completion!.index))
-      const passing = readings.filter(({ from, operations }) => {
+      const passing = assignments.filter(({ from, operations }) => {
         const first = operations.flatMap(({ polled }) => polled)[0]?.[0]
         const start = all.some(({ invoke }) => invoke.f === 'assign') ? (from ?? first) : 0
         return start !== undefined && (offset === undefined ? start === 0 : start <= offset)
       })
       const isBehind = ([other, value]: Entry): boolean =>
-        offset === undefined ? (senderOf(value)?.invoke.index ?? -1) > end : other > offset
+        offset === undefined ? (findSender(value)?.invoke.index ?? -1) > end : other > offset
       if (passing.some(({ operations }) => operations.some(({ polled }) => polled.some(isBehind))))
-        note('lost-write', message)
+        report('lost-write', message)
       else if (
         passing.some(({ from, operations }) =>
           operations.some(({ atEnd, invoke }) => from !== undefined && atEnd && invoke.index > end),
         )
       )
-        note('unseen', message)
+        report('unseen', message)
     }
 }
 
-const judgeSends = ({ all, note, offsets, offsetOf }: Facts): void => {
+const judgeSends = ({ all, report, offsets, findOffset }: HistoryIndex): void => {
   for (const process of new Set(all.map(({ invoke }) => invoke.process))) {
     const sent = all
       .filter(({ invoke, outcome }) => invoke.process === process && outcome !== 'fail')
       .flatMap((one) =>
-        messagesOf(one).map((message) => ({ one, message, offset: offsetOf(message) })),
+        listSentMessages(one).map((message) => ({ one, message, offset: findOffset(message) })),
       )
       .filter(({ offset }) => offset !== undefined)
     sent.slice(1).forEach(({ one, message, offset }, at) => {
       const before = sent[at]!
       const isInternal = before.one === one
-      if (offset! < before.offset!) note(`${isInternal ? 'int-' : ''}nonmonotonic-send`, message)
+      if (offset! < before.offset!) report(`${isInternal ? 'int-' : ''}nonmonotonic-send`, message)
       if (isInternal && offsets.some((other) => other > before.offset! && other < offset!))
-        note('int-send-skip', message)
+        report('int-send-skip', message)
     })
   }
 }
 
 /** Looks for a cycle of write-read and write-write dependencies, then for a cycle of write-read and real-time dependencies. */
-const judgeCycles = ({ all, note, offsets, offsetOf, messageAt, senderOf }: Facts): void => {
+const judgeCycles = ({
+  all,
+  report,
+  offsets,
+  findOffset,
+  messageAt,
+  findSender,
+}: HistoryIndex): void => {
   const operations = all.map(({ invoke }) => invoke.index)
   const before = new Set<string>()
   const add = (from: Operation | undefined, to: Operation | undefined): void => {
     if (from !== undefined && to !== undefined && from.invoke.index !== to.invoke.index)
       before.add(`${from.invoke.index} ${to.invoke.index}`)
   }
-  for (const poll of all) for (const [, message] of poll.polled) add(senderOf(message), poll)
+  for (const poll of all) for (const [, message] of poll.polled) add(findSender(message), poll)
   const senders = offsets
-    .filter((offset) => offsetOf(messageAt(offset)) === offset)
-    .map((offset) => senderOf(messageAt(offset)))
+    .filter((offset) => findOffset(messageAt(offset)) === offset)
+    .map((offset) => findSender(messageAt(offset)))
     .filter((sender) => sender !== undefined && sender.outcome !== 'fail')
   senders.slice(1).forEach((sender, at) => {
     add(senders[at], sender)
   })
-  if (hasCycle(operations, before)) note('cycle', 0)
+  if (hasCycle(operations, before)) report('cycle', 0)
   before.clear()
   for (const one of all) {
     for (const [, message] of one.polled)
-      if ((senderOf(message)?.invoke.index ?? 0) < one.completion!.index)
-        add(senderOf(message), one)
+      if ((findSender(message)?.invoke.index ?? 0) < one.completion!.index)
+        add(findSender(message), one)
     for (const other of all)
       if (one.outcome === 'ok' && one.completion!.index < other.invoke.index) add(one, other)
   }
-  if (hasCycle(operations, before)) note('cycle', 0)
+  if (hasCycle(operations, before)) report('cycle', 0)
 }
 
 const hasCycle = (operations: readonly number[], before: Set<string>): boolean => {
@@ -284,7 +323,7 @@ export const correctLogs: fc.Arbitrary<History> = fc
       thread: fc.nat(2),
       f: fc.constantFrom('send', 'send', 'poll', 'poll', 'poll', 'assign'),
       from: fc.constantFrom(0, 0, 2, 4),
-      most: fc.nat(3),
+      maxMessages: fc.nat(3),
       fate: fc.constantFrom<OpType>('ok', 'ok', 'ok', 'ok', 'ok', 'info', 'fail'),
       /** Whether a send takes effect when it is invoked, not when it completes. */
       early: fc.boolean(),
@@ -302,15 +341,18 @@ export const correctLogs: fc.Arbitrary<History> = fc
       log.push(entry)
       return entry
     }
-    const poll = (process: number, most: number): Readonly<Record<string, readonly Entry[]>> => {
+    const poll = (
+      process: number,
+      maxMessages: number,
+    ): Readonly<Record<string, readonly Entry[]>> => {
       const position = positions.get(process)
       const rest = log.filter(([offset]) => position !== undefined && offset >= position)
-      if (position === undefined || (most === 0 && rest.length > 0)) return {}
-      const polled = rest.slice(0, most)
+      if (position === undefined || (maxMessages === 0 && rest.length > 0)) return {}
+      const polled = rest.slice(0, maxMessages)
       if (polled.length > 0) positions.set(process, polled.at(-1)![0] + 1)
       return { 0: polled }
     }
-    steps.forEach(({ thread, f, from, most, fate, early }, message) => {
+    steps.forEach(({ thread, f, from, maxMessages, fate, early }, message) => {
       const complete = open.get(thread)
       if (complete !== undefined) {
         open.delete(thread)
@@ -334,7 +376,7 @@ export const correctLogs: fc.Arbitrary<History> = fc
         const answer = {
           assign: value,
           send: [['send', 0, message % 3 === 0 ? message : entry]],
-          poll: f === 'poll' ? [['poll', poll(process, most)]] : [],
+          poll: f === 'poll' ? [['poll', poll(process, maxMessages)]] : [],
         }[f]!
         events.push({ process, type: 'ok', f, value: answer })
       })

@@ -16,7 +16,7 @@ const judge = (level: (typeof levels)[number], history: History): Verdict['valid
   level.plugin.check(history, unlimited).valid
 
 describe.each(levels)('$name', (level) => {
-  const same = (changed: (history: History) => History): void =>
+  const expectSameVerdict = (changed: (history: History) => History): void =>
     fc.assert(
       fc.property(histories, (history) => {
         expect(judge(level, changed(history))).toBe(judge(level, history))
@@ -25,32 +25,41 @@ describe.each(levels)('$name', (level) => {
     )
 
   test('renumbering processes does not change the verdict', () => {
-    same((history) => mapped(history, (event) => ({ process: 1000 - Number(event.process) })))
+    expectSameVerdict((history) =>
+      mapEvents(history, (event) => ({ process: 1000 - Number(event.process) })),
+    )
   })
 
   test('renaming keys does not change the verdict', () => {
-    same((history) =>
-      mapped(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })),
+    expectSameVerdict((history) =>
+      mapEvents(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })),
     )
   })
 
   test('renaming values one-to-one does not change the verdict', () => {
-    same((history) => mapped(history, ({ value }) => ({ value: renamed(value) })))
+    expectSameVerdict((history) =>
+      mapEvents(history, ({ value }) => ({ value: renameValues(value) })),
+    )
   })
 
   test('shifting indexes and timestamps does not change the verdict', () => {
-    same((history) => mapped(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })))
+    expectSameVerdict((history) =>
+      mapEvents(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })),
+    )
   })
 
   test('removing unobserved indeterminate operations does not change the verdict', () => {
-    same((history) => {
-      // A failed compare-and-set that does not report the current value may have observed any value except the expected one.
+    expectSameVerdict((history) => {
+      // Skip histories in which a failed compare-and-set does not report the value that it found: it may have observed any
+      // write.
       fc.pre(
-        ![...history].some(({ type, f, value }) => type === 'fail' && f === 'cas' && !saw(value)),
+        ![...history].some(
+          ({ type, f, value }) => type === 'fail' && f === 'cas' && !hasFoundValue(value),
+        ),
       )
-      const seen = new Set([...history].flatMap((event) => observations(event)))
+      const seen = new Set([...history].flatMap((event) => listObservedValues(event)))
       const unseen = [...history.operations()].filter(
-        ({ invoke, outcome }) => outcome === 'info' && !seen.has(installs(invoke)),
+        ({ invoke, outcome }) => outcome === 'info' && !seen.has(getWrittenValue(invoke)),
       )
       const gone = new Set(
         unseen.flatMap(({ invoke, completion }) => [invoke.index, completion?.index]),
@@ -71,23 +80,28 @@ describe.each(levels)('$name', (level) => {
   })
 })
 
-const mapped = (history: History, change: (event: HistoryEvent) => Partial<EventInput>): History =>
-  History.from([...history].map((event) => ({ ...event, ...change(event) })))
+const mapEvents = (
+  history: History,
+  change: (event: HistoryEvent) => Partial<EventInput>,
+): History => History.from([...history].map((event) => ({ ...event, ...change(event) })))
 
-const renamed = (value: unknown): unknown =>
-  Array.isArray(value) ? value.map(renamed) : typeof value === 'number' ? `v${value}` : value
+const renameValues = (value: unknown): unknown =>
+  Array.isArray(value) ? value.map(renameValues) : typeof value === 'number' ? `v${value}` : value
 
-const saw = (value: unknown): boolean => Array.isArray(value) && value.length > 2
+const hasFoundValue = (value: unknown): boolean => Array.isArray(value) && value.length > 2
 
 /** The key and the value that a write or compare-and-set would install. */
-const installs = ({ key, value }: HistoryEvent): string =>
+const getWrittenValue = ({ key, value }: HistoryEvent): string =>
   JSON.stringify([key, Array.isArray(value) ? value[1] : value])
 
-/** The values that a read returned, or that a compare-and-set expected or found, each with its key. */
-const observations = ({ type, f, key, value }: HistoryEvent): readonly string[] => {
+/**
+ * Lists the values that an event observed, each with its key: a read's result, or a compare-and-set's expected and found
+ * value.
+ */
+const listObservedValues = ({ type, f, key, value }: HistoryEvent): readonly string[] => {
   const values = Array.isArray(value) ? [value[0], value[2]] : f === 'read' ? [value] : []
-  const told = f === 'cas' ? true : type === 'ok'
-  return told ? values.map((seen) => JSON.stringify([key, seen])) : []
+  const isObservation = f === 'cas' ? true : type === 'ok'
+  return isObservation ? values.map((seen) => JSON.stringify([key, seen])) : []
 }
 
 /** Swaps a completion with another process's invocation right after it, so that the two operations overlap. */

@@ -1,7 +1,7 @@
 /** Unusual values for fuzz tests, and random edits that insert them into JSON data. */
 import fc from 'fast-check'
 
-/** Every object inherits these, so a lookup by such a name finds something in an empty object. */
+/** Property names that every object inherits. Code that uses a plain object as a map finds these keys even if it is empty. */
 export const inheritedNames = [
   'constructor',
   '__proto__',
@@ -18,26 +18,55 @@ const nested = (depth: number): unknown => (depth === 0 ? 1 : [nested(depth - 1)
 const unprintable = objectWith('toString', 1)
 
 export const oddValues: readonly unknown[] = [
-  ...[null, true, false, '', ' ', 'a\nb', '\u0000', '-1', '99999999999999999999'],
-  ...[0, -1, 0.5, 2 ** 31, -(2 ** 31), 2 ** 32 + 1, Number.MAX_SAFE_INTEGER, 1e300, -1e300],
-  ...[[], {}, [null], [[]], [{}], [null, null], [1, 2, 3, 4], nested(100)],
+  null,
+  true,
+  false,
+  '',
+  ' ',
+  'a\nb',
+  '\u0000',
+  '-1',
+  '99999999999999999999',
+  0,
+  -1,
+  0.5,
+  2 ** 31,
+  -(2 ** 31),
+  2 ** 32 + 1,
+  Number.MAX_SAFE_INTEGER,
+  1e300,
+  -1e300,
+  [],
+  {},
+  [null],
+  [[]],
+  [{}],
+  [null, null],
+  [1, 2, 3, 4],
+  nested(100),
   ...inheritedNames,
   ...inheritedNames.map((name) => [name]),
   ...[...inheritedNames, 'toJSON', 'length'].map((name) => objectWith(name, 1)),
   objectWith('__proto__', { length: 1e9 }),
-  ...[[unprintable], [unprintable, unprintable], [[unprintable, 1, 1]], { a: unprintable }],
+  [unprintable],
+  [unprintable, unprintable],
+  [[unprintable, 1, 1]],
+  { a: unprintable },
 ]
 
-/** One edit of JSON data. `place` is an index into all nested parts of the data, modulo their number. */
+/** One edit of JSON data. `place` selects the nested value to edit: it is an index into all of them, modulo their number. */
 export interface Edit {
-  /** `replace-equal` replaces every part with the same key and value as the chosen one, so that references still match. */
+  /** `replace-equal` also replaces all other fields with the same key and value, so that references between them still match. */
   readonly kind: 'replace' | 'replace-equal' | 'remove' | 'rename' | 'add'
   readonly place: number
   readonly name: string
   readonly value: unknown
 }
 
-/** Lists of one to three edits. @param more odd values of the format under test */
+/**
+ * Generates lists of one to three random edits.
+ * @param more additional unusual values, specific to the format under test
+ */
 export const oddEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly Edit[]> => {
   const value = fc.oneof(
     { weight: 5, arbitrary: fc.constantFrom(...oddValues, ...more) },
@@ -63,12 +92,15 @@ interface Part {
 const isContainer = (value: unknown): value is Container =>
   typeof value === 'object' && value !== null
 
-const partsOf = (parent: unknown): readonly Part[] =>
+const listNestedValues = (parent: unknown): readonly Part[] =>
   isContainer(parent)
-    ? Object.entries(parent).flatMap(([key, value]) => [{ parent, key, value }, ...partsOf(value)])
+    ? Object.entries(parent).flatMap(([key, value]) => [
+        { parent, key, value },
+        ...listNestedValues(value),
+      ])
     : []
 
-/** Unlike an assignment, this makes `__proto__` an ordinary field. */
+/** Sets a field with `defineProperty`, so that `__proto__` becomes an ordinary field instead of changing the prototype. */
 const put = (parent: Container, key: string, value: unknown): void => {
   const field = { enumerable: true, writable: true, configurable: true }
   Object.defineProperty(parent, key, { ...field, value: structuredClone(value) })
@@ -108,7 +140,7 @@ export const withEdits = (
   const copy: unknown = JSON.parse(JSON.stringify(data))
   for (const edit of edits)
     applyEdit(
-      partsOf(copy).filter(({ key }) => !isFixed(key)),
+      listNestedValues(copy).filter(({ key }) => !isFixed(key)),
       edit,
     )
   return copy

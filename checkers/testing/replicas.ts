@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
-interface Made {
+interface Update {
   readonly id: number
   readonly f: string
   readonly value: number
@@ -14,41 +14,41 @@ interface Made {
 }
 
 /** How one data type applies updates to a replica's state. Updates are delivered in causal order. */
-interface Behaviour {
+interface Crdt {
   readonly fs: readonly string[]
   readonly fresh: () => unknown
-  readonly deliver: (state: never, update: Made) => unknown
+  readonly deliver: (state: never, update: Update) => unknown
   readonly show: (state: never) => unknown
-  /** The IDs of the updates that a new update of `value` observes at this replica. */
+  /** Returns the IDs of the earlier updates that a new update of `value` supersedes, as in an observed-remove set. */
   readonly observes: (state: never, value: number) => readonly number[]
   readonly wrong: readonly unknown[]
 }
 
-const behaviour = <S>(of: {
+const defineCrdt = <S>(crdt: {
   readonly fs: readonly string[]
   readonly fresh: () => S
-  readonly deliver: (state: S, update: Made) => S
+  readonly deliver: (state: S, update: Update) => S
   readonly show: (state: S) => unknown
   readonly observes?: (state: S, value: number) => readonly number[]
   readonly wrong: readonly unknown[]
-}): Behaviour => ({ observes: () => [], ...of }) as unknown as Behaviour
+}): Crdt => ({ observes: () => [], ...crdt }) as unknown as Crdt
 
-const later = (a: readonly number[], b: readonly number[]): boolean =>
+const isLater = (a: readonly number[], b: readonly number[]): boolean =>
   a[0]! > b[0]! || (a[0] === b[0] && a[1]! > b[1]!)
 const sets = [[], [0], [1], [0, 1], [0, 1, 2]]
 type Dots = readonly (readonly [id: number, value: number])[]
 type Stamped = { readonly at: readonly number[]; readonly value: number | undefined }
 
-const behaviours: Readonly<Record<string, Behaviour>> = {
-  'lww-register': behaviour<Stamped>({
+const crdts: Readonly<Record<string, Crdt>> = {
+  'lww-register': defineCrdt<Stamped>({
     fs: ['write'],
     fresh: () => ({ at: [-1, -1], value: undefined }),
     deliver: (state, { timestamp, value }) =>
-      later(timestamp, state.at) ? { at: timestamp, value } : state,
+      isLater(timestamp, state.at) ? { at: timestamp, value } : state,
     show: ({ value }) => value ?? null,
     wrong: [null, 0, 1, 2],
   }),
-  'mv-register': behaviour<Dots>({
+  'mv-register': defineCrdt<Dots>({
     fs: ['write'],
     fresh: () => [],
     deliver: (state, { id, value, observed }) => [
@@ -59,21 +59,21 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     observes: (state) => state.map(([id]) => id),
     wrong: sets,
   }),
-  'g-counter': behaviour<number>({
+  'g-counter': defineCrdt<number>({
     fs: ['increment'],
     fresh: () => 0,
     deliver: (state, { value }) => state + value,
     show: (state) => state,
     wrong: [0, 1, 2, 3],
   }),
-  'pn-counter': behaviour<number>({
+  'pn-counter': defineCrdt<number>({
     fs: ['increment', 'decrement', 'add'],
     fresh: () => 0,
     deliver: (state, { f, value }) => (f === 'decrement' ? state - value : state + value),
     show: (state) => state,
     wrong: [-1, 0, 1, 2],
   }),
-  'or-set': behaviour<Dots>({
+  'or-set': defineCrdt<Dots>({
     fs: ['add', 'remove'],
     fresh: () => [],
     deliver: (state, { id, f, value, observed }) =>
@@ -82,11 +82,11 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     observes: (state, value) => state.filter(([, other]) => other === value).map(([id]) => id),
     wrong: sets,
   }),
-  'lww-map': behaviour<ReadonlyMap<number, Stamped>>({
+  'lww-map': defineCrdt<ReadonlyMap<number, Stamped>>({
     fs: ['put', 'remove'],
     fresh: () => new Map(),
     deliver: (state, { id, f, value, timestamp }) =>
-      later(timestamp, state.get(value)?.at ?? [-1, -1])
+      isLater(timestamp, state.get(value)?.at ?? [-1, -1])
         ? new Map(state).set(value, { at: timestamp, value: f === 'put' ? id : undefined })
         : state,
     show: (state) =>
@@ -99,7 +99,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   }),
 }
 
-/** A history, and which of its reads (by the index of their invocations) show a wrong state. */
+/** A history, and the invocation indexes of its reads that return a wrong state. */
 interface Replicated {
   readonly history: History
   readonly wrong: ReadonlySet<number>
@@ -119,7 +119,7 @@ export const replicated = (name: string): fc.Arbitrary<Replicated> =>
       }),
       { minLength: 1, maxLength: 16 },
     )
-    .map((steps) => play(behaviours[name]!, steps))
+    .map((steps) => simulate(crdts[name]!, steps))
 
 interface Step {
   readonly replica: number
@@ -130,43 +130,43 @@ interface Step {
   readonly fate: number
 }
 
-const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
-  const replicas = [0, 1, 2].map(() => ({ known: [] as Made[], state: of.fresh() }))
+const simulate = (crdt: Crdt, steps: readonly Step[]): Replicated => {
+  const replicas = [0, 1, 2].map(() => ({ known: [] as Update[], state: crdt.fresh() }))
   const events: EventInput[] = []
   const wrong = new Set<number>()
   /** The current process of each replica. After an indeterminate update, a new process takes over. */
   const clients = [0, 1, 2]
-  const deliver = (replica: number, updates: readonly Made[]): void => {
-    const mine = replicas[replica]!
+  const deliver = (replica: number, updates: readonly Update[]): void => {
+    const local = replicas[replica]!
     for (const update of updates) {
-      if (mine.known.includes(update)) continue
-      mine.known.push(update)
-      mine.state = of.deliver(mine.state as never, update)
+      if (local.known.includes(update)) continue
+      local.known.push(update)
+      local.state = crdt.deliver(local.state as never, update)
     }
   }
   steps.forEach(({ replica, kind, from, value, clock, fate }, id) => {
-    const mine = replicas[replica]!
+    const local = replicas[replica]!
     const at = { process: clients[replica]!, node: `n${replica}` }
     if (kind === 5) deliver(replica, replicas[from]!.known)
     else if (kind > 2) {
-      const right = of.show(mine.state as never)
-      const state = fate < 4 ? of.wrong[fate % of.wrong.length] : right
+      const right = crdt.show(local.state as never)
+      const state = fate < 4 ? crdt.wrong[fate % crdt.wrong.length] : right
       if (canonicalState(state) !== canonicalState(right)) wrong.add(events.length)
-      const updates = mine.known.map((one) => one.id).toReversed()
+      const updates = local.known.map((one) => one.id).toReversed()
       events.push({ ...at, type: 'invoke', f: 'read', value: null })
       events.push({ ...at, type: 'ok', f: 'read', value: { updates, state } })
     } else {
-      const f = of.fs[kind % of.fs.length]!
-      const made: Made = {
+      const f = crdt.fs[kind % crdt.fs.length]!
+      const created: Update = {
         id,
         f,
         value,
         timestamp: [clock, id],
-        observed: of.observes(mine.state as never, value),
+        observed: crdt.observes(local.state as never, value),
       }
-      deliver(replica, [made])
-      const { timestamp, observed } = made
-      const given = { id, entry: `e${value}`, value: of.fs.includes('put') ? id : value }
+      deliver(replica, [created])
+      const { timestamp, observed } = created
+      const given = { id, entry: `e${value}`, value: crdt.fs.includes('put') ? id : value }
       events.push({ ...at, type: 'invoke', f, value: given })
       const type = fate === 15 ? 'info' : 'ok'
       if (type === 'info') clients[replica]! += 3

@@ -17,7 +17,7 @@ export const phase = (at: number, name: 'main' | 'recovery' | 'final' | 'end'): 
 interface ReadSettings {
   readonly node?: string
   readonly key?: number
-  /** The read fails with this error. */
+  /** If set, the read fails with this error. */
   readonly error?: string
 }
 

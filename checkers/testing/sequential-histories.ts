@@ -8,10 +8,12 @@ import { type EventInput, History } from '../core/history/history.ts'
  */
 export const programs = (...texts: readonly string[]): History =>
   History.from(
-    texts.flatMap((text, process) => text.split(' ').flatMap((one) => act(process, one))),
+    texts.flatMap((text, process) =>
+      text.split(' ').flatMap((one) => parseOperation(process, one)),
+    ),
   )
 
-const act = (process: number, text: string): EventInput[] => {
+const parseOperation = (process: number, text: string): EventInput[] => {
   const [, letter, key, from, to, unknown] = /^([wrc])(\w+)=(\w+)(?:>(\w+))?(\?)?$/.exec(text)!
   const value = (name: string): number | null => (name === 'nil' ? null : Number(name))
   const f = letter === 'w' ? 'write' : letter === 'r' ? 'read' : 'cas'
@@ -30,16 +32,18 @@ const act = (process: number, text: string): EventInput[] => {
  * impose implications, such as "if a=1 precedes a=2, then b=2 precedes b=1". No order is forced on its own, so a checker
  * must decide all keys together.
  */
-export const randomImplications = (keys: number, most: number): fc.Arbitrary<History> => {
+export const randomImplications = (keys: number, maxRules: number): fc.Arbitrary<History> => {
   const literal = fc.record({ key: fc.nat(keys - 1), first: fc.constantFrom(1, 2) })
-  return fc.array(fc.tuple(literal, literal), { minLength: 2, maxLength: most }).map((rules) => {
-    const texts = Array.from({ length: keys }, (_, key) => [`wk${key}=1`, `wk${key}=2`]).flat()
-    for (const [cause, effect] of rules)
-      if (cause.key !== effect.key)
-        texts.push(
-          `rk${effect.key}=${effect.first} rk${cause.key}=${cause.first}`,
-          `rk${cause.key}=${3 - cause.first} rk${effect.key}=${3 - effect.first}`,
-        )
-    return programs(...texts)
-  })
+  return fc
+    .array(fc.tuple(literal, literal), { minLength: 2, maxLength: maxRules })
+    .map((rules) => {
+      const texts = Array.from({ length: keys }, (_, key) => [`wk${key}=1`, `wk${key}=2`]).flat()
+      for (const [cause, effect] of rules)
+        if (cause.key !== effect.key)
+          texts.push(
+            `rk${effect.key}=${effect.first} rk${cause.key}=${cause.first}`,
+            `rk${cause.key}=${3 - cause.first} rk${effect.key}=${3 - effect.first}`,
+          )
+      return programs(...texts)
+    })
 }

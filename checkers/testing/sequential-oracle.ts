@@ -10,7 +10,7 @@ interface Op<O> {
 }
 
 /**
- * Whether the model accepts some interleaving of the processes, across all keys. An indeterminate operation is the last of
+ * Whether the model accepts some interleaving of the processes' operations. An indeterminate operation is the last of
  * its process, and may be left out.
  *
  * Example: process 0 writes x and reads y, while process 1 writes y and reads x. Every interleaving starts with a write, so
@@ -23,26 +23,26 @@ export const bruteForceSequential = <S, O>(history: History, model: Model<S, O>)
     if (op === undefined) continue
     const { process, key } = operation.invoke
     const object = model.partition?.(op, key)
-    const own = processes.get(process) ?? []
-    processes.set(process, [...own, { op, object, optional: operation.outcome === 'info' }])
+    const program = processes.get(process) ?? []
+    processes.set(process, [...program, { op, object, optional: operation.outcome === 'info' }])
   }
-  return someInterleaving(new Map(), [...processes.values()], model)
+  return hasLegalInterleaving(new Map(), [...processes.values()], model)
 }
 
-const someInterleaving = <S, O>(
+const hasLegalInterleaving = <S, O>(
   states: ReadonlyMap<unknown, S>,
   processes: readonly (readonly Op<O>[])[],
   model: Model<S, O>,
 ): boolean => {
-  if (processes.every((own) => own.every(({ optional }) => optional))) return true
-  return processes.some((own, number) => {
-    const [next, ...rest] = own
+  if (processes.every((program) => program.every(({ optional }) => optional))) return true
+  return processes.some((program, number) => {
+    const [next, ...rest] = program
     if (next === undefined) return false
     const object = getObjectModel(model, next.object as Key | undefined)
     const state = states.has(next.object) ? states.get(next.object)! : object.init
     const after = object.step(state as S, next.op)
     if (after === undefined) return false
     const others = processes.with(number, rest)
-    return someInterleaving(new Map(states).set(next.object, after), others, model)
+    return hasLegalInterleaving(new Map(states).set(next.object, after), others, model)
   })
 }

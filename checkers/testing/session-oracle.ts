@@ -11,20 +11,23 @@ import type { History } from '../core/history/history.ts'
 import type { Primitive } from '../core/model.ts'
 import { choices, type Op, observes, permutations } from './causal-oracle.ts'
 
-/** `source` holds the index of the write that each operation observed: -1 for the initial value, undefined for a plain write. */
-interface Explained {
+/**
+ * The operations, with a guess at which write each one read from. `source` holds the index of that write for each operation:
+ * -1 if it read the initial value, and undefined if it reads nothing.
+ */
+interface ReadsFrom {
   readonly ops: readonly Op[]
   readonly source: readonly (number | undefined)[]
 }
 
 /** The constraints that a guarantee puts on the write order and on the sets of visible writes. */
 interface Guarantee {
-  /** Whether a write that is visible to a read stays visible to the session's later reads. */
+  /** Whether a write stays visible to a session once one of the session's reads has seen it. */
   readonly monotonic: boolean
   /** Whether a read sees the earlier writes of its own session. */
   readonly own: boolean
   /** Whether `session` must order write `a` before write `b`, and see `a` whenever it sees `b`. */
-  readonly paired: (explained: Explained, a: number, b: number, session: number) => boolean
+  readonly paired: (readsFrom: ReadsFrom, a: number, b: number, session: number) => boolean
 }
 
 const sameSession = (ops: readonly Op[], a: number, b: number): boolean =>
@@ -33,38 +36,40 @@ const sameSession = (ops: readonly Op[], a: number, b: number): boolean =>
 const writes = ({ installed }: Op): boolean => installed !== undefined
 
 /** Whether a session read write `a` and then wrote `b`, possibly in one compare-and-set. */
-const readThenWrote = ({ ops, source }: Explained, a: number, b: number): boolean =>
+const readThenWrote = ({ ops, source }: ReadsFrom, a: number, b: number): boolean =>
   writes(ops[b]!) && ops.some((_, r) => r <= b && sameSession(ops, r, b) && source[r] === a)
 
-const wroteThenWrote = ({ ops }: Explained, a: number, b: number): boolean =>
+const wroteThenWrote = ({ ops }: ReadsFrom, a: number, b: number): boolean =>
   a < b && sameSession(ops, a, b) && writes(ops[a]!) && writes(ops[b]!)
 
 const guarantees = {
   'monotonic-reads': { monotonic: true, own: false, paired: () => false },
   'monotonic-writes': { monotonic: true, own: false, paired: wroteThenWrote },
   'writes-follow-reads': { monotonic: true, own: false, paired: readThenWrote },
-  // Here the pairs constrain only the write order, not visibility.
+  // For read-your-writes, `paired` constrains only the order of the writes, not their visibility.
   'read-your-writes': {
     monotonic: false,
     own: true,
-    paired: (explained, a, b, session) =>
-      explained.ops[b]!.process === session &&
-      (wroteThenWrote(explained, a, b) || readThenWrote(explained, a, b)),
+    paired: (readsFrom, a, b, session) =>
+      readsFrom.ops[b]!.process === session &&
+      (wroteThenWrote(readsFrom, a, b) || readThenWrote(readsFrom, a, b)),
   },
 } satisfies Record<string, Guarantee>
 
-/** Returns the oracle for one guarantee, on register histories. */
+/** Returns an oracle that decides whether a register history satisfies the named session guarantee. */
 export const guaranteed =
   (name: keyof typeof guarantees) =>
   (history: History): boolean =>
     choices(history).some((ops) =>
-      sources(ops).some((source) => {
+      listReadSources(ops).some((source) => {
         const processes = [...new Set(ops.map(({ process }) => process))]
-        return processes.every((session) => explains({ ops, source }, session, guarantees[name]))
+        return processes.every((session) =>
+          satisfiesGuarantee({ ops, source }, session, guarantees[name]),
+        )
       }),
     )
 
-const sources = (ops: readonly Op[]): (number | undefined)[][] =>
+const listReadSources = (ops: readonly Op[]): (number | undefined)[][] =>
   ops.reduce<(number | undefined)[][]>(
     (all, op, at) => {
       if (op.observed === undefined && op.differs === undefined)
@@ -81,35 +86,42 @@ const sources = (ops: readonly Op[]): (number | undefined)[][] =>
     [[]],
   )
 
-const explains = (explained: Explained, session: number, guarantee: Guarantee): boolean => {
-  const { ops } = explained
+const satisfiesGuarantee = (
+  readsFrom: ReadsFrom,
+  session: number,
+  guarantee: Guarantee,
+): boolean => {
+  const { ops } = readsFrom
   const all = ops.flatMap((op, at) => (writes(op) ? [at] : []))
   return permutations(all).some((order) => {
     const pairs = all.flatMap((a) =>
-      all.flatMap((b) => (guarantee.paired(explained, a, b, session) ? [[a, b] as const] : [])),
+      all.flatMap((b) => (guarantee.paired(readsFrom, a, b, session) ? [[a, b] as const] : [])),
     )
     if (pairs.some(([a, b]) => order.indexOf(a) >= order.indexOf(b))) return false
     const reads = ops.flatMap(({ process }, at) =>
-      process === session && explained.source[at] !== undefined ? [at] : [],
+      process === session && readsFrom.source[at] !== undefined ? [at] : [],
     )
-    return visible(explained, guarantee, order, pairs, reads, 0)
+    return hasVisibleSets(readsFrom, guarantee, order, pairs, reads, 0)
   })
 }
 
-/** Whether some set of visible writes explains each read. The first read must see every write in the bit set `least`. */
-const visible = (
-  explained: Explained,
+/**
+ * Whether each of `reads` can be given a set of visible writes in which its source is the last write to its key. The first
+ * read must see every write in the bit set `required`.
+ */
+const hasVisibleSets = (
+  readsFrom: ReadsFrom,
   guarantee: Guarantee,
   order: readonly number[],
   pairs: readonly (readonly [number, number])[],
   reads: readonly number[],
-  least: number,
+  required: number,
 ): boolean => {
   const [read, ...later] = reads
   if (read === undefined) return true
-  const { ops, source } = explained
+  const { ops, source } = readsFrom
   for (let set = 0; set < 1 << ops.length; set++) {
-    if ((set & least) !== least) continue
+    if ((set & required) !== required) continue
     if (ops.some((op, at) => has(set, at) && !writes(op))) continue
     const closed = guarantee.own || pairs.every(([a, b]) => !has(set, b) || has(set, a))
     const own = ops.every(
@@ -118,7 +130,7 @@ const visible = (
     )
     const last = order.findLast((at) => has(set, at) && ops[at]!.key === ops[read]!.key) ?? -1
     if (!closed || !own || last !== source[read]) continue
-    if (visible(explained, guarantee, order, pairs, later, guarantee.monotonic ? set : 0))
+    if (hasVisibleSets(readsFrom, guarantee, order, pairs, later, guarantee.monotonic ? set : 0))
       return true
   }
   return false

@@ -28,7 +28,7 @@ export type StoreLevel = keyof typeof storeLevels
 
 const [WAITING, RUNNING, COMMITTED] = [0, 1, 2]
 
-const returns = (steps: readonly Step[], snapshot: State): boolean => {
+const hasMatchingReads = (steps: readonly Step[], snapshot: State): boolean => {
   const state = { ...snapshot }
   return steps.every(([f, key, value]) => {
     if (f === 'w') state[String(key)] = value
@@ -69,7 +69,7 @@ export const hasValidExecution = (history: History, level: StoreLevel): boolean 
     return all.some((one, at) => {
       const commit = () => canEnd(phases.with(at, COMMITTED), { ...state, ...one.writes })
       if (phases[at] !== WAITING) return phases[at] === RUNNING && commit()
-      if (mustWait(one, phases) || (one.isOk && !returns(one.steps, state))) return false
+      if (mustWait(one, phases) || (one.isOk && !hasMatchingReads(one.steps, state))) return false
       return hasSnapshots ? canEnd(phases.with(at, RUNNING), state) : commit()
     })
   }

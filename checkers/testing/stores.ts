@@ -1,6 +1,6 @@
 /**
- * Simulates replicated stores that provide exactly one consistency level, to produce histories too long for a brute-force
- * oracle. If the checker for that level reports a violation, it is a false positive.
+ * Simulates replicated stores, each with a known consistency level. Their histories are valid by construction, so they can
+ * test a checker for false positives at sizes that a brute-force oracle cannot handle.
  */
 import { type EventInput, History } from '../core/history/history.ts'
 
@@ -32,12 +32,12 @@ export interface Size {
 
 /** Generates a history of one store. The same seed gives the same history, and all written values are unique. */
 export const storeHistory = (kind: StoreKind, seed: number, size: Size): History => {
-  const dice = seededRandom(seed)
-  const store = storeOf(kind, size, dice)
+  const randomBelow = seededRandom(seed)
+  const store = createStore(kind, size, randomBelow)
   const events: EventInput[] = []
-  const open = new Map<number, Open>()
+  const open = new Map<number, PendingOperation>()
   for (let invoked = 0; invoked < size.operations || open.size > 0; ) {
-    const process = dice(size.processes)
+    const process = randomBelow(size.processes)
     const pending = open.get(process)
     if (pending !== undefined) {
       const answer = pending.answer ?? store(process, pending.write, pending.key)
@@ -46,11 +46,11 @@ export const storeHistory = (kind: StoreKind, seed: number, size: Size): History
       open.delete(process)
     } else if (invoked < size.operations) {
       invoked++
-      const write = dice(2) === 0 ? invoked : undefined
-      const key = dice(size.keys)
+      const write = randomBelow(2) === 0 ? invoked : undefined
+      const key = randomBelow(size.keys)
       const f = write === undefined ? 'read' : 'write'
       events.push({ process, type: 'invoke', f, key, value: write ?? null })
-      const answer = dice(2) === 0 ? store(process, write, key) : undefined
+      const answer = randomBelow(2) === 0 ? store(process, write, key) : undefined
       open.set(process, { f, key, write, answer })
     }
   }
@@ -61,7 +61,7 @@ export const storeHistory = (kind: StoreKind, seed: number, size: Size): History
 export const longHistory = (seed: number, operations: number, processes = 5): History =>
   storeHistory('atomic', seed, { operations, processes, keys: 1 })
 
-interface Open {
+interface PendingOperation {
   readonly f: string
   readonly key: number
   readonly write: number | undefined
@@ -75,28 +75,28 @@ interface Answer {
 
 /** Performs a write, or a read if `write` is undefined. */
 type Store = (process: number, write: number | undefined, key: number) => Answer
-type Dice = (below: number) => number
+type RandomBelow = (below: number) => number
 
-const storeOf = (kind: StoreKind, size: Size, dice: Dice): Store => {
+const createStore = (kind: StoreKind, size: Size, randomBelow: RandomBelow): Store => {
   if (kind === 'atomic' || kind === 'sequential' || kind === 'prefix')
-    return logStore(kind, size, dice)
-  return replicatedStore(kind, size, dice)
+    return logStore(kind, size, randomBelow)
+  return replicatedStore(kind, size, randomBelow)
 }
 
 const logStore = (
   kind: 'atomic' | 'sequential' | 'prefix',
   { processes }: Size,
-  dice: Dice,
+  randomBelow: RandomBelow,
 ): Store => {
   const log: { readonly key: number; readonly value: number }[] = []
   const applied = new Array<number>(processes).fill(0)
-  const prefixOf = (process: number): number => {
+  const pickPrefix = (process: number): number => {
     const from = kind === 'atomic' ? log.length : applied[process]!
-    return from + dice(log.length - from + 1)
+    return from + randomBelow(log.length - from + 1)
   }
   return (process, write, key) => {
     if (write !== undefined) log.push({ key, value: write })
-    const until = write === undefined ? prefixOf(process) : log.length
+    const until = write === undefined ? pickPrefix(process) : log.length
     if (write === undefined || kind === 'sequential') applied[process] = until
     return { value: log.findLast((entry, at) => at < until && entry.key === key)?.value ?? null }
   }
@@ -114,7 +114,7 @@ interface Write {
 const replicatedStore = (
   kind: 'causal-memory' | 'causal-convergence' | 'pram',
   { processes }: Size,
-  dice: Dice,
+  randomBelow: RandomBelow,
 ): Store => {
   const writes = Array.from({ length: processes }, (): Write[] => [])
   const replicas = writes.map(() => ({
@@ -122,23 +122,23 @@ const replicatedStore = (
     state: new Map<number, Write>(),
     clock: 0,
   }))
-  const arrivable = ({ after, process }: Write, applied: readonly number[]): boolean =>
+  const canDeliver = ({ after, process }: Write, applied: readonly number[]): boolean =>
     after.every(
       (count, other) => (kind === 'pram' && other !== process) || applied[other]! >= count,
     )
   const apply = (at: number, write: Write): void => {
     const replica = replicas[at]!
     const known = replica.state.get(write.key)
-    const wins = kind !== 'causal-convergence' || known === undefined || newer(write, known)
+    const wins = kind !== 'causal-convergence' || known === undefined || isNewer(write, known)
     if (wins) replica.state.set(write.key, write)
     replica.applied[write.process]!++
     replica.clock = Math.max(replica.clock, write.timestamp)
   }
   const receive = (at: number): void => {
-    for (let tries = dice(2 * processes); tries > 0; tries--) {
-      const from = dice(processes)
+    for (let tries = randomBelow(2 * processes); tries > 0; tries--) {
+      const from = randomBelow(processes)
       const next = writes[from]![replicas[at]!.applied[from]!]
-      if (next !== undefined && arrivable(next, replicas[at]!.applied)) apply(at, next)
+      if (next !== undefined && canDeliver(next, replicas[at]!.applied)) apply(at, next)
     }
   }
   return (process, value, key) => {
@@ -153,10 +153,10 @@ const replicatedStore = (
   }
 }
 
-const newer = (a: Write, b: Write): boolean =>
+const isNewer = (a: Write, b: Write): boolean =>
   a.timestamp > b.timestamp || (a.timestamp === b.timestamp && a.process > b.process)
 
-export const seededRandom = (seed: number): Dice => {
+export const seededRandom = (seed: number): RandomBelow => {
   let state = (seed ^ 0x9e3779b9) >>> 0
   return (below) => {
     state = (state + 0x6d2b79f5) >>> 0

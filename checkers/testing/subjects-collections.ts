@@ -58,7 +58,10 @@ const collections: readonly Subject<Items>[] = collectionKinds.map(
   }),
 )
 
-/** Adds and removes return whether they changed the set, except for element 0, where they return null. */
+/**
+ * A set. `add` and `remove` return whether they changed it; for element 0 they return null, to cover clients that do not
+ * say.
+ */
 const setSubject: Subject<Items> = {
   model: set,
   initial: [],
@@ -72,13 +75,21 @@ const setSubject: Subject<Items> = {
   ),
   perform: (items, { f, value: given }) => {
     const element = given as number
-    const there = items.includes(element)
-    const told = (changed: boolean) => (element === 0 ? null : changed)
+    const isPresent = items.includes(element)
+    const toResult = (changed: boolean) => (element === 0 ? null : changed)
     if (f === 'read') return { state: items, type: 'ok', value: items }
-    if (f === 'contains') return { state: items, type: 'ok', value: there }
+    if (f === 'contains') return { state: items, type: 'ok', value: isPresent }
     if (f === 'add')
-      return { state: there ? items : [...items, element], type: 'ok', value: told(!there) }
-    return { state: items.filter((item) => item !== element), type: 'ok', value: told(there) }
+      return {
+        state: isPresent ? items : [...items, element],
+        type: 'ok',
+        value: toResult(!isPresent),
+      }
+    return {
+      state: items.filter((item) => item !== element),
+      type: 'ok',
+      value: toResult(isPresent),
+    }
   },
   wrong: ({ f }, pick) => (f === 'read' ? [[], [0], [1], [0, 2]][pick % 4] : pick % 2 === 0),
 }
@@ -94,14 +105,14 @@ const counterSubject: Subject<number> = {
   perform: (sum, { f, value: given }) => {
     const by = f === 'increment' ? 1 : f === 'decrement' ? -1 : ((given as number | null) ?? 0)
     const after = sum + by
-    const tells = f === 'read' || f === 'add-and-get'
-    return { state: after, type: 'ok', value: tells ? after : given }
+    const returnsSum = f === 'read' || f === 'add-and-get'
+    return { state: after, type: 'ok', value: returnsSum ? after : given }
   },
   wrong: ({ f, value: given }, pick) =>
     f === 'read' || f === 'add-and-get' ? (pick % 4) - 1 : given,
 }
 
-/** Any process may release. A call with the value 5 always succeeds, which simulates a broken mutex. */
+/** A mutex that any process may release. A call with the value 5 always succeeds, which simulates a broken mutex. */
 const mutexSubject: Subject<boolean> = {
   model: mutex,
   initial: false,
@@ -115,7 +126,7 @@ const mutexSubject: Subject<boolean> = {
   wrong: () => null,
 }
 
-/** Wrong results are small tokens or null. `perform` does not know the caller, so any process may release. */
+/** A lock with fencing tokens. Any process may release it, because `perform` does not know the caller. */
 const lockSubject: Subject<{ readonly held: boolean; readonly token: number }> = {
   model: lock,
   initial: { held: false, token: 0 },
@@ -166,7 +177,7 @@ const multiRegisterSubject: Subject<Registers> = {
     ]),
 }
 
-/** One subject for each model in this file. */
+/** The generator and the correct implementation of each data type in this file. */
 export const collectionSubjects: readonly Subject<unknown>[] = [
   ...collections,
   setSubject,

@@ -23,7 +23,7 @@ export const microOperations = (type: DataType, text: string): readonly MicroOpe
     return ['r', key!, type === 'list-append' ? [...digits!].map(Number) : Number(digits)]
   })
 
-/** The value of the invocation, in which the results of reads are still null. */
+/** Returns a transaction as it appears in its invocation, with the results of all reads set to null. */
 export const invocationValue = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
   value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
 
@@ -31,29 +31,31 @@ export const invocationValue = (value: readonly MicroOperation[]): readonly Micr
 export const historiesOf = (type: DataType) => {
   const event = ({ text, process }: Txn, at: number, kind: EventInput['type']): EventInput => {
     const value = microOperations(type, text)
-    const told = kind === 'ok' ? value : invocationValue(value)
-    return { type: kind, process: process ?? at, f: 'txn', value: told }
+    const recorded = kind === 'ok' ? value : invocationValue(value)
+    return { type: kind, process: process ?? at, f: 'txn', value: recorded }
   }
-  const ending = (txn: Txn, at: number): EventInput[] =>
+  const completionEvents = (txn: Txn, at: number): EventInput[] =>
     txn.type === 'none' ? [] : [event(txn, at, txn.type ?? 'ok')]
   return {
-    /** All transactions begin before any completes. By default, each has its own process. */
+    /** Builds a history in which all transactions begin before any completes. By default, each has its own process. */
     concurrent: (...txns: readonly (Txn | string)[]): History => {
-      const all = txns.map(normal)
+      const all = txns.map(toTxn)
       return History.from([
         ...all.map((txn, at) => event(txn, at, 'invoke')),
-        ...all.flatMap((txn, at) => ending(txn, at)),
+        ...all.flatMap((txn, at) => completionEvents(txn, at)),
       ])
     },
-    /** One transaction after another. */
+    /** Builds a history in which each transaction completes before the next one begins. */
     oneByOne: (...txns: readonly (Txn | string)[]): History =>
       History.from(
-        txns.map(normal).flatMap((txn, at) => [event(txn, at, 'invoke'), ...ending(txn, at)]),
+        txns
+          .map(toTxn)
+          .flatMap((txn, at) => [event(txn, at, 'invoke'), ...completionEvents(txn, at)]),
       ),
   }
 }
 
-const normal = (txn: Txn | string): Txn => (typeof txn === 'string' ? { text: txn } : txn)
+const toTxn = (txn: Txn | string): Txn => (typeof txn === 'string' ? { text: txn } : txn)
 
 export const fail = (text: string): Txn => ({ text, type: 'fail' })
 export const info = (text: string): Txn => ({ text, type: 'info' })

@@ -15,13 +15,13 @@ interface Faults {
   readonly peeks?: number
 }
 
-/** The element of the n-th insert: neither ascending nor descending, and unique for n below 17. */
+/** Returns the element for the n-th insert. The elements come in scrambled order, and are unique for n below 17. */
 const element = (n: number): number => (n * 7) % 17
 
-/** Histories of up to `most` operations of four threads on one collection. */
+/** Histories of up to `maxOperations` operations of four threads on one collection. */
 export const uniqueHistories = (
   { insert, remove, next }: CollectionKind,
-  most: number,
+  maxOperations: number,
   { wrong, unknown, peeks = 0 }: Faults,
 ): fc.Arbitrary<History> =>
   fc
@@ -33,14 +33,14 @@ export const uniqueHistories = (
         fate: fc.nat(99),
         pick: fc.nat(99),
       }),
-      { minLength: most, maxLength: most * 2 },
+      { minLength: maxOperations, maxLength: maxOperations * 2 },
     )
     .map((steps) => {
       const items: number[] = []
       let inserted = 0
       const events = interleave(steps, {
         threads: 4,
-        most,
+        most: maxOperations,
         completes: unknown === 0,
         invoke: ({ inserts, pick }) =>
           inserts
@@ -59,8 +59,11 @@ export const uniqueHistories = (
           }
           const value = effect()
           const other = pick % (inserted + 1)
-          const lie = other === inserted ? null : element(other)
-          return { type: 'ok', value: call.value === null && fate >= 100 - wrong ? lie : value }
+          const wrongValue = other === inserted ? null : element(other)
+          return {
+            type: 'ok',
+            value: call.value === null && fate >= 100 - wrong ? wrongValue : value,
+          }
         },
       })
       return History.from(events)

@@ -15,9 +15,9 @@ export interface Odds {
   readonly tells: boolean
 }
 
-/** Histories of up to `most` operations of four threads on one or two keys. */
+/** Histories of up to `maxOperations` operations of four threads on one or two keys. */
 export const uniqueHistories = (
-  most: number,
+  maxOperations: number,
   { unknown, wrong, tells }: Odds,
 ): fc.Arbitrary<History> =>
   fc
@@ -32,16 +32,16 @@ export const uniqueHistories = (
         fate: fc.nat(99),
         pick: fc.nat(20),
       }),
-      { minLength: 2, maxLength: most * 2 },
+      { minLength: 2, maxLength: maxOperations * 2 },
     )
     .map((steps) => {
       const values = new Map<string, number | null>()
       let installed = 0
       const events = interleave(steps, {
         threads: 4,
-        most,
-        invoke: ({ f, key: drawn, expects, pick }) => {
-          const key = drawn === 0 ? 'y' : 'x'
+        most: maxOperations,
+        invoke: ({ f, key: keyChoice, expects, pick }) => {
+          const key = keyChoice === 0 ? 'y' : 'x'
           if (f === 'read') return { f, key, value: null }
           if (f === 'write') return { f, key, value: ++installed }
           const from = expects < 6 ? (values.get(key) ?? null) : pick % (installed + 1)

@@ -5,7 +5,10 @@ import type { Verdict } from '../core/checker.ts'
 export const typesOf = (verdict: Verdict): readonly string[] =>
   verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 
-/** A verdict with the types of its anomalies, sorted, and the weakest levels that do not hold. */
+/**
+ * Returns the verdict together with its sorted anomaly types and, as `not`, the weakest consistency levels that it rules
+ * out.
+ */
 export const summarizeVerdict = (verdict: Verdict) => ({
   verdict,
   types: typesOf(verdict).toSorted(),

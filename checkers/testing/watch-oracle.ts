@@ -13,14 +13,14 @@ interface Call {
 const isSame = ([key, value]: Change, other: Change): boolean =>
   key === other[0] && value === other[1]
 
-const resultOf = <T>({ completion }: Operation): T => completion!.value as T
+const getResult = <T>({ completion }: Operation): T => completion!.value as T
 
-const reportsOf = ({ notices }: Call) =>
+const listReports = ({ notices }: Call) =>
   notices.flatMap(([revision, changes], at) =>
     changes === undefined ? [] : [{ revision, changes, at }],
   )
 
-const lastOf = ({ from, notices }: Call): number =>
+const findLastRevision = ({ from, notices }: Call): number =>
   Math.max(from - 1, ...notices.map(([revision]) => revision))
 
 /**
@@ -29,26 +29,26 @@ const lastOf = ({ from, notices }: Call): number =>
  */
 export const watchViolations = (history: History): ReadonlySet<string> => {
   const all = [...history.operations()]
-  const okay = all.filter(({ outcome }) => outcome === 'ok')
-  const writes = okay
+  const successful = all.filter(({ outcome }) => outcome === 'ok')
+  const writes = successful
     .filter(({ invoke }) => invoke.f === 'write')
     .map((operation) => ({
       operation,
-      ...resultOf<{ revision: number; changes: readonly Change[] }>(operation),
+      ...getResult<{ revision: number; changes: readonly Change[] }>(operation),
     }))
-  const calls = okay
+  const calls = successful
     .filter(({ invoke }) => invoke.f === 'watch')
     .map((operation): Call => {
       const opens = (operation.invoke.value as { from?: number }).from !== undefined
-      return { operation, opens, ...resultOf<Pick<Call, 'from' | 'start' | 'notices'>>(operation) }
+      return { operation, opens, ...getResult<Pick<Call, 'from' | 'start' | 'notices'>>(operation) }
     })
-  const facts = [...writes, ...calls.flatMap(reportsOf)].flatMap(({ revision, changes }) =>
+  const facts = [...writes, ...calls.flatMap(listReports)].flatMap(({ revision, changes }) =>
     changes.map((change) => ({ revision, change })),
   )
   const found = new Set<string>()
   const find = (type: string, isFound: boolean): void => void (isFound && found.add(type))
   for (const call of calls) {
-    for (const type of misplaced(call)) found.add(type)
+    for (const type of findOrderViolations(call)) found.add(type)
     const { from, operation } = call
     const reached = from > call.start ? [from - 1] : []
     for (const [revision, changes] of call.notices) {
@@ -56,14 +56,14 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
       reached.push(revision)
     }
     const has = (revision: number, change: Change): boolean =>
-      reportsOf(call).some(
+      listReports(call).some(
         (one) => one.revision === revision && one.changes.some((other) => isSame(other, change)),
       )
     find(
       'missing',
       facts.some(
         ({ revision, change }) =>
-          from <= revision && revision <= lastOf(call) && !has(revision, change),
+          from <= revision && revision <= findLastRevision(call) && !has(revision, change),
       ),
     )
     const isWritten = (change: Change): boolean =>
@@ -76,24 +76,25 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
             isSame(one, change),
           ),
       )
-    for (const { revision, changes } of reportsOf(call)) {
+    for (const { revision, changes } of listReports(call)) {
       find('phantom', !changes.every(isWritten))
-      for (const read of okay.filter(({ invoke }) => invoke.f === 'read'))
+      for (const read of successful.filter(({ invoke }) => invoke.f === 'read'))
         find(
           'unreadable',
-          operation.completion!.index < read.invoke.index && resultOf<number>(read) < revision,
+          operation.completion!.index < read.invoke.index && getResult<number>(read) < revision,
         )
     }
     find('altered', isAltered(call, all, has))
     // The remaining check applies only to the last call of a watch.
     const own = calls.filter((one) => one.operation.invoke.process === operation.invoke.process)
-    const place = own.indexOf(call)
-    if (call.opens || place === 0 || own[place + 1]?.opens === false) continue
+    const index = own.indexOf(call)
+    if (call.opens || index === 0 || own[index + 1]?.opens === false) continue
     find(
       'undelivered',
       writes.some(
         ({ revision, operation: write }) =>
-          write.completion!.index < operation.completion!.index && revision > lastOf(call),
+          write.completion!.index < operation.completion!.index &&
+          revision > findLastRevision(call),
       ),
     )
   }
@@ -107,24 +108,24 @@ const isAltered = (
   has: (revision: number, change: Change) => boolean,
 ): boolean => {
   const writes = all.filter(({ invoke, outcome }) => invoke.f === 'write' && outcome !== 'fail')
-  const putsOf = ({ invoke }: Operation) =>
+  const listPuts = ({ invoke }: Operation) =>
     (invoke.value as { changes: readonly Change[] }).changes.filter(([, value]) => value !== null)
   const isUnique = (put: Change) =>
-    writes.flatMap(putsOf).filter((one) => isSame(one, put)).length === 1
+    writes.flatMap(listPuts).filter((one) => isSame(one, put)).length === 1
   return writes.some((write) =>
     call.notices.some(
       ([revision]) =>
-        putsOf(write).some((put) => isUnique(put) && has(revision, put)) &&
-        (!putsOf(write).every((put) => has(revision, put)) ||
-          (write.outcome === 'ok' && resultOf<{ revision: number }>(write).revision !== revision)),
+        listPuts(write).some((put) => isUnique(put) && has(revision, put)) &&
+        (!listPuts(write).every((put) => has(revision, put)) ||
+          (write.outcome === 'ok' && getResult<{ revision: number }>(write).revision !== revision)),
     ),
   )
 }
 
 /** The ordering, duplication and atomicity violations among the notifications of one call. */
-const misplaced = (call: Call): readonly string[] =>
-  reportsOf(call).flatMap(({ revision, changes, at }) => {
-    const before = reportsOf(call).filter((one) => one.at < at)
+const findOrderViolations = (call: Call): readonly string[] =>
+  listReports(call).flatMap(({ revision, changes, at }) => {
+    const before = listReports(call).filter((one) => one.at < at)
     const parts = before.filter((one) => one.revision === revision)
     const repeats = parts.some((part) =>
       part.changes.some((change) => changes.some((other) => isSame(change, other))),

@@ -1,9 +1,9 @@
-/** For tests: random transactions on three registers, each of which is written once at most. */
+/** Generates test histories of random transactions on three registers. Each register is written at most once. */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 import { invocationValue, microOperations } from './transactions.ts'
 
-/** Each read returns 1 or nil at random. Some transactions fail, and some overlap all later ones. */
+/** Random histories in which each read returns 1 or nil. Some transactions fail, and some stay open until the end. */
 export const writtenOnceHistories: fc.Arbitrary<History> = fc
   .array(
     fc.record({
@@ -16,12 +16,12 @@ export const writtenOnceHistories: fc.Arbitrary<History> = fc
     }),
     { minLength: 2, maxLength: 7 },
   )
-  .map((drawn) => {
+  .map((transactions) => {
     const written = new Set<string>()
     const open = new Set<number>()
     const all: EventInput[] = []
     const late: EventInput[] = []
-    for (const { process: thread, reads, seen, writes, type, overlaps } of drawn) {
+    for (const { process: thread, reads, seen, writes, type, overlaps } of transactions) {
       const process = open.has(thread) ? thread + 10 * (all.length + 1) : thread
       const fresh = writes.filter((key) => !written.has(key))
       if (type !== 'fail') for (const key of fresh) written.add(key)

@@ -10,31 +10,34 @@ import type { Meter } from '../../shared/limits.ts'
 export type Balances = ReadonlyMap<string, number | null>
 
 export interface Read {
-  /** Positions of the invocation and of the completion. */
+  /** The history positions of the read's invocation (`position`) and completion (`end`). */
   readonly position: number
   readonly end: number
   readonly balances: Balances
   readonly total: number
 }
 
-/** An account that clients opened, as positions in the history. */
+/** An account that a client opened: its opening balance, and the history positions from which it may and must exist. */
 export interface Account {
   readonly balance: number
-  /** The account may exist from this position on: the first invocation of an `open` of it that did not fail. */
+  /** The account may exist from this position on. This is the invocation of its first `open`, ignoring failed ones. */
   readonly from: number
-  /** The account must exist from this position on: the first acknowledgement, or the end of the first read that returned it. */
+  /** The account must exist from this position on, because by then its `open` was acknowledged or a read had returned it. */
   known: number
 }
 
 export interface Accounts {
-  /** Empty if no `open` can have taken effect. The accounts then existed before the history began. */
+  /** The opened accounts, by name. Empty if there is no `open` or all failed; the accounts then predate the history. */
   readonly opened: ReadonlyMap<string, Account>
-  /** Accounts that money was sent to, with the first invocation that may have done so. */
+  /** Maps each recipient of a transfer to the position of the first transfer to that account, ignoring failed transfers. */
   readonly credited: ReadonlyMap<string, number>
   readonly reads: readonly Read[]
 }
 
-/** O(total length of the reads). @throws NotInModel */
+/**
+ * Collects the opened accounts, the recipients of transfers and the successful reads. O(total length of the reads).
+ * @throws NotInModel
+ */
 export const readAccounts = (history: History, meter: Meter): Accounts => {
   const { type, process, partner, f } = history.columns
   const opened = new Map<string, Account>()
@@ -67,7 +70,10 @@ export const readAccounts = (history: History, meter: Meter): Accounts => {
   return { opened, credited, reads }
 }
 
-/** @param known the position at which the `open` was acknowledged, or the length of the history if it never was */
+/**
+ * Records the accounts that the `open` invoked at `position` creates.
+ * @param known the position of its acknowledgement, or the length of the history if it was never acknowledged
+ */
 const openAccounts = (
   history: History,
   opened: Map<string, Account>,
@@ -99,7 +105,7 @@ const readBalances = (history: History, position: number): Balances => {
   )
 }
 
-/** The names under which a read may list the recipient of a transfer. */
+/** Returns the JSON field names under which the recipient of a transfer may appear in a read. */
 const listReceivers = (value: unknown): readonly string[] => {
   const to = typeof value === 'object' && value !== null && 'to' in value ? value.to : undefined
   return typeof to === 'string' || typeof to === 'number' ? listFieldNames(to) : []

@@ -10,40 +10,47 @@ import { bank, bankWith } from './index.ts'
 const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
 
 const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
-const reading = (...values: readonly string[]) =>
+const historyWithReads = (...values: readonly string[]) =>
   lines(...opened, ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]))
 
 describe('the bank checker', () => {
   test('accepts reads that all show the same total', () => {
-    const verdict = bank(reading('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
+    const verdict = bank(historyWithReads('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
     expect(verdict).toEqual({ valid: true, stats: { reads: 2, total: 20 } })
   })
 
   test.each([
     ['wrong-total', '{"a":4,"b":10}'],
     ['negative-value', '{"a":-1,"b":21}'],
-  ])('reports %s', (type, value) => {
-    expect(typesOf(bank(reading(value), unlimited))).toEqual([type])
+  ])('reports %s for a read of %s', (type, value) => {
+    expect(typesOf(bank(historyWithReads(value), unlimited))).toEqual([type])
   })
 
   test('with staleReads, accepts a read without accounts only if a later read shows them', () => {
     const check = bankWith({}, { staleReads: true })
-    expect(check(reading('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
-    expect(typesOf(check(reading('{"a":4,"b":16}', '{}'), unlimited))).toContain('missing-account')
+    expect(check(historyWithReads('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
+    expect(typesOf(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain(
+      'missing-account',
+    )
   })
 
-  test('accepts a negative balance if that is allowed', () => {
-    const history = reading('{"a":-1,"b":21}')
+  test('accepts a negative balance with the option negative: allowed', () => {
+    const history = historyWithReads('{"a":-1,"b":21}')
     expect(bankWith({ negative: 'allowed' })(history, unlimited).valid).toBe(true)
   })
 
   test('reports an account without a balance, and an account that was never opened', () => {
-    expect(typesOf(bank(reading('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
-    expect(typesOf(bank(reading('{"a":10,"b":4,"c":6}'), unlimited))).toEqual(['unexpected-key'])
+    expect(typesOf(bank(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
+    expect(typesOf(bank(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited))).toEqual([
+      'unexpected-key',
+    ])
   })
 
   test('reports the worst read and the number of wrong reads', () => {
-    const verdict = bank(reading('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'), unlimited)
+    const verdict = bank(
+      historyWithReads('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'),
+      unlimited,
+    )
     expect(verdict).toMatchObject({
       anomalies: [
         {
@@ -81,7 +88,7 @@ describe('the bank checker', () => {
   })
 
   test('reports the first of several reads that are equally wrong', () => {
-    const verdict = bank(reading('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
+    const verdict = bank(historyWithReads('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
     expect(verdict).toMatchObject({ anomalies: [{ ops: [2] }] })
   })
 

@@ -38,11 +38,11 @@ const options = {
   },
 } as const
 
-/** What a weak isolation level allows. */
+/** The anomalies that the bank checker tolerates because the system promises only a weak isolation level. */
 export interface Allowed {
-  /** A read may show the state before the accounts were opened, if a later one shows them. */
+  /** If true, a stale read may lack the accounts, provided that a later read returns them. */
   readonly staleReads?: boolean
-  /** Lost updates and read skew may change the total, and overdraw an account. */
+  /** If true, totals and negative balances are not checked, because lost updates and read skew are allowed. */
   readonly wrongTotals?: boolean
 }
 
@@ -54,13 +54,13 @@ export const bankWith = (
     const accounts = readAccounts(history, meter)
     const { opened } = accounts
     const reads = allowed.staleReads
-      ? withoutEarlyStates(accounts, allowed, isCutOff(history))
+      ? dropReadsBeforeOpen(accounts, allowed, isCutOff(history))
       : accounts.reads
     const summed = allowed.wrongTotals ? [] : reads
     const isOpened = opened.size > 0
     const all = isOpened
       ? sum([...opened.values()].map(({ balance }) => balance))
-      : (total ?? findUsualTotal(reads))
+      : (total ?? findMostFrequentTotal(reads))
     const expected = (read: Read): number => (isOpened ? sumOpeningBalances(accounts, read) : all!)
     const wrong = {
       'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
@@ -92,29 +92,29 @@ export default {
 /** An invalid read, with a description of the error and its size. */
 interface WrongRead {
   readonly read: Read
-  readonly words: string
-  readonly badness: number
+  readonly description: string
+  readonly errorSize: number
 }
 
 /**
  * Drops stale reads that lack the accounts, provided that a later read shows them. Under read skew, a read that shows only
  * some accounts is dropped too.
- * @param mayGoOn whether the history is truncated, so that the later read may be missing
+ * @param isTruncated whether the history is truncated, so that the later read may be missing
  */
-const withoutEarlyStates = (
+const dropReadsBeforeOpen = (
   { reads, opened }: Accounts,
   { wrongTotals }: Allowed,
-  mayGoOn: boolean,
+  isTruncated: boolean,
 ): readonly Read[] => {
   const needed = wrongTotals ? opened.size : 1
   const showsAccounts = ({ balances }: Read): boolean =>
     [...balances.values()].filter((balance) => balance !== null).length >= needed
-  const last = mayGoOn ? reads.length : reads.findLastIndex(showsAccounts)
+  const last = isTruncated ? reads.length : reads.findLastIndex(showsAccounts)
   return reads.filter((read, at) => at > last || showsAccounts(read))
 }
 
 /** The most frequent total. On a tie, the total that was read first wins. */
-const findUsualTotal = (reads: readonly Read[]): number | undefined => {
+const findMostFrequentTotal = (reads: readonly Read[]): number | undefined => {
   const shown = new Map<number, number>()
   for (const { total } of reads) shown.set(total, (shown.get(total) ?? 0) + 1)
   return [...shown].reduce<readonly [number, number] | undefined>(
@@ -140,25 +140,25 @@ const findUnexpectedAccounts = (
     const from = Math.min(opened.get(name)?.from ?? read.end, credited.get(name) ?? read.end)
     return balance !== null && from === read.end ? [name] : []
   })
-  const words = `shows ${pluralize(names.length, 'account')} that nobody had opened: ${abbreviateList(names)}`
-  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+  const description = `shows ${pluralize(names.length, 'account')} that nobody had opened: ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
 const findMissingAccounts = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
   const names = [...opened].flatMap(([name, { known }]) =>
     known < read.position && !read.balances.has(name) ? [name] : [],
   )
-  const words = `lacks ${pluralize(names.length, 'account')} that had been opened: ${abbreviateList(names)}`
-  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+  const description = `lacks ${pluralize(names.length, 'account')} that had been opened: ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
 const findNilBalances = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
   const names = [...read.balances].flatMap(([name, balance]) => {
-    const isThere = opened.size === 0 || (opened.get(name)?.known ?? read.end) < read.position
-    return balance === null && isThere ? [name] : []
+    const mustExist = opened.size === 0 || (opened.get(name)?.known ?? read.end) < read.position
+    return balance === null && mustExist ? [name] : []
   })
-  const words = `shows no balance of ${abbreviateList(names)}`
-  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+  const description = `shows no balance of ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
 const findWrongTotal = (read: Read, total: number): readonly WrongRead[] => {
@@ -166,18 +166,18 @@ const findWrongTotal = (read: Read, total: number): readonly WrongRead[] => {
   // Allow for floating-point error: each addition is off by at most half a unit in the last place.
   const largest = sum([...read.balances.values()].map((balance) => Math.abs(balance ?? 0)))
   if (difference <= largest * read.balances.size * Number.EPSILON) return []
-  const words = `shows a total of ${read.total} where it must be ${total}`
-  return [{ read, words, badness: difference }]
+  const description = `shows a total of ${read.total} where it must be ${total}`
+  return [{ read, description, errorSize: difference }]
 }
 
 const findNegativeBalances = (read: Read): readonly WrongRead[] => {
   const below = [...read.balances].filter(([, balance]) => balance !== null && balance < 0)
-  const words = `shows ${below.map(([name, balance]) => `${balance} on ${name}`).join(', ')}`
-  const badness = below.reduce((worst, [, balance]) => worst - balance!, 0)
-  return below.length === 0 ? [] : [{ read, words, badness }]
+  const description = `shows ${below.map(([name, balance]) => `${balance} on ${name}`).join(', ')}`
+  const errorSize = below.reduce((worst, [, balance]) => worst - balance!, 0)
+  return below.length === 0 ? [] : [{ read, description, errorSize }]
 }
 
-/** Reports the worst read with this type of anomaly. On a tie, it reports the first. */
+/** Reports the read with the largest error among `all`, the reads with this type of anomaly. On a tie, the first read wins. */
 const formatWorstRead = (
   history: History,
   type: string,
@@ -186,14 +186,14 @@ const formatWorstRead = (
 ): Anomaly | undefined => {
   const [first, ...others] = all
   if (first === undefined) return undefined
-  const worst = others.reduce((best, one) => (one.badness > best.badness ? one : best), first)
+  const worst = others.reduce((best, one) => (one.errorSize > best.errorSize ? one : best), first)
   const { position } = worst.read
   const index = history.columns.index[position]!
   return {
     type,
     summary:
       `the read of process ${history.columns.process[position]} (operation ${index}, ${history.moment(position)}) ` +
-      `${worst.words}: the worst of ${pluralize(all.length, 'such read')} among ${reads}`,
+      `${worst.description}: the worst of ${pluralize(all.length, 'such read')} among ${reads}`,
     ops: [index],
   }
 }

@@ -16,45 +16,48 @@ export interface Quiescence {
   readonly graceMs: number
 }
 
+/** A message that is absent from the final read of some node. */
 export interface Missing {
   readonly message: number
-  /** The last read of a node that lacks the message. */
+  /** The final read of a node that has not delivered the message. */
   readonly lacking: Log
-  /** A read of another node that shows it, if there is one. */
+  /** A final read of another node that has delivered the message, if any. */
   readonly holding: Log | undefined
 }
 
 export const checkAgreement = (
   channel: Channel,
-  settled: Quiescence,
+  quiescence: Quiescence,
   meter: Meter,
 ): {
-  /** Acknowledged messages that no node shows in the end. */
+  /** Acknowledged messages that are missing from the final reads of every node. */
   readonly lost: readonly Missing[]
-  /** Messages that some nodes show and others lack. */
+  /** Messages that are in the final reads of some nodes, but not of all. */
   readonly differing: readonly Missing[]
   readonly reasons: readonly (UnknownReason | undefined)[]
 } => {
   const { history, reads, messages } = channel
-  const isFinal = (start: number): boolean => start > settled.rest
-  const sites = [...findFinalReads(history, reads, ({ start }) => isFinal(start)).values()].flat()
-  const holders = new Holders(channel, sites, isFinal, meter)
+  const isFinal = (start: number): boolean => start > quiescence.rest
+  const replicas = [
+    ...findFinalReads(history, reads, ({ start }) => isFinal(start)).values(),
+  ].flat()
+  const finalReads = new FinalReadIndex(channel, replicas, isFinal, meter)
   const lost: Missing[] = []
   const differing: Missing[] = []
   const unresolved: number[] = []
   for (let message = 0; message < messages.length; message++) {
     meter.step()
-    const holding = holders.of(message)
+    const holding = finalReads.findReadWith(message)
     const isDue = holding !== undefined || channel.acks[message] !== NONE
     if (!isDue || channel.starts[message] === NONE) continue
-    const lacking = holders.lacking(message)
+    const lacking = finalReads.findReadWithout(message)
     if (lacking === undefined) continue
-    if (isLate(channel, message, holding, lacking, settled))
+    if (isOverdue(channel, message, holding, lacking, quiescence))
       (holding === undefined ? lost : differing).push({ message, lacking, holding })
     else unresolved.push(message)
   }
   const names = unresolved.map((message) => show(messages[message]!))
-  const unread = listUnreadNodes(channel, sites)
+  const unread = listUnreadNodes(channel, replicas)
   return {
     lost,
     differing,
@@ -65,8 +68,8 @@ export const checkAgreement = (
   }
 }
 
-/** Whether `lacking` began at least `graceMs` after the message was acknowledged or another node returned it. */
-const isLate = (
+/** Whether the read `lacking` began at least `graceMs` after the message was acknowledged or was read on another node. */
+const isOverdue = (
   { acks, history }: Channel,
   message: number,
   holding: Log | undefined,
@@ -81,43 +84,43 @@ const isLate = (
 }
 
 /** Indexes which nodes have which messages in their final reads. */
-class Holders {
-  /** By message: the number of nodes that have it, and the earliest final read of such a node that returned it. */
+class FinalReadIndex {
+  /** Indexed by message: how many nodes have delivered it (`count`), and the first final read that returned it (`earliest`). */
   private readonly count: Int32Array
   private readonly earliest: (Log | undefined)[]
   private readonly last: readonly { readonly has: ReadonlySet<number>; readonly read: Log }[]
 
   constructor(
     channel: Channel,
-    sites: readonly ReplicaReads[],
+    replicas: readonly ReplicaReads[],
     isFinal: (start: number) => boolean,
     meter: Meter,
   ) {
     const { reads, messages } = channel
     this.count = new Int32Array(messages.length)
     this.earliest = new Array<Log | undefined>(messages.length).fill(undefined)
-    this.last = sites.map(({ last }) => {
+    this.last = replicas.map(({ last }) => {
       const has = new Set(last.flatMap((at) => [...reads[at]!.messages]))
       meter.hold(has.size * 40)
       for (const message of has) this.count[message]!++
       return { has, read: reads[last.at(-1)!]! }
     })
-    const bySite = new Map(sites.map(({ name }, place) => [name, this.last[place]!.has]))
+    const byReplica = new Map(replicas.map(({ name }, nth) => [name, this.last[nth]!.has]))
     for (const read of reads) {
       if (!isFinal(read.start)) continue
       for (const message of read.messages) {
         meter.step()
-        if (this.earliest[message] === undefined && bySite.get(read.site)!.has(message))
+        if (this.earliest[message] === undefined && byReplica.get(read.site)!.has(message))
           this.earliest[message] = read
       }
     }
   }
 
-  of(message: number): Log | undefined {
+  findReadWith(message: number): Log | undefined {
     return this.earliest[message]
   }
 
-  lacking(message: number): Log | undefined {
+  findReadWithout(message: number): Log | undefined {
     if (this.count[message] === this.last.length) return undefined
     return this.last
       .filter(({ has }) => !has.has(message))
@@ -128,10 +131,10 @@ class Holders {
 
 const listUnreadNodes = (
   { history, sent }: Channel,
-  sites: readonly ReplicaReads[],
+  replicas: readonly ReplicaReads[],
 ): readonly string[] => {
   if (sent === 0) return []
   const nodes = listNodes(history)
-  if (nodes.length === 0) return sites.length === 0 ? ['any process'] : []
-  return nodes.filter((node) => !sites.some(({ name }) => name === node))
+  if (nodes.length === 0) return replicas.length === 0 ? ['any process'] : []
+  return nodes.filter((node) => !replicas.some(({ name }) => name === node))
 }

@@ -16,8 +16,8 @@ export class AnomalyFormatter {
     const { message, read } = example
     const summary =
       `${pluralize(found.length, 'message')} delivered more than once: ${this.list(found)}; ` +
-      `${this.reading(read)} found ${this.name(message)} more than once`
-    return this.anomaly('duplicated', summary, found, [this.sent(message), read.start])
+      `${this.describeRead(read)} found ${this.name(message)} more than once`
+    return this.anomaly('duplicated', summary, found, [this.findBroadcast(message), read.start])
   }
 
   formatPhantom(found: readonly MessageInRead[]): Anomaly | undefined {
@@ -26,7 +26,7 @@ export class AnomalyFormatter {
     const { message, read } = example
     const summary =
       `${pluralize(found.length, 'message')} delivered that could not be there: ${this.list(found)}; ` +
-      `${this.reading(read)} found ${this.name(message)}, which had not been broadcast by then`
+      `${this.describeRead(read)} found ${this.name(message)}, which had not been broadcast by then`
     return this.anomaly('phantom', summary, found, [read.start])
   }
 
@@ -38,8 +38,8 @@ export class AnomalyFormatter {
     const summary =
       `${found.length} of ${pluralize(acknowledged, 'acknowledged message')} lost: ${this.list(found)}; ` +
       `the broadcast of ${this.name(message)} was acknowledged at ${history.moment(acks[message]!)}, and ` +
-      `${this.reading(lacking)} did not find it, nor is it anywhere else in the end`
-    return this.anomaly('lost', summary, found, [this.sent(message), lacking.start])
+      `${this.describeRead(lacking)} did not find it, nor is it anywhere else in the end`
+    return this.anomaly('lost', summary, found, [this.findBroadcast(message), lacking.start])
   }
 
   formatDisagreement(found: readonly Missing[]): Anomaly | undefined {
@@ -48,8 +48,8 @@ export class AnomalyFormatter {
     const { message, lacking, holding } = example
     const summary =
       `${pluralize(found.length, 'message')} delivered by some and not by others: ${this.list(found)}; ` +
-      `${this.reading(holding!)} found ${this.name(message)}, and ${this.reading(lacking)} did not`
-    const ops = [this.sent(message), holding!.start, lacking.start]
+      `${this.describeRead(holding!)} found ${this.name(message)}, and ${this.describeRead(lacking)} did not`
+    const ops = [this.findBroadcast(message), holding!.start, lacking.start]
     return this.anomaly('disagreement', summary, found, ops)
   }
 
@@ -58,19 +58,19 @@ export class AnomalyFormatter {
     if (example === undefined) return undefined
     const { earlier, later, read, other } = example
     const at = read.messages.indexOf(earlier) < 0 ? 'without' : 'before'
-    const what = `${this.reading(read)} found ${this.name(later)} ${at} ${this.name(earlier)}`
+    const what = `${this.describeRead(read)} found ${this.name(later)} ${at} ${this.name(earlier)}`
     const summary =
       `${pluralize(found.length, 'delivery').replace('deliverys', 'deliveries')} out of order: ${what}, ` +
-      `${this.why(example)}`
+      `${this.explainOrder(example)}`
     const reads = [read, ...(other === undefined ? [] : [other])].map(({ start }) => start)
-    const ops = [this.sent(earlier), this.sent(later), ...reads]
+    const ops = [this.findBroadcast(earlier), this.findBroadcast(later), ...reads]
     const elements = [{ message: earlier }, { message: later }]
     return this.anomaly(type, summary, elements, ops)
   }
 
-  private why({ earlier, later, other }: OutOfOrder): string {
+  private explainOrder({ earlier, later, other }: OutOfOrder): string {
     const { after, senders, history, acks, starts } = this.channel
-    if (other !== undefined) return `and ${this.reading(other)} the other way round`
+    if (other !== undefined) return `and ${this.describeRead(other)} the other way round`
     const sender = senders[later]!
     if (after[later]!.includes(earlier))
       return `but ${sender} had delivered ${this.name(earlier)} when it broadcast ${this.name(later)}`
@@ -88,11 +88,11 @@ export class AnomalyFormatter {
     return show(this.channel.messages[message]!)
   }
 
-  private sent(message: number): number {
+  private findBroadcast(message: number): number {
     return this.channel.starts[message]!
   }
 
-  private reading({ start, end, site }: Log): string {
+  private describeRead({ start, end, site }: Log): string {
     const { process } = this.channel.history.columns
     const who = `process ${process[start]}`
     const where = site === who ? '' : ` at ${site}`

@@ -13,12 +13,12 @@ const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
 /** Builds a sequential history from lines `NODE broadcast MESSAGE [after …]` and `NODE read MESSAGE …`. */
-const nodes = (...text: readonly string[]): History =>
+const parseNodeHistory = (...text: readonly string[]): History =>
   History.from(
-    text.flatMap((line, place): EventInput[] => {
+    text.flatMap((line, nth): EventInput[] => {
       const [node = '', f = '', ...rest] = line.split(' ')
       const numbers = rest.filter((word) => word !== 'after').map(Number)
-      const call = { process: place, node, f }
+      const call = { process: nth, node, f }
       if (f === 'read')
         return [
           { ...call, type: 'invoke', value: null },
@@ -32,7 +32,7 @@ const nodes = (...text: readonly string[]): History =>
     }),
   )
 const judge = (promise: BroadcastPromise, ...text: readonly string[]): Verdict =>
-  broadcastWith({ promise })(nodes(...text), unlimited)
+  broadcastWith({ promise })(parseNodeHistory(...text), unlimited)
 
 describe('reliable broadcast', () => {
   const sent = ['a broadcast 1', 'b broadcast 2']
@@ -67,7 +67,7 @@ describe('reliable broadcast', () => {
     ])
   })
 
-  test('reports duplicates and phantoms, as every other promise does', () => {
+  test('reports duplicates and phantoms, and so do all other broadcast guarantees', () => {
     for (const promise of promises) {
       expect(found(judge(promise, 'a broadcast 1', 'a read 1 1'))).toMatchObject([
         { type: 'duplicated', ops: [0, 2], elements: [1] },
@@ -85,9 +85,9 @@ describe('reliable broadcast', () => {
   })
 })
 
-describe('order', () => {
+describe('delivery order', () => {
   // Hadzilacos and Toueg 1994, section 4.1: "if a process broadcasts m before it broadcasts m', …".
-  test('FIFO is violated by a later message without or before an earlier one of its sender', () => {
+  test('FIFO is violated if a node delivers the second message of a sender before, or without, the first', () => {
     const sent = ['a broadcast 1', 'a broadcast 2']
     for (const read of ['b read 2 1', 'b read 2'])
       expect(found(judge('fifo', ...sent, read, 'a read 1 2'))[0]).toMatchObject({
@@ -140,8 +140,8 @@ describe('order', () => {
     })
   })
 
-  // Hadzilacos and Toueg 1994, section 4.3: causal order leaves concurrent messages to each process.
-  test('total order is violated by two orders of concurrent messages; causal order is not', () => {
+  // Hadzilacos and Toueg 1994, section 4.3: under causal order, processes may deliver concurrent messages in any order.
+  test('delivering concurrent messages in different orders violates total order, but not causal order', () => {
     const text = ['a broadcast 1', 'b broadcast 2', 'a read 1 2', 'b read 2 1']
     expect(found(judge('total', ...text))).toMatchObject([
       { type: 'total-order', ops: [0, 2, 4, 6], elements: [1, 2] },
@@ -151,7 +151,7 @@ describe('order', () => {
 })
 
 describe('the broadcast checker', () => {
-  const late = (seconds: number): History =>
+  const withReadDelay = (seconds: number): History =>
     History.from<EventInput>([
       { process: 0, node: 'a', type: 'invoke', f: 'broadcast', value: 1, time: 0 },
       { process: 0, node: 'a', type: 'info', f: 'broadcast', value: 1, time: 1e9 },
@@ -161,10 +161,10 @@ describe('the broadcast checker', () => {
       { process: 2, node: 'b', type: 'ok', f: 'read', value: [], time: (4 + seconds) * 1e9 },
     ])
 
-  test('requires an unacknowledged message on all nodes a grace period after one node delivered it', () => {
+  test('once one node delivers an unacknowledged message, requires all nodes to deliver it within the grace period', () => {
     const check = broadcastWith({ graceMs: 1000 })
-    expect(found(check(late(1), unlimited))[0]?.type).toBe('disagreement')
-    expect(check(late(0.9), unlimited)).toMatchObject({
+    expect(found(check(withReadDelay(1), unlimited))[0]?.type).toBe('disagreement')
+    expect(check(withReadDelay(0.9), unlimited)).toMatchObject({
       reason: 'shown too late to be judged: 1',
     })
   })
@@ -189,31 +189,33 @@ describe('the broadcast checker', () => {
   test('returns unknown for other operations, for a message broadcast twice, and when it runs out of time', () => {
     const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
     expect(broadcastWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
-    const twice = nodes('a broadcast 1', 'b broadcast 1')
+    const twice = parseNodeHistory('a broadcast 1', 'b broadcast 1')
     expect(broadcastWith({})(twice, unlimited)).toMatchObject({
       reason:
         'broadcast cannot read this history: operation 2: 1 is the message of operation 0 as well',
     })
     const exceeded = { exceeded: () => 'out of time' }
-    expect(broadcastWith({})(nodes('a read'), exceeded)).toMatchObject({ reason: 'out of time' })
+    expect(broadcastWith({})(parseNodeHistory('a read'), exceeded)).toMatchObject({
+      reason: 'out of time',
+    })
   })
 })
 
-/** An operation's node, timing and outcome. Each operation has its own process. */
-const moments = {
+/** Generators for the node, timing and outcome of an operation. Each operation has its own process. */
+const operationFields = {
   node: fc.constantFrom('a', 'b', 'c'),
   start: fc.double({ min: 0, max: 1, noNaN: true }),
   length: fc.double({ min: 0, max: 0.6, noNaN: true }),
   outcome: fc.constantFrom('ok', 'ok', 'ok', 'info', 'fail'),
 } as const
-const drawn = fc.record({
+const scenarios = fc.record({
   broadcasts: fc.array(
-    fc.record({ ...moments, after: fc.uniqueArray(fc.nat({ max: 3 }), { maxLength: 2 }) }),
+    fc.record({ ...operationFields, after: fc.uniqueArray(fc.nat({ max: 3 }), { maxLength: 2 }) }),
     { minLength: 1, maxLength: 4 },
   ),
   reads: fc.array(
     fc.record({
-      ...moments,
+      ...operationFields,
       isLate: fc.boolean(),
       messages: fc.oneof(
         { weight: 5, arbitrary: fc.shuffledSubarray([0, 1, 2, 3], { minLength: 1 }) },
@@ -223,22 +225,22 @@ const drawn = fc.record({
     { minLength: 1, maxLength: 5 },
   ),
   /** Whether reads contain only messages that are broadcast at some point. */
-  isHonest: fc.constantFrom(true, true, true, false),
+  hasNoPhantoms: fc.constantFrom(true, true, true, false),
 })
 
-interface Placed {
+interface TimedEvent {
   readonly at: number
   readonly event: EventInput
 }
 
-/** Messages are the numbers of their broadcasts, from 0. */
-const historyOf = ({
+/** Builds a history from random broadcasts and reads. The n-th broadcast sends the message n, counting from 0. */
+const buildHistory = ({
   broadcasts,
   reads,
-  isHonest,
-}: typeof drawn extends fc.Arbitrary<infer T> ? T : never): History => {
+  hasNoPhantoms,
+}: typeof scenarios extends fc.Arbitrary<infer T> ? T : never): History => {
   const sent = broadcasts.flatMap(
-    ({ node, start, length, outcome, after }, message): readonly Placed[] => {
+    ({ node, start, length, outcome, after }, message): readonly TimedEvent[] => {
       const call = { process: message, node, f: 'broadcast' }
       const value = outcome === 'ok' ? { message, after } : message
       return [
@@ -248,11 +250,11 @@ const historyOf = ({
     },
   )
   const shown = reads.flatMap(
-    ({ node, start, length, outcome, messages, isLate }, nth): readonly Placed[] => {
+    ({ node, start, length, outcome, messages, isLate }, nth): readonly TimedEvent[] => {
       const call = { process: broadcasts.length + nth, node, f: 'read' }
       // Many reads are final reads, after the history is quiescent.
       const at = start + (isLate ? 2 : 0)
-      const list = messages.filter((message) => !isHonest || message < broadcasts.length)
+      const list = messages.filter((message) => !hasNoPhantoms || message < broadcasts.length)
       return [
         { at, event: { ...call, type: 'invoke', value: null } },
         { at: at + length, event: { ...call, type: outcome, value: list } as EventInput },
@@ -263,11 +265,11 @@ const historyOf = ({
   return History.from(all.map(({ event }) => event))
 }
 
-describe.each(promises)('on random histories, %s', (promise) => {
+describe.each(promises)('on random histories of %s broadcast', (promise) => {
   test('the checker agrees with the oracle, and every proof is minimal', () => {
     const check = broadcastWith({ promise })
     fc.assert(
-      fc.property(drawn.map(historyOf), (history) => {
+      fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = found(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
         expect(types.toSorted()).toEqual([...broadcastViolations(history, promise)].toSorted())

@@ -14,10 +14,11 @@ import { readList, unexpectedOperationError } from '../../shared/define-checker.
 import type { Meter } from '../../shared/limits.ts'
 import { type CompletedRead, findNodeName } from '../../shared/quiescence.ts'
 
+/** A successful read of one node: the messages that the node had delivered, in order. */
 export interface Log extends CompletedRead {
-  /** The node, or the process if the history names no nodes. */
+  /** The name of the node that was read, or of the reading process if the history names no nodes. */
   readonly site: string
-  /** Numbers of the messages, in the order of delivery. */
+  /** The delivered messages in order, as indexes into `Channel.messages`. */
   readonly messages: Int32Array
 }
 
@@ -25,21 +26,25 @@ export class Channel {
   readonly reads: Log[] = []
   sent = 0
   acknowledged = 0
-  /** By message: its value, the invocation of its broadcast (NONE if none, or failed), and the acknowledgement (or NONE). */
+  /**
+   * These three arrays are indexed by message number. They hold the message's value, and the positions at which its
+   * broadcast was invoked and acknowledged. A position is NONE if there is no such event or the broadcast failed.
+   */
   readonly messages: Primitive[] = []
   readonly starts: number[] = []
   readonly acks: number[] = []
-  /** By message: the node that broadcast it, and the messages that this node had delivered before, if recorded. */
+  /** Indexed by message number: the sending node, and the messages that the sender had delivered before it sent this one. */
   readonly senders: string[] = []
   readonly after: (readonly number[])[] = []
   private readonly numbers = new Map<Primitive, number>()
 
   constructor(
     readonly history: History,
-    /** Undefined for operations without a key. */
+    /** The key that names the channel; undefined if the operations have no key. */
     readonly key: Key | undefined,
   ) {}
 
+  /** Returns the number of a message, and assigns the next free number to a new message. */
   number(message: unknown): number {
     const name = primitive(message)
     const number = internKey(this.numbers, name)
@@ -115,7 +120,7 @@ const addRead = (channel: Channel, start: number, end: number): void => {
   })
 }
 
-/** The node of an operation, or its process if the history names no nodes. */
+/** Returns the name of the node that ran an operation, or of its process if the history names no nodes. */
 const nameReplica = (history: History, start: number): string =>
   findNodeName(history, start) ?? `process ${history.columns.process[start]}`
 

@@ -1,5 +1,5 @@
 /**
- * Broadcast (Hadzilacos and Toueg, TR 94-1425, 1994; Cachin, Guerraoui and Rodrigues, "Reliable and Secure
+ * Checks broadcast (Hadzilacos and Toueg, TR 94-1425, 1994; Cachin, Guerraoui and Rodrigues, "Reliable and Secure
  * Distributed Programming", 2011, chapter 3). A `broadcast` of a message is ok when its node answers; a `read`
  * returns all messages that a node has delivered, in the order of delivery. Each key is a channel of its own.
  *
@@ -11,8 +11,8 @@
  * - `fifo`: messages of one node are delivered in the order in which it broadcast them (`fifo-order`). A
  *   broadcast precedes another if it was acknowledged before the other was invoked.
  * - `causal`: a message is delivered after those that its node had delivered before the broadcast
- *   (`causal-order`). A broadcast that completes with `{"message": …, "after": […]}` names them, back to the
- *   last own message.
+ *   (`causal-order`). A broadcast that completes with `{"message": …, "after": […]}` lists those messages, back to
+ *   the sender's previous message.
  * - `total`: all nodes deliver two messages in the same order (`total-order`).
  *
  * Order is checked read by read, because a node that lost its disk may deliver again in another legal order. A
@@ -34,16 +34,16 @@ import { type Channel, readChannels } from './channel.ts'
 import { findCausalViolations, findFifoViolations, findTotalOrderViolations } from './order.ts'
 import { findDuplicates, findLongestLogs, findPhantoms, measureStaleness } from './reads.ts'
 
-/** From weak to strong. */
+/** The broadcast guarantees that can be checked, from weakest to strongest. */
 export const promises = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
 export type BroadcastPromise = (typeof promises)[number]
 
 export interface BroadcastOptions {
-  /** `reliable` unless given. */
+  /** The guarantee to check. Default: `reliable`. */
   readonly promise?: BroadcastPromise | undefined
-  /** The only channel to check; all unless given. */
+  /** Restricts the check to one channel. By default, all channels are checked. */
   readonly channel?: Key
-  /** How long nodes may take in the end to show what another one has shown; 0 unless given. */
+  /** Once one node has delivered a message, the other nodes have this long to deliver it too. Default: 0. */
   readonly graceMs?: number | undefined
 }
 
@@ -51,12 +51,12 @@ export const broadcastWith = (options: BroadcastOptions): Checker =>
   defineChecker('broadcast', (history, meter) => {
     const { promise = 'reliable', channel: only, graceMs = 0 } = options
     const rest = findQuiescence(history)
-    const open = promise === 'best-effort' ? undefined : explainUnhealedFault(history)
+    const unhealedFault = promise === 'best-effort' ? undefined : explainUnhealedFault(history)
     const counts: Record<string, number> = {}
     const stableMs: number[] = []
-    const judgments = readChannels(history, meter)
+    const results = readChannels(history, meter)
       .filter(({ key }) => only === undefined || key === only)
-      .map((channel): Judgment => {
+      .map((channel): ChannelResult => {
         const tally = (name: string, number: number): void => {
           counts[name] = (counts[name] ?? 0) + number
         }
@@ -67,8 +67,10 @@ export const broadcastWith = (options: BroadcastOptions): Checker =>
         tally('staleReads', stale.reads)
         tally('stale', stale.messages)
         stableMs.push(...stale.stableMs)
-        const judgeRest = promise !== 'best-effort' && open === undefined
-        const agreed = judgeRest ? checkAgreement(channel, { rest, graceMs }, meter) : undefined
+        const checksAgreement = promise !== 'best-effort' && unhealedFault === undefined
+        const agreed = checksAgreement
+          ? checkAgreement(channel, { rest, graceMs }, meter)
+          : undefined
         const formatter = new AnomalyFormatter(channel)
         return {
           anomalies: [
@@ -84,8 +86,8 @@ export const broadcastWith = (options: BroadcastOptions): Checker =>
       ...(history.timed ? summarizeQuantiles('stableMs', stableMs) : {}),
     }
     return makeVerdict(
-      firstOfEach(judgments.flatMap(({ anomalies }) => anomalies)),
-      [open, ...judgments.flatMap(({ reasons }) => reasons)],
+      keepFirstOfEachType(results.flatMap(({ anomalies }) => anomalies)),
+      [unhealedFault, ...results.flatMap(({ reasons }) => reasons)],
       stats,
       (counts.reads ?? 0) === 0 ? 'nothing was ever read' : undefined,
     )
@@ -93,7 +95,7 @@ export const broadcastWith = (options: BroadcastOptions): Checker =>
 
 export const broadcast: Checker = broadcastWith({})
 
-interface Judgment {
+interface ChannelResult {
   readonly anomalies: readonly (Anomaly | undefined)[]
   readonly reasons: readonly (UnknownReason | undefined)[]
 }
@@ -105,10 +107,10 @@ const findReadAnomalies = (
   tally: (name: string, number: number) => void,
 ): readonly (Anomaly | undefined)[] => {
   const formatter = new AnomalyFormatter(channel)
-  const twice = findDuplicates(channel, meter)
-  const unsent = findPhantoms(channel, meter)
-  tally('duplicated', twice.length)
-  tally('phantom', unsent.length)
+  const duplicates = findDuplicates(channel, meter)
+  const phantoms = findPhantoms(channel, meter)
+  tally('duplicated', duplicates.length)
+  tally('phantom', phantoms.length)
   const order = (name: string, find: typeof findFifoViolations): Anomaly | undefined => {
     const found = find(channel, logs, meter)
     tally(name, found.length)
@@ -117,16 +119,16 @@ const findReadAnomalies = (
   const hasFifo = promise === 'fifo' || promise === 'causal'
   const logs = hasFifo || promise === 'total' ? findLongestLogs(channel, meter) : []
   return [
-    formatter.formatDuplicated(twice),
-    formatter.formatPhantom(unsent),
+    formatter.formatDuplicated(duplicates),
+    formatter.formatPhantom(phantoms),
     hasFifo ? order('fifo-order', findFifoViolations) : undefined,
     promise === 'causal' ? order('causal-order', findCausalViolations) : undefined,
     promise === 'total' ? order('total-order', findTotalOrderViolations) : undefined,
   ]
 }
 
-/** One anomaly of each type. */
-const firstOfEach = (anomalies: readonly (Anomaly | undefined)[]): readonly Anomaly[] => {
+/** Keeps only the first anomaly of each type. */
+const keepFirstOfEachType = (anomalies: readonly (Anomaly | undefined)[]): readonly Anomaly[] => {
   const first = new Map<string, Anomaly>()
   for (const anomaly of anomalies)
     if (anomaly !== undefined && !first.has(anomaly.type)) first.set(anomaly.type, anomaly)

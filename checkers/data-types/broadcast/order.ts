@@ -6,12 +6,12 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import type { Channel, Log } from './channel.ts'
 
-/** `read` shows `later` without `earlier` before it. */
+/** An ordering violation: `read` contains the message `later`, but the message `earlier` is missing or comes after it. */
 export interface OutOfOrder {
   readonly earlier: number
   readonly later: number
   readonly read: Log
-  /** The read that shows them in the other order, for total order. */
+  /** For a violation of total order: a second read, which has the two messages in the opposite order. */
   readonly other?: Log
 }
 
@@ -36,45 +36,50 @@ export const findFifoViolations = (
   const bySender = new Map<string, { byAck: number[]; byStart: number[] }>()
   for (let message = 0; message < messages.length; message++) {
     if (starts[message] === NONE) continue
-    const own = bySender.get(senders[message]!) ?? { byAck: [], byStart: [] }
-    bySender.set(senders[message]!, own)
-    own.byStart.push(message)
-    if (acks[message] !== NONE) own.byAck.push(message)
+    const sent = bySender.get(senders[message]!) ?? { byAck: [], byStart: [] }
+    bySender.set(senders[message]!, sent)
+    sent.byStart.push(message)
+    if (acks[message] !== NONE) sent.byAck.push(message)
   }
   for (const { byAck, byStart } of bySender.values()) {
     byAck.sort((a, b) => acks[a]! - acks[b]!)
     byStart.sort((a, b) => starts[a]! - starts[b]!)
   }
-  return searchLogs(channel, logs, meter, (places, read) => {
+  return searchLogs(channel, logs, meter, (indexInLog, read) => {
     const found: OutOfOrder[] = []
     for (const { byAck, byStart } of bySender.values()) {
       let next = 0
-      // Of the messages acknowledged so far: a missing one, or else the one that is last in the log.
+      // Among the messages acknowledged so far, `last` is the one that comes last in the log. A missing message counts as
+      // last.
       let last: number | undefined
       for (const later of byStart) {
         meter.step()
         for (; next < byAck.length && acks[byAck[next]!]! < starts[later]!; next++)
-          if (last === undefined || places[byAck[next]!]! > places[last]!) last = byAck[next]!
-        if (places[later] === ABSENT || last === undefined) continue
-        if (places[last]! > places[later]!) found.push({ earlier: last, later, read })
+          if (last === undefined || indexInLog[byAck[next]!]! > indexInLog[last]!)
+            last = byAck[next]!
+        if (indexInLog[later] === ABSENT || last === undefined) continue
+        if (indexInLog[last]! > indexInLog[later]!) found.push({ earlier: last, later, read })
       }
     }
     return found
   })
 }
 
-/** Finds messages delivered without, or before, a message that their sender had delivered; one per message and log. */
+/**
+ * Finds violations of causal order: a node delivered a message before, or without, one of its causes. The causes of a
+ * message are the messages that its sender had already delivered. Reports at most one violation per message and log.
+ */
 export const findCausalViolations = (
   channel: Channel,
   logs: readonly Log[],
   meter: Meter,
 ): readonly OutOfOrder[] =>
-  searchLogs(channel, logs, meter, (places, read) => {
+  searchLogs(channel, logs, meter, (indexInLog, read) => {
     const found: OutOfOrder[] = []
     for (const later of read.messages) {
       const earlier = channel.after[later]!.find((one) => {
         meter.step()
-        return channel.starts[one] !== NONE && places[one]! > places[later]!
+        return channel.starts[one] !== NONE && indexInLog[one]! > indexInLog[later]!
       })
       if (earlier !== undefined) found.push({ earlier, later, read })
     }
@@ -87,14 +92,14 @@ export const findTotalOrderViolations = (
   logs: readonly Log[],
   meter: Meter,
 ): readonly OutOfOrder[] =>
-  searchLogs(channel, logs, meter, (places, read, before) =>
+  searchLogs(channel, logs, meter, (indexInLog, read, before) =>
     before.flatMap((other) => {
       // Walk the other log: the indexes of its messages in this log must increase.
       let earlier: number | undefined
       for (const later of other.messages) {
         meter.step()
-        if (places[later] === ABSENT) continue
-        if (earlier !== undefined && places[earlier]! > places[later]!)
+        if (indexInLog[later] === ABSENT) continue
+        if (earlier !== undefined && indexInLog[earlier]! > indexInLog[later]!)
           return [{ earlier, later, read, other }]
         earlier = later
       }
@@ -102,18 +107,21 @@ export const findTotalOrderViolations = (
     }),
   )
 
-/** Calls `look` for each log, with the index of each message in that log and with the preceding logs. */
+/**
+ * Calls `findInLog` for each log and collects the violations. `findInLog` gets the index of each message in the log, the log itself,
+ * and all preceding logs.
+ */
 const searchLogs = (
   channel: Channel,
   logs: readonly Log[],
   meter: Meter,
-  look: (places: Int32Array, read: Log, before: readonly Log[]) => readonly OutOfOrder[],
+  findInLog: (indexInLog: Int32Array, read: Log, before: readonly Log[]) => readonly OutOfOrder[],
 ): readonly OutOfOrder[] => {
-  const places = new Int32Array(channel.messages.length)
+  const indexInLog = new Int32Array(channel.messages.length)
   return logs.flatMap((read, at) => {
-    places.fill(ABSENT)
-    for (const [place, message] of read.messages.entries()) places[message] = place
+    indexInLog.fill(ABSENT)
+    for (const [index, message] of read.messages.entries()) indexInLog[message] = index
     meter.poll()
-    return look(places, read, logs.slice(0, at))
+    return findInLog(indexInLog, read, logs.slice(0, at))
   })
 }

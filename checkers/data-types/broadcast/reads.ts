@@ -8,7 +8,7 @@ export interface MessageInRead {
   readonly read: Log
 }
 
-/** Messages that a read shows more than once, each with the first such read. */
+/** Finds messages that occur more than once in a read. Returns each message with the first read that repeats it. */
 export const findDuplicates = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
   findMessages(
     channel,
@@ -16,7 +16,7 @@ export const findDuplicates = (channel: Channel, meter: Meter): readonly Message
     (message, { end }, isRepeated) => isRepeated && channel.isSentBy(message, end),
   )
 
-/** Messages that a read shows before they were broadcast, each with the first such read. */
+/** Finds messages that were read before they were broadcast. Returns each message with the first read that contains it. */
 export const findPhantoms = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
   findMessages(channel, meter, (message, { end }) => !channel.isSentBy(message, end))
 
@@ -27,27 +27,27 @@ const findMessages = (
 ): readonly MessageInRead[] => {
   const found = new Map<number, Log>()
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
-  channel.reads.forEach((read, place) => {
+  channel.reads.forEach((read, nth) => {
     for (const message of read.messages) {
       meter.step()
-      if (isWanted(message, read, seenIn[message] === place) && !found.has(message))
+      if (isWanted(message, read, seenIn[message] === nth) && !found.has(message))
         found.set(message, read)
-      seenIn[message] = place
+      seenIn[message] = nth
     }
   })
   return [...found].map(([message, read]) => ({ message, read }))
 }
 
 /**
- * The logs to check for order. If one read of a node is a prefix of another, only the longer is needed. Phantoms and
- * duplicates are removed.
+ * Selects the reads whose order must be checked, with phantoms and duplicates removed. A read is skipped if it is a prefix
+ * of a longer read of the same node.
  */
 export const findLongestLogs = (channel: Channel, meter: Meter): readonly Log[] => {
   const current = new Map<string, Log>()
   const all: Log[] = []
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
-  channel.reads.forEach((read, place) => {
-    const log = { ...read, messages: removeRepetitions(channel, read, seenIn, place) }
+  channel.reads.forEach((read, nth) => {
+    const log = { ...read, messages: removeDuplicatesAndPhantoms(channel, read, seenIn, nth) }
     const before = current.get(read.site)
     if (before === undefined || isPrefix(before.messages, log.messages)) current.set(read.site, log)
     else if (!isPrefix(log.messages, before.messages)) {
@@ -60,17 +60,17 @@ export const findLongestLogs = (channel: Channel, meter: Meter): readonly Log[] 
   return [...all, ...current.values()]
 }
 
-const removeRepetitions = (
+const removeDuplicatesAndPhantoms = (
   channel: Channel,
   { messages, end }: Log,
   seenIn: Int32Array,
-  place: number,
+  nth: number,
 ): Int32Array => {
   const kept = new Int32Array(messages.length)
   let length = 0
   for (const message of messages) {
-    if (seenIn[message] === place || !channel.isSentBy(message, end)) continue
-    seenIn[message] = place
+    if (seenIn[message] === nth || !channel.isSentBy(message, end)) continue
+    seenIn[message] = nth
     kept[length++] = message
   }
   return kept.subarray(0, length)
@@ -78,15 +78,18 @@ const removeRepetitions = (
 
 const isPrefix = (short: Int32Array, long: Int32Array): boolean => {
   if (short.length > long.length) return false
-  for (let place = 0; place < short.length; place++) if (short[place] !== long[place]) return false
+  for (let nth = 0; nth < short.length; nth++) if (short[nth] !== long[nth]) return false
   return true
 }
 
 export interface Staleness {
-  /** Reads that lacked a message acknowledged before they began, and the number of messages that they lacked. */
+  /**
+   * The number of stale reads, and the total number of messages missing from them. A read is stale if it lacks a message
+   * that was acknowledged before the read began.
+   */
   readonly reads: number
   readonly messages: number
-  /** By acknowledged message: the time from its acknowledgement to the last read that lacked it; 0 if none did. */
+  /** For each acknowledged message, the time from its acknowledgement to the last read without it; 0 if every read had it. */
   readonly stableMs: readonly number[]
 }
 
@@ -100,13 +103,13 @@ export const measureStaleness = (channel: Channel, meter: Meter): Staleness => {
   const lacking = new Float64Array(acks.length)
   let staleReads = 0
   let stale = 0
-  reads.forEach(({ messages, start }, place) => {
-    for (const message of messages) seenIn[message] = place
+  reads.forEach(({ messages, start }, nth) => {
+    for (const message of messages) seenIn[message] = nth
     const before = stale
     for (const message of acked) {
       meter.step()
       if (acks[message]! > start) break
-      if (seenIn[message] === place) continue
+      if (seenIn[message] === nth) continue
       stale++
       const ms = (time[start]! - time[acks[message]!]!) / 1e6
       if (ms > lacking[message]!) lacking[message] = ms

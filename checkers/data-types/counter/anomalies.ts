@@ -10,10 +10,10 @@ import type { OutOfBoundsRead } from './bounds.ts'
 export const formatOutOfBounds = (
   history: History,
   type: 'too-low' | 'too-high',
-  misreads: readonly OutOfBoundsRead[],
+  wrongReads: readonly OutOfBoundsRead[],
   initial: number,
 ): Anomaly | undefined => {
-  const [example] = misreads
+  const [example] = wrongReads
   if (example === undefined) return undefined
   const { start, end, value, lower, upper, isCurrent } = example
   const { process } = history.columns
@@ -29,7 +29,7 @@ export const formatOutOfBounds = (
       : `the adds attempted before the read was over make it ${upper} at most${high}`
   const outside = `the adds attempted before the read was over allow only ${lower} to ${upper}`
   const summary =
-    `${pluralize(misreads.length, 'read')} ${type.replace('-', ' ')}: process ${process[start]} read ${value} ` +
+    `${pluralize(wrongReads.length, 'read')} ${type.replace('-', ' ')}: process ${process[start]} read ${value} ` +
     `between ${history.moment(start)} and ${history.moment(end)}, but ${isCurrent ? why : outside}`
   const adds = isCurrent ? findProof(history, example, initial) : []
   return makeAnomaly(history, type, summary, [start, ...adds])
@@ -41,23 +41,23 @@ const hasNegativeAdds = ({ columns: { f, value }, fs, length }: History): boolea
   return false
 }
 
-/** The fewest adds acknowledged before a read that alone contradict it. */
+/** Finds the smallest set of adds that were acknowledged before the read began and suffice to put it out of bounds. */
 const findProof = (
   history: History,
   { start, value, lower }: OutOfBoundsRead,
   initial: number,
 ): readonly number[] => {
   const sign = value < lower ? 1 : -1
-  const some = listAcknowledgedAdds(history, start)
+  const largestFirst = listAcknowledgedAdds(history, start)
     .map((at) => ({ at, amount: sign * (history.columns.value.at(at) as number) }))
     .filter(({ amount }) => amount > 0)
     .sort((a, b) => b.amount - a.amount || a.at - b.at)
-  let short = sign * (value - initial)
+  let shortfall = sign * (value - initial)
   const proof: number[] = []
-  for (const { at, amount } of some) {
-    if (short < 0) break
+  for (const { at, amount } of largestFirst) {
+    if (shortfall < 0) break
     proof.push(at)
-    short -= amount
+    shortfall -= amount
   }
   return proof
 }

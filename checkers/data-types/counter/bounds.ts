@@ -13,13 +13,13 @@ import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export interface OutOfBoundsRead {
-  /** Positions of its invocation and completion. */
+  /** The history positions of the read's invocation and completion. */
   readonly start: number
   readonly end: number
   readonly value: number
   readonly lower: number
   readonly upper: number
-  /** Whether the read had to include the acknowledged adds. */
+  /** True if the read had to include all acknowledged adds; false if it was allowed to be stale. */
   readonly isCurrent: boolean
 }
 
@@ -30,14 +30,14 @@ export class Bounds {
   readonly low: OutOfBoundsRead[] = []
   readonly high: OutOfBoundsRead[] = []
   private readonly sums: { ackedUp: number; ackedDown: number; triedUp: number; triedDown: number }
-  /** By invocation of a pending read: the acknowledged sums at that moment. */
-  private readonly begun = new Map<number, readonly [up: number, down: number]>()
+  /** For each pending read, the sums of the acknowledged adds when it was invoked. Keyed by the position of the invocation. */
+  private readonly sumsAtInvocation = new Map<number, readonly [up: number, down: number]>()
 
-  /** @param counts whether the read invoked at a position must include all acknowledged adds; other reads may be stale */
+  /** @param mustBeCurrent whether the read invoked at a position must include all acknowledged adds; other reads may be stale */
   constructor(
     private readonly history: History,
     private readonly initial: number,
-    private readonly counts: (start: number) => boolean,
+    private readonly mustBeCurrent: (start: number) => boolean,
     meter: Meter,
   ) {
     requireAcknowledgements(history, ['add'])
@@ -52,7 +52,7 @@ export class Bounds {
       if (kind === ADD) this.add(position)
       else if (type[position] === INVOKE) {
         const { ackedUp, ackedDown } = this.sums
-        this.begun.set(position, [ackedUp, ackedDown])
+        this.sumsAtInvocation.set(position, [ackedUp, ackedDown])
       } else if (type[position] === OK) this.read(position)
     }
   }
@@ -64,7 +64,7 @@ export class Bounds {
     if (begins && completion !== NONE && type[completion] === FAIL) return
     if (!begins && type[position] !== OK) return
     const start = begins ? position : completion
-    const amount = this.whole(value.at(start), start)
+    const amount = this.requireInteger(value.at(start), start)
     const { sums } = this
     if (begins) {
       this.adds++
@@ -81,10 +81,10 @@ export class Bounds {
 
   private read(end: number): void {
     const start = this.history.columns.partner[end]!
-    const isCurrent = this.counts(start)
-    const [ackedUp, ackedDown] = isCurrent ? this.begun.get(start)! : [this.initial, 0]
-    this.begun.delete(start)
-    const value = this.whole(this.history.columns.value.at(end), start)
+    const isCurrent = this.mustBeCurrent(start)
+    const [ackedUp, ackedDown] = isCurrent ? this.sumsAtInvocation.get(start)! : [this.initial, 0]
+    this.sumsAtInvocation.delete(start)
+    const value = this.requireInteger(this.history.columns.value.at(end), start)
     const { triedUp, triedDown } = this.sums
     const lower = ackedUp + triedDown
     const upper = triedUp + ackedDown
@@ -93,7 +93,7 @@ export class Bounds {
     if (value > upper) this.high.push({ start, end, value, lower, upper, isCurrent })
   }
 
-  private whole(value: unknown, start: number): number {
+  private requireInteger(value: unknown, start: number): number {
     if (typeof value === 'number' && Number.isSafeInteger(value)) return value
     const { f, index } = this.history.columns
     throw new NotInModel(

@@ -13,19 +13,19 @@ const judge = (...text: readonly string[]) => counter(lines(...text), unlimited)
 
 // jepsen/test/jepsen/checker_test.clj, counter-test.
 describe("Jepsen's counter-test", () => {
-  test('empty', () => {
+  test('an empty history is unknown', () => {
     expect(judge()).toMatchObject({ valid: 'unknown', reason: 'the counter was never read' })
   })
 
-  test('initial read', () => {
+  test('an initial read of 0 is valid', () => {
     expect(judge('0 invoke read', '0 ok read 0').valid).toBe(true)
   })
 
-  test('ignore failed ops', () => {
+  test('a failed add is ignored', () => {
     expect(judge('0 invoke add 1', '0 fail add 1', '0 invoke read', '0 ok read 0').valid).toBe(true)
   })
 
-  test('initial invalid read', () => {
+  test('an initial read of 1 is too high', () => {
     expect(judge('0 invoke read', '0 ok read 1')).toMatchObject({
       anomalies: [
         {
@@ -39,7 +39,7 @@ describe("Jepsen's counter-test", () => {
     })
   })
 
-  test('interleaved concurrent reads and writes', () => {
+  test('among concurrent reads and adds, only the read above the sum of all adds is too high', () => {
     const invoked = [0, 1, 2, 3, 4, 5, 6, 7, 8].map((process) =>
       process % 2 === 0
         ? `${process} invoke read`
@@ -58,10 +58,18 @@ describe("Jepsen's counter-test", () => {
     })
   })
 
-  test('rolling reads and writes', () => {
+  test('when reads and adds overlap in turn, the upper bound grows with each invoked add', () => {
     const verdict = judge(
-      ...['0 invoke read', '1 invoke add 1', '0 ok read 0', '0 invoke read', '1 ok add 1'],
-      ...['1 invoke add 2', '0 ok read 3', '0 invoke read', '1 ok add 2', '0 ok read 5'],
+      '0 invoke read',
+      '1 invoke add 1',
+      '0 ok read 0',
+      '0 invoke read',
+      '1 ok add 1',
+      '1 invoke add 2',
+      '0 ok read 3',
+      '0 invoke read',
+      '1 ok add 2',
+      '0 ok read 5',
     )
     expect(verdict).toMatchObject({
       stats: { reads: 3, tooHigh: 1 },
@@ -117,7 +125,7 @@ describe('an eventually consistent counter', () => {
     })
   })
 
-  test('must never exceed the bounds of the attempted adds', () => {
+  test('must stay within the bounds of the attempted adds, even in a stale read', () => {
     const judge = (early: number) =>
       final(lines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)), unlimited)
     expect([-2, -1, 2, 3].map((early) => judge(early).valid)).toEqual([false, true, true, false])

@@ -19,7 +19,7 @@ import { formatOutOfBounds } from './anomalies.ts'
 import { Bounds } from './bounds.ts'
 
 export interface CounterOptions {
-  /** The value before the first add; 0 unless given. */
+  /** The value of the counter before the first add. Default: 0. */
   readonly initial?: number | undefined
   readonly initials?: Readonly<Record<string, number>>
   /** Which reads must be up to date: `all` (the default), or only the final reads of each node. */
@@ -28,8 +28,8 @@ export interface CounterOptions {
 
 export const counterWith = (options: CounterOptions): Checker =>
   definePerKeyChecker('counter', (history, meter) => {
-    const { reads: judged = 'all', ...beginning } = options
-    const initial = (findInitialValue(beginning, history) ?? 0) as number
+    const { reads: judged = 'all', ...initialValues } = options
+    const initial = (findInitialValue(initialValues, history) ?? 0) as number
     const final = judged === 'final' ? findFinalReadStarts(history) : undefined
     const bounds = new Bounds(history, initial, (start) => final?.has(start) ?? true, meter)
     const { low, high, reads } = bounds
@@ -56,33 +56,36 @@ export const counterWith = (options: CounterOptions): Checker =>
 export const counter: Checker = counterWith({})
 
 /**
- * The invocations of the final reads. A final read begins after all adds and faults, and no other read of its node begins
- * after it ends. If the history names no nodes, all reads count as reads of one node.
+ * Returns the positions at which the final reads were invoked. A read is final if it begins after all adds and faults, and
+ * no other read of the same node begins after it ends. If the history names no nodes, all reads count as reads of one node.
  */
 const findFinalReadStarts = (history: History): ReadonlySet<number> => {
   const { type, process, partner, f } = history.columns
-  const rest = findQuiescence(history)
+  const quiescentFrom = findQuiescence(history)
   const latest = new Map<string | undefined, number>()
   const final = new Set<number>()
-  for (let end = history.length - 1; end > rest; end--) {
+  for (let end = history.length - 1; end > quiescentFrom; end--) {
     if (type[end] !== OK || process[end] === NEMESIS || history.fs[f[end]!] !== 'read') continue
     const start = partner[end]!
-    if (start <= rest) continue
-    const site = findNodeName(history, start)
-    const next = latest.get(site) ?? NONE
+    if (start <= quiescentFrom) continue
+    const node = findNodeName(history, start)
+    const next = latest.get(node) ?? NONE
     if (end > next) final.add(start)
-    latest.set(site, Math.max(next, start))
+    latest.set(node, Math.max(next, start))
   }
   return final
 }
 
-/** @throws NotInModel */
-const requireWholeNumbers = (beginning: InitialValues): InitialValues & CounterOptions => {
-  const { initial, initials = {} } = beginning
+/**
+ * Validates the initial values.
+ * @throws NotInModel if one is not an integer
+ */
+const requireIntegers = (initialValues: InitialValues): InitialValues & CounterOptions => {
+  const { initial, initials = {} } = initialValues
   for (const value of [initial ?? 0, ...Object.values(initials)])
     if (!Number.isSafeInteger(value))
       throw new NotInModel(`initial state ${JSON.stringify(value)}: expected a whole number`)
-  return beginning as CounterOptions
+  return initialValues as CounterOptions
 }
 
 export default {
@@ -104,7 +107,7 @@ export default {
         default: 'all',
       },
     },
-    (options, beginning) => counterWith({ ...options, ...requireWholeNumbers(beginning) }),
+    (options, initialValues) => counterWith({ ...options, ...requireIntegers(initialValues) }),
     true,
   ),
 } satisfies CheckerPlugin

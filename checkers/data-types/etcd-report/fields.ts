@@ -1,4 +1,4 @@
-/** Reads the objects of a report as Go does: a missing field is zero, false or empty. */
+/** Reads the fields of a JSON object in an etcd report. As in Go, a missing field reads as zero, false or empty. */
 import { NotInModel } from '../../core/model.ts'
 
 export class Fields {

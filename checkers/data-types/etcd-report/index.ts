@@ -28,8 +28,8 @@ import type { EtcdOperation } from './requests.ts'
 import { EMPTY, type Store } from './store.ts'
 
 type Operations = Part<EtcdOperation>
-/** An anomaly whose `ops` are indexes into the part, not yet history indexes. */
-type Finding = Anomaly
+/** An anomaly whose `ops` are still indexes into the list of operations. `check` converts them to history indexes. */
+type LocalAnomaly = Anomaly
 
 const check = (history: History, limits: Limits): Verdict => {
   checkLimits(limits, 0)
@@ -39,9 +39,12 @@ const check = (history: History, limits: Limits): Verdict => {
   )
   const watches = whole.ops.filter(({ f }) => f === 'watch').length
   const stats = { requests: whole.ops.length - watches, watches }
-  const plain = [...findDisorders(whole), ...findRevisionGoingBack(whole)]
-  const isFresh = whole.ops.some(showsEmptyStart)
-  const findings = plain.length === 0 && isFresh ? findInexplicable(whole, limits) : plain
+  const foundWithoutSearch = [...findWatchAnomalies(whole), ...findRevisionGoingBack(whole)]
+  const startsEmpty = whole.ops.some(showsEmptyStart)
+  const findings =
+    foundWithoutSearch.length === 0 && startsEmpty
+      ? findNonlinearizable(whole, limits)
+      : foundWithoutSearch
   const anomalies = findings.map((finding) => ({
     ...finding,
     ops: finding.ops.map((op) => history.columns.index[whole.start[op]!]!).sort((a, b) => a - b),
@@ -49,35 +52,42 @@ const check = (history: History, limits: Limits): Verdict => {
   const isAnswered = whole.ops.some(({ response }) => response !== undefined)
   return makeVerdict(
     anomalies,
-    [isFresh ? undefined : 'no response shows that the store was empty at the start (revision 1)'],
+    [
+      startsEmpty
+        ? undefined
+        : 'no response shows that the store was empty at the start (revision 1)',
+    ],
     stats,
     isAnswered ? undefined : 'no request was answered',
   )
 }
 
-/** Whether a response proves that the store started empty: it has revision 1, or it is from a put that created revision 2. */
+/**
+ * Whether a response proves that the store started empty. It does if it reports revision 1, or if its put created revision
+ * 2.
+ */
 const showsEmptyStart = (op: EtcdOperation): boolean => {
   const { revision, failed } = op.response ?? {}
   if (revision !== EMPTY.revision + 1 || op.f !== 'txn') return revision === EMPTY.revision
   return op.transaction[failed ? 'failure' : 'success'].some(({ kind }) => kind === 'put')
 }
 
-/** For each type of anomaly that a watch shows on its own, the first watch that shows it. */
-const findDisorders = ({ ops }: Operations): Finding[] => {
-  const found = new Map<string, Finding>()
+/** Checks each watch on its own, for example for duplicate events. Reports the first occurrence of each type of anomaly. */
+const findWatchAnomalies = ({ ops }: Operations): LocalAnomaly[] => {
+  const found = new Map<string, LocalAnomaly>()
   for (const [number, op] of ops.entries()) {
-    const disorder = op.f === 'watch' ? findWatchAnomaly(op.watch) : undefined
-    if (disorder !== undefined && !found.has(disorder.type))
-      found.set(disorder.type, { ...disorder, ops: [number] })
+    const anomaly = op.f === 'watch' ? findWatchAnomaly(op.watch) : undefined
+    if (anomaly !== undefined && !found.has(anomaly.type))
+      found.set(anomaly.type, { ...anomaly, ops: [number] })
   }
   return [...found.values()]
 }
 
 /**
- * A fast path for the most common violations, lost writes and stale reads: a response has a lower revision than one that
- * completed before its request began. These two operations are the proof.
+ * Finds a response with a lower revision than an earlier response, which had arrived before the request began. The two
+ * operations are the proof. This catches the most common violations, lost writes and stale reads, without a search.
  */
-const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): Finding[] => {
+const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): LocalAnomaly[] => {
   const revisionOf = (number: number): number => ops[number]?.response?.revision ?? 0
   let [newest, returned] = [-1, 0]
   for (const [number, op] of ops.entries()) {
@@ -93,10 +103,10 @@ const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): Findin
 }
 
 /**
- * Searches for a linearization. If there is none, minimizes the observers in the proof.
+ * Searches for a linearization. If there is none, reports a violation with a minimal set of watches and past reads.
  * @throws OutOfLimits unless a violation has already been found
  */
-const findInexplicable = (whole: Operations, limits: Limits): Finding[] => {
+const findNonlinearizable = (whole: Operations, limits: Limits): LocalAnomaly[] => {
   const observers = findObservers(whole.ops)
   let smallest = searchWith(whole, observers, limits)
   if (smallest.finding === undefined) return []
@@ -120,14 +130,14 @@ const searchWith = (
   observers: readonly Observer[],
   limits: Limits,
   budget?: number,
-): { readonly finding?: Finding; readonly configurations: number } => {
+): { readonly finding?: LocalAnomaly; readonly configurations: number } => {
   const chosen = new Set(observers.map(({ number }) => number))
   const kept = [...whole.ops.keys()].filter(
     (one) => whole.ops[one]!.f !== 'watch' || chosen.has(one),
   )
   const part = restrictPart(whole, kept)
   const byRevision = new Map<number, readonly Observer[]>()
-  /** The acknowledged write that an observer contradicted last. */
+  /** The most recent acknowledged write that the search had to reject because a watch or a past read contradicts it. */
   let refused: { op: EtcdOperation; by: Observer; why: Contradiction } | undefined
   let reached = EMPTY.revision
   const allows = (before: Store, after: Store, op: EtcdOperation): boolean => {
@@ -161,16 +171,16 @@ const searchWith = (
   return { finding: describeDeadEnd(whole, stuck, observers), configurations }
 }
 
-/** The maximum number of observers that a proof lists. */
-const MOST_OBSERVERS = 4
+/** A proof lists at most this many watches and past reads. */
+const MAX_OBSERVERS = 4
 
 const describeDeadEnd = (
   { ops }: Operations,
   stuck: number,
   observers: readonly Observer[],
-): Finding => {
+): LocalAnomaly => {
   const others = observers.map(({ number }) => number).filter((number) => number !== stuck)
-  const named = others.length <= MOST_OBSERVERS ? others : []
+  const named = others.length <= MAX_OBSERVERS ? others : []
   const together =
     others.length === 0
       ? ''

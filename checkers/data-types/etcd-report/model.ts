@@ -14,7 +14,10 @@ import {
   type Store,
 } from './store.ts'
 
-/** @param allows whether the observers accept this transition to the next revision */
+/**
+ * Creates the model of etcd's store.
+ * @param allows whether the watches and past reads agree with a step from one revision to the next
+ */
 export const etcdModel = (
   allows: (before: Store, after: Store, op: EtcdOperation) => boolean,
 ): Model<Store, EtcdOperation> => ({
@@ -43,16 +46,17 @@ const apply = (before: Store, op: EtcdOperation): Store | undefined => {
     case 'txn': {
       const { after, failed, results } = runTransaction(before, op.transaction)
       const agrees =
-        response === undefined || (response.failed === failed && returned(response, results))
+        response === undefined || (response.failed === failed && hasResults(response, results))
       return agrees ? after : undefined
     }
     case 'range': {
       const revision = op.revision || before.revision
       if (response?.refusal !== findRefusal(before, revision, before.compacted)) return undefined
-      // Observers check the contents of past revisions. Revision 1 is checked here, because no request creates it.
+      // observers.ts checks reads of past revisions when a request creates that revision. No request creates revision 1, so
+      // a read of revision 1 is checked here.
       const known = op.revision === 0 ? before : op.revision === EMPTY.revision ? EMPTY : undefined
       if (known === undefined || response === undefined || response.refusal) return before
-      return returned(response, [readRange(known, op.range)]) ? before : undefined
+      return hasResults(response, [readRange(known, op.range)]) ? before : undefined
     }
     case 'compact': {
       const refusal = findRefusal(before, op.revision, before.compacted + 1)
@@ -68,8 +72,8 @@ const apply = (before: Store, op: EtcdOperation): Store | undefined => {
   }
 }
 
-const findRefusal = (store: Store, revision: number, least: number): Response['refusal'] =>
-  revision < least ? 'compacted' : revision > store.revision ? 'future' : undefined
+const findRefusal = (store: Store, revision: number, minRevision: number): Response['refusal'] =>
+  revision < minRevision ? 'compacted' : revision > store.revision ? 'future' : undefined
 
-const returned = ({ results }: Response, stored: readonly Result[]): boolean =>
+const hasResults = ({ results }: Response, stored: readonly Result[]): boolean =>
   results.length === stored.length && results.every((seen, nth) => isSameResult(seen, stored[nth]!))

@@ -8,9 +8,9 @@ import type { EtcdOperation, Watch, WatchEvent } from './requests.ts'
 import { byKey, findEntry, isSameResult, isSameVersion, readRange, type Store } from './store.ts'
 
 export interface Observer {
-  /** The number of its operation. */
+  /** The index of the watch or read in the list of operations. */
   readonly number: number
-  /** The first and the last revision that it covers. */
+  /** The first and the last revision that the watch or read describes. */
   readonly from: number
   readonly to: number
   /** Returns the contradiction, if any, between the observer and a transition from one revision to the next. */
@@ -23,7 +23,7 @@ export interface Contradiction {
 }
 
 export const findObservers = (ops: readonly EtcdOperation[]): readonly Observer[] => {
-  // Older reports do not say whether a put created its key.
+  // Reports from older etcd versions do not record whether a put created its key, so check that only if some event has it.
   const marksCreation = ops.some(
     (op) =>
       op.f === 'watch' && op.watch.batches.some(({ events }) => events.some((one) => one.isCreate)),
@@ -82,10 +82,10 @@ const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare']
     for (const event of events) appendTo(byRevision, event.revision, event)
   return (before, after) => {
     const events = byRevision.get(after.revision) ?? []
-    const contradiction = (type: string, reported: string, truth: string): Contradiction => ({
+    const contradiction = (type: string, reported: string, actual: string): Contradiction => ({
       type,
       describe: () =>
-        `${describeWatch(watch)} reported ${reported} for revision ${after.revision}, but ${truth}`,
+        `${describeWatch(watch)} reported ${reported} for revision ${after.revision}, but ${actual}`,
     })
     const changes = findChanges(before, after).filter(({ key }) => isWatched(watch, key))
     const [reported, made] = [describeChanges(events), describeChanges(changes)]
@@ -96,25 +96,25 @@ const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare']
     }
     for (const { key, value, isCreate, previous } of events) {
       const old = findEntry(before, key)
-      const truth = () =>
+      const actual = () =>
         `the store had ${old ? describeVersion(old) : `no ${JSON.stringify(key)}`}`
       if (previous !== undefined && !isSameVersion(previous, old))
-        return contradiction('altered', `the previous value ${describeVersion(previous)}`, truth())
+        return contradiction('altered', `the previous value ${describeVersion(previous)}`, actual())
       if (marksCreation && isCreate !== (value !== undefined && old === undefined))
-        return contradiction('altered', isCreate ? 'a new key' : 'an existing key', truth())
+        return contradiction('altered', isCreate ? 'a new key' : 'an existing key', actual())
     }
     return undefined
   }
 }
 
-/** Finds the first anomaly that a watch shows on its own, such as a duplicate or an out-of-order event. */
+/** Finds the first anomaly within a single watch, such as a duplicate or an out-of-order event. */
 export const findWatchAnomaly = (watch: Watch): { type: string; summary: string } | undefined => {
   const found = (type: string, what: string) => ({
     type,
     summary: `${describeWatch(watch)} reported ${what}`,
   })
   const seen = new Set<string>()
-  let [last, promised] = [0, 0]
+  let [last, lastProgress] = [0, 0]
   for (const { events, progress } of watch.batches) {
     for (const [nth, event] of events.entries()) {
       const { key, revision } = event
@@ -124,20 +124,20 @@ export const findWatchAnomaly = (watch: Watch): { type: string; summary: string 
       if (revision < watch.start) return found('before-start', what)
       if (seen.has(`${revision} ${key}`)) return found('duplicated', `${what} twice`)
       if (revision < last) return found('out-of-order', `${what} after revision ${last}`)
-      if (revision <= promised)
-        return found('after-progress', `${what} after progress to ${promised}`)
+      if (revision <= lastProgress)
+        return found('after-progress', `${what} after progress to ${lastProgress}`)
       if (revision === last && nth === 0)
         return found('split-transaction', `revision ${last} in two responses`)
       seen.add(`${revision} ${key}`)
       last = revision
     }
     if (progress === undefined) continue
-    if (progress < Math.max(last, promised))
+    if (progress < Math.max(last, lastProgress))
       return found(
         'out-of-order',
-        `progress to ${progress} after revision ${Math.max(last, promised)}`,
+        `progress to ${progress} after revision ${Math.max(last, lastProgress)}`,
       )
-    promised = progress
+    lastProgress = progress
   }
   return undefined
 }

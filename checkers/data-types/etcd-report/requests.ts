@@ -4,7 +4,7 @@ import { Fields } from './fields.ts'
 import type { Action, Range, Result, Transaction, Version } from './store.ts'
 
 export type Request =
-  /** `revision` is 0 for the current one. */
+  /** A `revision` of 0 reads the current revision. */
   | { readonly f: 'range'; readonly range: Range; readonly revision: number }
   | { readonly f: 'txn'; readonly transaction: Transaction }
   | { readonly f: 'leaseGrant' | 'leaseRevoke'; readonly lease: string }
@@ -12,25 +12,25 @@ export type Request =
   | { readonly f: 'watch'; readonly watch: Watch }
 
 export interface Response {
-  /** 0 where it says nothing about the store. */
+  /** The store's revision, or 0 if the response does not reveal it. */
   readonly revision: number
   /** Whether a condition of the transaction was false. */
   readonly failed: boolean
   readonly results: readonly Result[]
-  /** Why etcd refused the revision of the request. */
+  /** Set if etcd rejected the requested revision, because it was already compacted or lay in the future. */
   readonly refusal?: 'compacted' | 'future'
 }
 
-/** A request without a response is indeterminate. */
+/** A request with its response. If there is no response, the outcome is indeterminate. */
 export type EtcdOperation = Request & { readonly response?: Response }
 
 export interface WatchEvent {
   readonly key: string
-  /** Undefined for a deletion. */
+  /** The new value; undefined if the key was deleted. */
   readonly value: string | undefined
   readonly revision: number
   readonly isCreate: boolean
-  /** etcd may leave it out after a compaction. */
+  /** The key's previous version. etcd may omit it after a compaction. */
   readonly previous: Version | undefined
 }
 
@@ -39,7 +39,7 @@ export interface Watch {
   readonly isPrefix: boolean
   /** The first revision to report; 0 means from the time of the request. */
   readonly start: number
-  /** `progress` says that all events up to this revision have been reported. */
+  /** The responses of the watch. `progress` is a progress notification: all events up to that revision have been sent. */
   readonly batches: readonly {
     readonly events: readonly WatchEvent[]
     readonly progress?: number
@@ -54,7 +54,7 @@ export const readEtcdOperation = (recorded: RecordedOperation): EtcdOperation | 
   const output = outcome === 'ok' ? new Fields(result, 'Output') : undefined
   if (f === 'watch') return output && { f, watch: readWatch(input.object('Request'), output) }
   const request = readRequest(input)
-  // The client of a grant that failed does not know the lease, so it cannot use it.
+  // Skip an indeterminate lease grant: its client never learned the lease ID, so no later request can use the lease.
   if ('lease' in request && request.lease === '') return undefined
   return output === undefined ? request : { ...request, response: readResponse(request, output) }
 }
@@ -146,7 +146,7 @@ const readVersion = (key: string, version: Fields): Version => ({
   version: version.integer('Version'),
 })
 
-/** A report hashes values of this length or more, except in the puts of transactions. */
+/** etcd's reports replace values of at least this many bytes with their hash, except in the puts of transactions. */
 const HASHED_BYTES = 20
 
 const readValue = (owner: Fields): string => {

@@ -2,7 +2,7 @@
 
 export interface Version {
   readonly key: string
-  /** The value in quotes, or its hash. */
+  /** The value as a JSON string, or its hash if the value is long. */
   readonly value: string
   readonly modRevision: number
   /** How often the key was put since its creation; 0 in reports that do not record it. */
@@ -14,18 +14,18 @@ type Entry = Version & { readonly lease: string }
 export interface Store {
   readonly revision: number
   readonly compacted: number
-  /** Sorted by key. */
+  /** The current version of each key, sorted by key. */
   readonly entries: readonly Entry[]
-  /** Sorted. */
+  /** The IDs of the granted leases, sorted. */
   readonly leases: readonly string[]
 }
 
-/** etcd lets a client compact revision 0 once. */
+/** The initial store. `compacted` starts at -1 because etcd accepts a first compaction at revision 0. */
 export const EMPTY: Store = { revision: 1, compacted: -1, entries: [], leases: [] }
 
 export interface Range {
   readonly start: string
-  /** Empty for a single key. */
+  /** The exclusive end of the range; empty to read only the key `start`. */
   readonly end: string
   readonly limit: number
   readonly keysOnly: boolean
@@ -43,7 +43,7 @@ export interface Transaction {
   readonly failure: readonly Action[]
 }
 
-/** The result of one action. */
+/** The result of one range, put or delete within a transaction. */
 export interface Result {
   readonly versions: readonly Version[]
   readonly count: number
@@ -52,7 +52,7 @@ export interface Result {
 
 const NO_RESULT: Result = { versions: [], count: 0, deleted: 0 }
 export const NO_VALUE = '""'
-/** As the end of a range, this means that the range has no upper bound. */
+/** etcd's marker for a range without an upper bound. */
 const NO_END = '\0'
 
 export const findEntry = ({ entries }: Pick<Store, 'entries'>, key: string): Entry | undefined =>

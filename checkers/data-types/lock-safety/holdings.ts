@@ -1,6 +1,6 @@
 /**
- * Computes the intervals in which a client certainly held a lock. Each acknowledged acquire gives one holding. They are
- * returned in the order of the acknowledgements.
+ * Computes the intervals in which a client certainly held a lock, called holdings. Each acknowledged acquire starts one
+ * holding. Holdings are returned in the order of those acknowledgements.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
@@ -12,23 +12,26 @@ import { getRecordedOperation } from '../../shared/part.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
 export interface Holding {
-  /** Number of the key, or NONE. */
+  /** The lock, as an index into the history's keys; NONE if the operations have no key. */
   readonly key: number
   readonly owner: LockOwner
   readonly process: number
-  /** Invocation and completion of the acquire. */
+  /** The history positions of the acquire's invocation (`start`) and completion (`from`). */
   readonly start: number
   readonly from: number
-  /** The first position at which the lock may be free: its release is invoked, or its lease is over. */
+  /** The first history position at which the lock may be free again, because a release was invoked or the lease expired. */
   until: number
   /** The fencing token. String tokens cannot be ordered. */
   readonly token: ExactNumber | string | undefined
-  /** Invocation of the owner's last release that was acknowledged before this acquire began, or NONE. */
+  /**
+   * The position at which the owner invoked its previous release, or NONE. Only releases acknowledged before this acquire
+   * count.
+   */
   readonly released: number
 }
 
 /**
- * O(n log n), because the end of each lease is found by binary search.
+ * Returns all holdings of a history. O(n log n), because the end of each lease is found by binary search.
  * @param leaseMs the length of every lease; overrides the lease that an acquire records
  * @throws NotInModel if `leaseMs` is finite and the history has no timestamps
  */
@@ -40,7 +43,7 @@ export const readHoldings = (
   if (leaseMs !== undefined && leaseMs < Infinity && history.length > 0 && !history.timed)
     throw new NotInModel('a lease needs times, and the events have none')
   const { type, process, f, partner } = history.columns
-  const holders = new Holders(history, leaseMs)
+  const holders = new HoldingTracker(history, leaseMs)
   for (let position = 0; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
@@ -56,16 +59,16 @@ export const readHoldings = (
 }
 
 /** The state of one owner on one lock. */
-interface Dealings {
+interface OwnerState {
   holding: Holding | undefined
-  /** Invocations and completions of the releases that were acknowledged. */
+  /** The positions of the invocation and completion of each acknowledged release. */
   readonly releases: [start: number, end: number][]
 }
 
-class Holders {
+class HoldingTracker {
   readonly held: Holding[] = []
-  private readonly locks = new Map<number, Map<LockOwner, Dealings>>()
-  /** By process: the name of its client, if a response revealed it. */
+  private readonly locks = new Map<number, Map<LockOwner, OwnerState>>()
+  /** Maps a process to the name of its client, once a response has revealed that name. */
   private readonly names = new Map<number, LockOwner>()
 
   constructor(
@@ -76,17 +79,17 @@ class Holders {
   /** Ends the owner's holding at the invocation of a release that may succeed. */
   release(start: number): void {
     if (readLockOperation(getRecordedOperation(this.history, start)) === undefined) return
-    const owner = this.ownerOf(start)
+    const owner = this.findOwner(start)
     for (const [one, { holding }] of this.lock(start)) {
-      // A process whose client is unknown may act for any client.
-      const isIts = one === owner || (typeof owner === 'number' && typeof one === 'string')
-      if (holding !== undefined && isIts) holding.until = Math.min(holding.until, start)
+      // If the releasing process's client name is unknown, assume that the release may end the holding of any named client.
+      const mayBeOwner = one === owner || (typeof owner === 'number' && typeof one === 'string')
+      if (holding !== undefined && mayBeOwner) holding.until = Math.min(holding.until, start)
     }
   }
 
   released(start: number): void {
     if (readLockOperation(getRecordedOperation(this.history, start)) === undefined) return
-    const { releases } = this.dealings(start, this.ownerOf(start))
+    const { releases } = this.ownerState(start, this.findOwner(start))
     releases.push([start, this.history.columns.partner[start]!])
   }
 
@@ -97,7 +100,7 @@ class Holders {
     const { owner, token } = op
     const { time, key, process } = history.columns
     if (typeof owner === 'string') this.names.set(process[start]!, owner)
-    const dealings = this.dealings(start, owner)
+    const ownerState = this.ownerState(start, owner)
     const until = this.leaseMs === undefined ? op.until : time[start]! + this.leaseMs * 1e6
     const holding: Holding = {
       key: key[start]!,
@@ -107,27 +110,27 @@ class Holders {
       from,
       token,
       until: binarySearch(0, time.length, (position) => time[position]! >= until),
-      released: dealings.releases.findLast(([, end]) => end < start)?.[0] ?? NONE,
+      released: ownerState.releases.findLast(([, end]) => end < start)?.[0] ?? NONE,
     }
-    const { holding: before } = dealings
+    const { holding: before } = ownerState
     if (before !== undefined) before.until = Math.min(before.until, from)
-    dealings.holding = holding
+    ownerState.holding = holding
     this.held.push(holding)
   }
 
-  private ownerOf(start: number): LockOwner {
+  private findOwner(start: number): LockOwner {
     const owner = readOwner(getRecordedOperation(this.history, start))
     return typeof owner === 'string' ? owner : (this.names.get(owner) ?? owner)
   }
 
-  private lock(start: number): Map<LockOwner, Dealings> {
+  private lock(start: number): Map<LockOwner, OwnerState> {
     const key = this.history.columns.key[start]!
-    const known = this.locks.get(key) ?? new Map<LockOwner, Dealings>()
+    const known = this.locks.get(key) ?? new Map<LockOwner, OwnerState>()
     this.locks.set(key, known)
     return known
   }
 
-  private dealings(start: number, owner: LockOwner): Dealings {
+  private ownerState(start: number, owner: LockOwner): OwnerState {
     const lock = this.lock(start)
     const known = lock.get(owner) ?? { holding: undefined, releases: [] }
     lock.set(owner, known)

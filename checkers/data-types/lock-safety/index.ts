@@ -22,27 +22,30 @@ import { checkFencingTokens, findTwoHolders } from './violations.ts'
 export interface LockSafetyOptions {
   /** The length of a lease in ms, from the invocation of the acquire. The default is the lease that was granted. */
   readonly leaseMs?: number | undefined
-  /** `one` (the default): two holders are a violation. `fenced`: they are only counted, because tokens fence the old one off. */
+  /**
+   * With `one` (the default), two simultaneous holders are a violation. With `fenced`, they are only counted, because
+   * fencing tokens lock the old holder out.
+   */
   readonly holders?: 'one' | 'fenced' | undefined
 }
 
 export const lockSafetyWith = ({ leaseMs, holders = 'one' }: LockSafetyOptions): Checker =>
   defineChecker('lock-safety', (history, meter) => {
     const held = readHoldings(history, meter, leaseMs)
-    const together = findTwoHolders(history, held, meter)
+    const overlaps = findTwoHolders(history, held, meter)
     const fencing = checkFencingTokens(history, held, meter)
-    const named = held.find(({ token }) => typeof token === 'string')
+    const withStringToken = held.find(({ token }) => typeof token === 'string')
     const stats = {
       acquired: held.length,
-      twoHolders: together.count,
+      twoHolders: overlaps.count,
       tokens: held.filter(({ token }) => token !== undefined).length,
       fencingOrder: fencing.count,
     }
     return makeVerdict(
-      [holders === 'one' ? together.anomaly : undefined, fencing.anomaly],
+      [holders === 'one' ? overlaps.anomaly : undefined, fencing.anomaly],
       [
-        named &&
-          `whether fencing tokens such as ${named.token} grow cannot be told: expected whole numbers`,
+        withStringToken &&
+          `whether fencing tokens such as ${withStringToken.token} grow cannot be told: expected whole numbers`,
       ],
       stats,
       held.length === 0 ? 'the lock was never acquired' : undefined,

@@ -14,46 +14,61 @@ const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => lockSafety(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
-const done = (process: number, f: string, value = ''): string[] => [
+const okOperation = (process: number, f: string, value = ''): string[] => [
   `${process} invoke ${f}`,
   `${process} ok ${f}${value === '' ? '' : ` ${value}`}`,
 ]
 
 describe('a lock is safe when', () => {
   const valid: Record<string, readonly string[]> = {
-    'one holder follows the other': [
-      ...done(0, 'acquire'),
-      ...done(0, 'release'),
-      ...done(1, 'acquire'),
+    'a second process acquires it after the first has released it': [
+      ...okOperation(0, 'acquire'),
+      ...okOperation(0, 'release'),
+      ...okOperation(1, 'acquire'),
     ],
     'the next acquire is acknowledged while the release is under way': [
-      ...done(0, 'acquire'),
-      ...['0 invoke release', '1 invoke acquire', '1 ok acquire', '0 ok release'],
+      ...okOperation(0, 'acquire'),
+      '0 invoke release',
+      '1 invoke acquire',
+      '1 ok acquire',
+      '0 ok release',
     ],
-    'the release has an unknown outcome': [
-      ...done(0, 'acquire'),
-      ...['0 invoke release', '0 info release !timeout', ...done(1, 'acquire')],
+    'another process acquires it after an indeterminate release': [
+      ...okOperation(0, 'acquire'),
+      '0 invoke release',
+      '0 info release !timeout',
+      ...okOperation(1, 'acquire'),
     ],
-    'an acquire of unknown outcome overlaps a holder': [
-      ...done(0, 'acquire'),
-      ...['1 invoke acquire', '1 info acquire !timeout'],
+    'an indeterminate acquire overlaps with a holder': [
+      ...okOperation(0, 'acquire'),
+      '1 invoke acquire',
+      '1 info acquire !timeout',
     ],
-    'a holder acquires again': [...done(0, 'acquire', '7'), ...done(0, 'acquire', '7')],
-    'two locks have a holder each': [
+    'its holder acquires it again and gets the same token': [
+      ...okOperation(0, 'acquire', '7'),
+      ...okOperation(0, 'acquire', '7'),
+    ],
+    'two processes hold different locks at the same time': [
       '0 invoke acquire@x',
       '0 ok acquire@x',
       '1 invoke acquire@y',
       '1 ok acquire@y',
     ],
-    'a client releases under another process, which was never told its name': [
+    'it is released by a new process whose client name is unknown': [
       '0 invoke acquire',
       '0 ok acquire {"client":"n1","fence":7}',
-      ...['3 invoke release', '3 info release !timeout', '1 invoke acquire'],
+      '3 invoke release',
+      '3 info release !timeout',
+      '1 invoke acquire',
       '1 ok acquire {"client":"n2","fence":8}',
     ],
-    'tokens of overlapping acquires come in any order': [
-      ...['0 invoke acquire', '1 invoke acquire', '0 ok acquire 2', '0 invoke release'],
-      ...['0 ok release', '1 ok acquire 1'],
+    'the later of two concurrent acquires gets the smaller token': [
+      '0 invoke acquire',
+      '1 invoke acquire',
+      '0 ok acquire 2',
+      '0 invoke release',
+      '0 ok release',
+      '1 ok acquire 1',
     ],
   }
   for (const [name, text] of Object.entries(valid))
@@ -66,7 +81,11 @@ describe('a lock is not safe when', () => {
   // Jepsen on etcd 3.4.3 (2020), §3.3 Locks: two clients hold one lock at the same time.
   test('two processes hold it at the same moment', () => {
     const [anomaly] = found(
-      judge(...done(0, 'acquire'), ...done(1, 'acquire'), ...done(0, 'release')),
+      judge(
+        ...okOperation(0, 'acquire'),
+        ...okOperation(1, 'acquire'),
+        ...okOperation(0, 'release'),
+      ),
     )
     expect(anomaly).toEqual({
       type: 'two-holders',
@@ -78,17 +97,23 @@ describe('a lock is not safe when', () => {
   })
 
   test('another process acquires it after a release that failed', () => {
-    const failed = [...done(0, 'acquire'), '0 invoke release', '0 fail release']
-    expect(found(judge(...failed, ...done(1, 'acquire')))).toMatchObject([
+    const failed = [...okOperation(0, 'acquire'), '0 invoke release', '0 fail release']
+    expect(found(judge(...failed, ...okOperation(1, 'acquire')))).toMatchObject([
       { type: 'two-holders', ops: [0, 4] },
     ])
     // The second release succeeds and frees the lock.
-    expect(judge(...failed, ...done(0, 'release'), ...done(1, 'acquire')).valid).toBe(true)
+    expect(judge(...failed, ...okOperation(0, 'release'), ...okOperation(1, 'acquire')).valid).toBe(
+      true,
+    )
   })
 
   // Kleppmann, "How to do distributed locking" (2016): the token increases with every acquire.
   test('a later acquire is given a smaller token', () => {
-    const text = [...done(0, 'acquire', '34'), ...done(0, 'release'), ...done(1, 'acquire', '33')]
+    const text = [
+      ...okOperation(0, 'acquire', '34'),
+      ...okOperation(0, 'release'),
+      ...okOperation(1, 'acquire', '33'),
+    ]
     expect(found(judge(...text))).toMatchObject([
       {
         type: 'fencing-order',
@@ -102,29 +127,42 @@ describe('a lock is not safe when', () => {
 
   test('two overlapping acquires are given the same token', () => {
     const text = [
-      ...['0 invoke acquire', '1 invoke acquire', '0 ok acquire {"token":2}', '0 invoke release'],
-      ...['0 ok release', '1 ok acquire {"token":2}'],
+      '0 invoke acquire',
+      '1 invoke acquire',
+      '0 ok acquire {"token":2}',
+      '0 invoke release',
+      '0 ok release',
+      '1 ok acquire {"token":2}',
     ]
     expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [0, 1] }])
   })
 
   test('a process is given a smaller token after a release that failed', () => {
-    const text = [...done(0, 'acquire', '5'), '0 invoke release', '0 fail release !not-held']
-    expect(found(judge(...text, ...done(0, 'acquire', '3')))).toMatchObject([
+    const text = [...okOperation(0, 'acquire', '5'), '0 invoke release', '0 fail release !not-held']
+    expect(found(judge(...text, ...okOperation(0, 'acquire', '3')))).toMatchObject([
       { type: 'fencing-order', ops: [0, 4] },
     ])
   })
 
   test('a client is given a token that another process has already received', () => {
     const text = [
-      ...[...done(1, 'acquire', '2'), '1 invoke acquire', '3 invoke acquire'],
-      ...['1 ok acquire 3', '1 invoke release', '3 ok acquire 3', '1 ok release'],
+      ...okOperation(1, 'acquire', '2'),
+      '1 invoke acquire',
+      '3 invoke acquire',
+      '1 ok acquire 3',
+      '1 invoke release',
+      '3 ok acquire 3',
+      '1 ok release',
     ]
     expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [2, 3] }])
   })
 
   test('a process is given its old token after it released the lock', () => {
-    const text = [...done(0, 'acquire', '5'), ...done(0, 'release'), ...done(0, 'acquire', '5')]
+    const text = [
+      ...okOperation(0, 'acquire', '5'),
+      ...okOperation(0, 'release'),
+      ...okOperation(0, 'acquire', '5'),
+    ]
     expect(found(judge(...text))).toMatchObject([
       { ops: [0, 2, 4], summary: expect.stringContaining('and had released it at event 2') },
     ])
@@ -145,25 +183,25 @@ describe('a lock is not safe when', () => {
 })
 
 test('string tokens make the fencing order unknown, but two holders are still detected', () => {
-  const first = done(0, 'acquire', '{"token":"b7"}')
-  const second = done(1, 'acquire', '{"token":"a9"}')
-  expect(judge(...first, ...done(0, 'release'), ...second)).toMatchObject({
+  const first = okOperation(0, 'acquire', '{"token":"b7"}')
+  const second = okOperation(1, 'acquire', '{"token":"a9"}')
+  expect(judge(...first, ...okOperation(0, 'release'), ...second)).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('fencing tokens such as "b7" grow cannot be told'),
   })
   expect(found(judge(...first, ...second))).toMatchObject([{ type: 'two-holders' }])
-  expect(judge(...done(0, 'acquire', '"OK"')).valid).toBe(true)
+  expect(judge(...okOperation(0, 'acquire', '"OK"')).valid).toBe(true)
 })
 
 test('with fenced holders, two holders are counted but are not a violation', () => {
-  const history = lines(...done(0, 'acquire', '1'), ...done(1, 'acquire', '2'))
+  const history = lines(...okOperation(0, 'acquire', '1'), ...okOperation(1, 'acquire', '2'))
   expect(lockSafetyWith({ holders: 'fenced' })(history, unlimited)).toMatchObject({
     valid: true,
     stats: { twoHolders: 1, tokens: 2 },
   })
 })
 
-test('a holding ends when its lease expires, and leases require timestamps', () => {
+test('a process stops holding the lock when its lease expires, and leases require timestamps', () => {
   const at = (time: number, process: number, type: EventInput['type']): EventInput => ({
     time: time * 1e6,
     process,
@@ -175,7 +213,9 @@ test('a holding ends when its lease expires, and leases require timestamps', () 
   const judged = (leaseMs: number) => lockSafetyWith({ leaseMs })(History.from(events), unlimited)
   expect(judged(20).valid).toBe(true)
   expect(judged(21).valid).toBe(false)
-  expect(lockSafetyWith({ leaseMs: 20 })(lines(...done(0, 'acquire')), unlimited)).toMatchObject({
+  expect(
+    lockSafetyWith({ leaseMs: 20 })(lines(...okOperation(0, 'acquire')), unlimited),
+  ).toMatchObject({
     reason: 'lock-safety cannot read this history: a lease needs times, and the events have none',
   })
 })
@@ -192,7 +232,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
     ),
     answer: ({ f }, pick) => {
       if (f === 'release' || pick % 4 === 0) return null
-      // Beyond 2^53, a double cannot distinguish all adjacent integers.
+      // Include tokens above 2^53, which the checker would confuse if it compared them as doubles.
       const token = [pick % 5, `${pick % 5}`, `${2n ** 53n + BigInt(pick % 5)}`][(pick >> 3) % 3]
       return pick % 4 === 1 ? { token } : token
     },
@@ -201,18 +241,18 @@ test('on random histories the checker agrees with the oracle, and every proof is
   fc.assert(
     fc.property(histories, fc.constantFrom(undefined, 2, 5), (history, leaseMs) => {
       const options = leaseMs === undefined ? {} : { leaseMs }
-      const departs = (type: string, some: History): boolean =>
+      const hasAnomaly = (type: string, some: History): boolean =>
         type === 'two-holders' ? heldByTwo(some, leaseMs) : hasFencingViolation(some)
       const verdict = lockSafetyWith(options)(history, unlimited)
-      // Leases cannot be checked without timestamps. The timed histories cover them.
+      // Skip histories without timestamps, because leases cannot be checked on them.
       if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
       for (const type of ['two-holders', 'fencing-order'])
-        expect(found(verdict).some((one) => one.type === type)).toBe(departs(type, history))
+        expect(found(verdict).some((one) => one.type === type)).toBe(hasAnomaly(type, history))
       for (const { type, ops } of found(verdict)) {
-        expect(departs(type, restrictToOperations(history, ops))).toBe(true)
+        expect(hasAnomaly(type, restrictToOperations(history, ops))).toBe(true)
         for (const op of ops)
           expect(
-            departs(
+            hasAnomaly(
               type,
               restrictToOperations(
                 history,

@@ -84,27 +84,27 @@ export const checkFencingTokens = (
   const fenced = held.filter(({ token }) => token !== undefined && typeof token !== 'string')
   const byStart = fenced.toSorted((a, b) => a.start - b.start)
   const largest = new Map<number, Holding>()
-  /** By lock and token: the latest holding. */
+  /** The latest holding for each pair of lock and token. */
   const latest = new Map<string, Holding>()
   let count = 0
   let first: readonly [Holding, Holding] | undefined
-  let over = 0
+  let completed = 0
   for (const holding of byStart) {
     meter.step()
-    for (; over < fenced.length && fenced[over]!.from < holding.start; over++) {
-      const before = fenced[over]!
-      const most = largest.get(before.key)
-      if (most === undefined || most.token! < before.token!) largest.set(before.key, before)
+    for (; completed < fenced.length && fenced[completed]!.from < holding.start; completed++) {
+      const before = fenced[completed]!
+      const highest = largest.get(before.key)
+      if (highest === undefined || highest.token! < before.token!) largest.set(before.key, before)
     }
     const name = `${holding.key} ${holding.token}`
-    const most = largest.get(holding.key)
+    const highest = largest.get(holding.key)
     const same = latest.get(name)
     latest.set(name, holding)
-    const isSmaller = most !== undefined && most.token! > holding.token!
+    const isSmaller = highest !== undefined && highest.token! > holding.token!
     const isReused = same !== undefined && !mayStillHold(same, holding)
     if (!isSmaller && !isReused) continue
     count++
-    first ??= [isSmaller ? most : same!, holding]
+    first ??= [isSmaller ? highest : same!, holding]
   }
   return { count, anomaly: first === undefined ? undefined : formatFencingOrder(history, first) }
 }
@@ -119,14 +119,14 @@ const formatFencingOrder = (
 ): Anomaly => {
   const isBefore = rival.from < holding.start
   // For one owner, the release in between is part of the proof.
-  const isOwn = rival.owner === holding.owner && rival.token === holding.token
+  const isSameOwnerAndToken = rival.owner === holding.owner && rival.token === holding.token
   const when = isBefore
     ? `although process ${rival.process} had got ${rival.token} at ${history.moment(rival.from)}, before it began`
     : `and so was process ${rival.process} at ${history.moment(rival.from)}`
   const summary =
     `process ${holding.process} acquired ${formatLockName(history, holding)} at ` +
     `${history.moment(holding.from)} and was given the token ${holding.token}, ${when}` +
-    (isOwn ? `, and had released it at ${history.moment(holding.released)}` : '')
-  const proof = [rival.start, ...(isOwn ? [holding.released] : []), holding.start]
+    (isSameOwnerAndToken ? `, and had released it at ${history.moment(holding.released)}` : '')
+  const proof = [rival.start, ...(isSameOwnerAndToken ? [holding.released] : []), holding.start]
   return makeAnomaly(history, 'fencing-order', summary, proof)
 }

@@ -1,6 +1,6 @@
 /**
- * Committed offsets of the consumer group. A member that subscribes after a commit must not get the messages before the
- * committed offset, unless another commit may have moved the offset back. O(polls · commits).
+ * Finds lost offset commits of the consumer group. A member that subscribes after a commit must not receive messages below
+ * the committed offset, unless another commit may have moved the offset back. O(polls · commits).
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import type { Finding } from './findings.ts'
@@ -13,7 +13,7 @@ export const findLostCommits = (
   step: () => void,
 ): readonly Finding[] => {
   const commits = operations.filter(({ f, type }) => f === 'commit' && type !== FAIL)
-  /** By process. */
+  /** The current subscription of each process. */
   const subscriptions = new Map<number, LogOperation>()
   return operations.flatMap((poll) => {
     const { process, type, f, parts } = poll
@@ -26,14 +26,14 @@ export const findLostCommits = (
       if (part.kind !== 'poll' || part.messages.length === 0) return []
       const [offset, value] = part.messages[0]!
       if (offset === undefined) return []
-      const offsetOf = (commit: LogOperation) => Number(commit.offsets.get(part.partition))
+      const getOffset = (commit: LogOperation) => Number(commit.offsets.get(part.partition))
       const lastLower = commits
-        .filter((one) => offsetOf(one) <= offset && one.start < poll.end)
+        .filter((one) => getOffset(one) <= offset && one.start < poll.end)
         .reduce((last, one) => Math.max(last, one.type === OK ? one.end : Infinity), -1)
       const lost = commits.findLast(
         (one) =>
           one.type === OK &&
-          offsetOf(one) > offset &&
+          getOffset(one) > offset &&
           lastLower < one.start &&
           one.end < subscription.start,
       )
@@ -43,7 +43,7 @@ export const findLostCommits = (
           type: 'lost-commit',
           message: partitions.get(part.partition)!.message(value),
           operations: [lost, subscription, poll],
-          why: `the group had committed offset ${offsetOf(lost)}, and process ${process}, which subscribed later, got offset ${offset}`,
+          why: `the group had committed offset ${getOffset(lost)}, and process ${process}, which subscribed later, got offset ${offset}`,
         },
       ]
     })

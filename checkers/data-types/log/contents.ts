@@ -1,4 +1,4 @@
-/** Findings about single messages and about the order in which a process sent them. */
+/** Finds log anomalies that concern a single message, such as loss or duplication, and checks the order of sends. */
 import { FAIL } from '../../core/history/history.ts'
 import type { Finding } from './findings.ts'
 import { isAborted, isAcknowledged, type Message, type Partition, proofOf } from './partitions.ts'
@@ -16,8 +16,8 @@ export const findContradictions = (partition: Partition): readonly Finding[] => 
       why: `offset ${b.offset} also has message ${a.message.value}`,
     })
   for (const message of partition.messages.values()) {
-    const { sights, sender, poller } = message
-    const [a, b] = sights
+    const { observations, sender, poller } = message
+    const [a, b] = observations
     const found = (type: string, operations: readonly LogOperation[], why: string): void => {
       findings.push({ type, message, operations, why })
     }
@@ -59,7 +59,10 @@ export const findOwnReads = (
       ),
     )
 
-/** Finds acknowledged messages that no poll returned, although a consumer read past them or reached the end of the partition. */
+/**
+ * Finds lost and unseen messages. Such a message was acknowledged but never polled, although a consumer read past its offset
+ * or reached the end of the partition.
+ */
 export const findMissing = (
   partition: Partition,
   sessions: readonly Session[],
@@ -84,7 +87,7 @@ export const findMissing = (
   return findings
 }
 
-/** Reports acknowledged messages that no poll returned as violations. This assumes that clients polled long enough. */
+/** Reports each of these messages, acknowledged but never polled, as `unseen`. This assumes that clients polled long enough. */
 export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =>
   messages.map((message) => ({
     type: 'unseen',
@@ -94,8 +97,8 @@ export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =
   }))
 
 /**
- * Reports a polled message that disappeared: after the last poll that returned it, a consumer reached the end of the
- * partition at a lower offset.
+ * Reports a message that was polled and then disappeared. The evidence is a consumer that, after the message was last
+ * polled, reached the end of the partition at a lower offset.
  */
 export const findVanished = (
   message: Message,
@@ -122,7 +125,7 @@ const describeConfirmation = ({ sender, confirmation }: Message): string =>
     ? 'it was acknowledged'
     : `process ${confirmation!.process} got another message of its transaction`
 
-/** Whether a session starts at or before a message. If the message's offset is unknown, only a session from offset 0 does. */
+/** Whether a consumer started at or before the message's offset. If that offset is unknown, the consumer must start at 0. */
 const startsBefore = ({ start }: Session, { offset }: Message): boolean =>
   start !== undefined && (offset === undefined ? start === 0 : start <= offset)
 
@@ -135,7 +138,7 @@ const findLost = (message: Message, session: Session): Finding | undefined => {
     return {
       type: 'lost-write',
       message,
-      operations: [sender, ...proofOf(message.sights[0]!), began!, furthest.poll],
+      operations: [sender, ...proofOf(message.observations[0]!), began!, furthest.poll],
       why:
         `${describeConfirmation(message)}, and process ${furthest.poll.process}${origin} got offset ${furthest.offset}, ` +
         `but no client got its offset ${message.offset}`,
@@ -164,15 +167,15 @@ const findUnseen = (message: Message, { ended, began }: Session): Finding | unde
       }
 
 /**
- * Checks the order of sends. `disorder` has messages that are not in the log in the order in which their process sent them.
- * `mixed` has transactions whose messages are interleaved with other messages.
+ * Checks the order of sends. `reordered` lists messages that the log holds in a different order than their process sent
+ * them. `interleaved` lists transactions with another operation's message between two of their own.
  */
 export const checkSendOrder = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-): { readonly disorder: readonly Finding[]; readonly mixed: readonly Finding[] } => {
-  const disorder: Finding[] = []
-  const mixed: Finding[] = []
+): { readonly reordered: readonly Finding[]; readonly interleaved: readonly Finding[] } => {
+  const reordered: Finding[] = []
+  const interleaved: Finding[] = []
   const last = new Map<string, Message>()
   for (const operation of operations.toSorted((a, b) => a.start - b.start)) {
     if (operation.type === FAIL) continue
@@ -186,10 +189,10 @@ export const checkSendOrder = (
       last.set(session, message)
       if (before === undefined) continue
       const isInternal = before.sender === operation
-      const sights = [before, message].flatMap((one) => proofOf(one.sights[0]!))
-      const finding = { message, operations: [before.sender!, operation, ...sights] }
+      const observations = [before, message].flatMap((one) => proofOf(one.observations[0]!))
+      const finding = { message, operations: [before.sender!, operation, ...observations] }
       if (message.offset < before.offset!)
-        disorder.push({
+        reordered.push({
           ...finding,
           type: isInternal ? 'int-nonmonotonic-send' : 'nonmonotonic-send',
           why:
@@ -198,13 +201,13 @@ export const checkSendOrder = (
         })
       const between = partition.firstBetween(before.offset! + 1, message.offset)
       if (isInternal && between !== undefined)
-        mixed.push({
+        interleaved.push({
           ...finding,
           type: 'int-send-skip',
-          operations: [operation, ...sights, ...proofOf(between)],
+          operations: [operation, ...observations, ...proofOf(between)],
           why: `message ${between.message.value} is between it and message ${before.value} of the same transaction`,
         })
     }
   }
-  return { disorder, mixed }
+  return { reordered, interleaved }
 }

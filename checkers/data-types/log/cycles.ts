@@ -16,13 +16,13 @@ import type { LogOperation } from './records.ts'
 const WW = 1
 const WR = 2
 const REAL_TIME = 4
-const MOST = 10
+const MAX_CYCLES = 10
 
-/** Whether an operation has a send and at least one more part. Without such an operation, the search is skipped. */
+/** Whether an operation combines a send with another send or a poll. The cycle search runs only if some operation does. */
 const isTransaction = ({ parts }: LogOperation): boolean =>
   parts.length > 1 && parts.some(({ kind }) => kind === 'send')
 
-/** Calls `visit` for each message that an operation polled and that has a sender. */
+/** Calls `visit` for each polled message whose sender is known. */
 const forEachRead = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
@@ -44,7 +44,7 @@ export const findCycles = (
   if (!operations.some(isTransaction)) return []
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
   const edges = new EdgeList(operations.length)
-  /** By edge: a message that proves it. */
+  /** For each edge of the graph, a message that proves the dependency. */
   const proofs = new Map<string, { readonly message: Message; readonly relation: number }>()
   const add = (from: LogOperation, to: LogOperation, message: Message, relation: number): void => {
     const [a, b] = [numbers.get(from)!, numbers.get(to)!]
@@ -63,7 +63,7 @@ export const findCycles = (
       add(sent[at]!.message.sender!, message.sender!, message, WW)
     })
   }
-  const { cycles } = findShortCycles(buildDigraph(edges), MOST)
+  const { cycles } = findShortCycles(buildDigraph(edges), MAX_CYCLES)
   if (cycles.length === 0) return findRealTimeCycles(operations, partitions)
   return cycles.map((cycle) => {
     const links = cycle.map((from, at) => proofs.get(`${from} ${cycle[(at + 1) % cycle.length]}`)!)
@@ -81,7 +81,10 @@ export const findCycles = (
   })
 }
 
-/** Finds G1c-realtime. Each completion gets an extra vertex, and these form a chain, so real-time order needs only O(n) edges. */
+/**
+ * Finds G1c-realtime: cycles of write-read and real-time edges. To encode real-time order in O(n) edges, the graph has a
+ * chain of extra vertices, one for each completion.
+ */
 const findRealTimeCycles = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
@@ -107,7 +110,7 @@ const findRealTimeCycles = (
     edges.add(from, to, WR)
     reads.set(`${from} ${to}`, message)
   })
-  return findShortCycles(buildDigraph(edges), MOST).cycles.map((vertices) => {
+  return findShortCycles(buildDigraph(edges), MAX_CYCLES).cycles.map((vertices) => {
     const cycle = vertices.filter((vertex) => vertex < length)
     const links = cycle.map((from, at) => reads.get(`${from} ${cycle[(at + 1) % cycle.length]}`))
     const steps = links.map((message) =>

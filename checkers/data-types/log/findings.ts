@@ -1,4 +1,4 @@
-/** Violations that the log checker found. All findings of one type are merged into one anomaly. */
+/** Collects the violations that the log checker finds, and merges all violations of one type into one anomaly. */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -10,7 +10,7 @@ import type { LogOperation } from './records.ts'
 export interface Finding {
   readonly type: string
   readonly message: Message
-  /** The operations that prove it. */
+  /** The operations that prove the violation. */
   readonly operations: readonly LogOperation[]
   /** A human-readable explanation of the proof. */
   readonly why: string

@@ -63,14 +63,14 @@ export const logWith = ({
     const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
     meter.hold(messages.length * 300)
     const { sessions, findings } = trackConsumers(operations, partitions)
-    const { disorder, mixed } = checkSendOrder(operations, partitions)
+    const { reordered, interleaved } = checkSendOrder(operations, partitions)
     const missing = [...partitions.values()].flatMap((partition) =>
       findMissing(partition, sessions.get(partition.name) ?? [], step),
     )
     const polled = messages.filter(({ poller }) => poller !== undefined).length
-    const passed = new Set(missing.map(({ message }) => message))
-    const open = messages.filter(
-      (one) => isAcknowledged(one) && !one.isDelivered && !passed.has(one),
+    const provenMissing = new Set(missing.map(({ message }) => message))
+    const neverPolled = messages.filter(
+      (one) => isAcknowledged(one) && !one.isDelivered && !provenMissing.has(one),
     )
     const vanished = [...partitions.values()].flatMap((partition) => {
       const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
@@ -79,27 +79,27 @@ export const logWith = ({
     return makeVerdict(
       toAnomalies(history, [
         ...missing,
-        ...(unseen === 'violation' ? reportUnseen(open) : []),
+        ...(unseen === 'violation' ? reportUnseen(neverPolled) : []),
         ...vanished,
         ...findLostCommits(operations, partitions, step),
         ...[...partitions.values()].flatMap(findContradictions),
         ...findOwnReads(operations, partitions),
         ...findings,
-        ...disorder,
+        ...reordered,
         ...findCycles(operations, partitions, transactions === 'isolated'),
-        ...(transactions === 'isolated' ? mixed : []),
+        ...(transactions === 'isolated' ? interleaved : []),
       ]),
       [
-        open.length === 0
+        neverPolled.length === 0
           ? undefined
-          : `nobody got ${open.length} acknowledged messages, but no client is known to have passed them`,
+          : `nobody got ${neverPolled.length} acknowledged messages, but no client is known to have passed them`,
       ],
       {
         sent: messages.filter(({ sender }) => sender !== undefined).length,
         acknowledged: messages.filter(isAcknowledged).length,
         polled,
         missing: missing.length,
-        'int-send-skip': mixed.length,
+        'int-send-skip': interleaved.length,
       },
       polled === 0 && missing.length === 0 ? 'nobody got a message' : undefined,
     )

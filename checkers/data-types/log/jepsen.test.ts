@@ -9,7 +9,7 @@ import { logWith } from './index.ts'
 type Call = readonly unknown[]
 type Events = readonly EventInput[]
 
-/** `x3=c` is message c at offset 3 of partition x; `x=c` has no offset. */
+/** Parses a list of messages. `x3=c` is message c at offset 3 of partition x; `x=c` is the same message without an offset. */
 const parse = (text: string) =>
   [...text.matchAll(/(\w)(\d*)=(\w+)/g)].map(([, partition, offset, message]) => ({
     partition: partition!,
@@ -20,14 +20,14 @@ const parse = (text: string) =>
 const sends = (text: string): Call[] =>
   parse(text).map(({ partition, offset, message }) => ['send', partition, [offset, message]])
 
-const got = (text: string): Call => {
+const pollCall = (text: string): Call => {
   const polled: Record<string, unknown[]> = {}
   for (const { partition, offset, message } of parse(text))
     polled[partition] = [...(polled[partition] ?? []), [offset, message]]
   return ['poll', polled]
 }
 
-const asked = (calls: readonly Call[]): Call[] =>
+const stripResults = (calls: readonly Call[]): Call[] =>
   calls
     .filter(([kind]) => kind !== 'rebalance')
     .map(([kind, partition, sent]) =>
@@ -35,25 +35,25 @@ const asked = (calls: readonly Call[]): Call[] =>
     )
 
 const operation = (process: number, type: OpType, f: string, calls: readonly Call[]): Events => [
-  { process, type: 'invoke', f, value: asked(calls) },
+  { process, type: 'invoke', f, value: stripResults(calls) },
   { process, type, f, value: calls },
 ]
 const send = (process: number, text: string, type: OpType = 'ok') =>
   operation(process, type, 'send', sends(text))
 const poll = (process: number, text: string, type: OpType = 'ok') =>
-  operation(process, type, 'poll', [got(text)])
+  operation(process, type, 'poll', [pollCall(text)])
 const txn = (process: number, type: OpType, ...calls: readonly Call[]) =>
   operation(process, type, 'txn', calls)
 const join = (process: number, f: string, value: Call, type: OpType = 'ok'): Events => [
   { process, type: 'invoke', f, value },
   { process, type, f, value },
 ]
-const together = (...operations: readonly Events[]): Events => [
+const concurrently = (...operations: readonly Events[]): Events => [
   ...operations.map(([invocation]) => invocation!),
   ...operations.map(([, completion]) => completion!),
 ]
 
-/** The anomalies with their messages, or else the verdict. */
+/** Checks a history. Returns `valid`, `unknown`, or each anomaly with its messages, such as `lost-write ab`. */
 const judge = (operations: readonly Events[], options: Parameters<typeof logWith>[0] = {}) => {
   const verdict = logWith(options)(History.from(operations.flat()), unlimited)
   if (verdict.valid !== false) return verdict.valid === true ? 'valid' : 'unknown'
@@ -61,7 +61,7 @@ const judge = (operations: readonly Events[], options: Parameters<typeof logWith
   return found.sort().join(', ')
 }
 
-/** Five messages, which a client has polled. */
+/** Setup: one client sends five messages, and another polls them all. */
 const filled = [send(8, 'x0=a x1=b x2=c x3=d x4=e'), poll(9, 'x0=a x1=b x2=c x3=d x4=e')]
 const skipping = (...between: readonly Events[]) => [
   ...filled,
@@ -80,29 +80,29 @@ const descending = (...between: readonly Events[]) => [
   ...between,
   send(1, 'x1=a x2=b'),
 ]
-const aborted = [...filled, txn(1, 'ok', got('x0=a')), txn(1, 'fail', got('x1=b x2=c'))]
+const aborted = [...filled, txn(1, 'ok', pollCall('x0=a')), txn(1, 'fail', pollCall('x1=b x2=c'))]
 const torn = [send(1, 'x=a y0=b', 'info'), send(2, 'y=c', 'info'), poll(3, 'y1=c')]
-const doubtful = [send(1, 'x0=a y=b', 'info'), send(2, 'x0=c'), poll(3, 'x0=c')]
+const indeterminateSend = [send(1, 'x0=a y=b', 'info'), send(2, 'x0=c'), poll(3, 'x0=c')]
 const subscribed = [...filled, join(1, 'subscribe', ['x'])]
 
-type Situation = readonly [name: string, expected: string, operations: readonly Events[]]
+type Scenario = readonly [name: string, expected: string, operations: readonly Events[]]
 
-const same: readonly Situation[] = [
+const agreeing: readonly Scenario[] = [
   ['two sends report one offset', 'inconsistent-offsets b', [send(1, 'x537=a'), send(2, 'x537=b')]],
-  ['a send of unknown outcome reports a used offset', 'valid', doubtful],
+  ['a send of unknown outcome reports a used offset', 'valid', indeterminateSend],
   [
-    'a poll proves that such a send happened',
+    'a poll confirms an indeterminate send that reported a used offset',
     'inconsistent-offsets a',
-    [...doubtful, poll(4, 'y5=b')],
+    [...indeterminateSend, poll(4, 'y5=b')],
   ],
   [
-    'a poll confirms a send that contradicts it',
+    'a poll and an indeterminate send report different offsets for a message',
     'duplicate b, inconsistent-offsets c',
     [send(1, 'x0=a'), send(2, 'x1=c x3=b x4=d', 'info'), poll(3, 'x0=a x1=b')],
   ],
   ['a message of a failed send is polled', 'G1a a', [send(1, 'x=a y=b', 'fail'), poll(2, 'x0=a')]],
   [
-    'nobody polls the messages before a polled one',
+    'a message is polled, but the messages before it never are',
     'lost-write ab',
     [send(1, 'x0=a'), send(1, 'x1=b x3=d'), send(2, 'x=c', 'info'), poll(1, 'x2=c')],
   ],
@@ -112,10 +112,14 @@ const same: readonly Situation[] = [
     [send(1, 'x0=a'), send(1, 'x0=b x2=c'), poll(1, 'x0=b x2=c')],
   ],
   ['no message of a send of unknown outcome is polled', 'valid', torn],
-  ['one of its messages is polled and one is passed', 'lost-write b', [...torn, poll(4, 'x0=a')]],
-  ['a client skips a polled message', 'poll-skip b', skipping()],
   [
-    'a client skips a message that only its sender knows',
+    'one message of an indeterminate send is polled and the other is skipped',
+    'lost-write b',
+    [...torn, poll(4, 'x0=a')],
+  ],
+  ['a client skips a message that another client polled', 'poll-skip b', skipping()],
+  [
+    'a client skips an acknowledged message that no client polls',
     'lost-write b, poll-skip b',
     [send(2, 'x0=a x2=b x3=c'), poll(1, 'x0=a'), poll(1, 'x3=c')],
   ],
@@ -125,150 +129,166 @@ const same: readonly Situation[] = [
     [send(2, 'x0=a x2=b'), poll(1, 'x0=a'), poll(1, 'x2=b')],
   ],
   [
-    'a client skips after an assignment without the partition',
+    'a client skips a message after an assignment without the partition',
     'valid',
     skipping(join(1, 'assign', ['y'])),
   ],
   [
-    'a client skips after an assignment with the partition',
+    'a client skips a message after an assignment with the partition',
     'poll-skip b',
     skipping(join(1, 'assign', ['x', 'y'])),
   ],
   [
-    'a client skips after a failed assignment',
+    'a client skips a message after a failed assignment',
     'poll-skip b',
     skipping(join(1, 'assign', ['y'], 'fail')),
   ],
-  ['a client skips after a failed send', 'poll-skip b', skipping(send(1, 'y=z', 'fail'))],
-  ['a client skips after a failed poll', 'poll-skip b', skipping(poll(1, 'x1=b', 'fail'))],
+  ['a client skips a message after a failed send', 'poll-skip b', skipping(send(1, 'y=z', 'fail'))],
   [
-    'a client skips after a subscription without the partition',
+    'a client skips a message after a failed poll',
+    'poll-skip b',
+    skipping(poll(1, 'x1=b', 'fail')),
+  ],
+  [
+    'a client skips a message after a subscription without the partition',
     'valid',
     skipping(join(1, 'subscribe', ['y'])),
   ],
   [
-    'a client skips after a subscription with the partition',
+    'a client skips a message after a subscription with the partition',
     'valid',
     skipping(join(1, 'subscribe', ['x', 'y'])),
   ],
-  ['a client goes back', 'nonmonotonic-poll b', repeating()],
+  ['a client polls a message again', 'nonmonotonic-poll b', repeating()],
   [
-    'a client goes back after an assignment without the partition',
+    'a client polls a message again after an assignment without the partition',
     'valid',
     repeating(join(1, 'assign', ['y'])),
   ],
   [
-    'a client goes back after an assignment with the partition',
+    'a client polls a message again after an assignment with the partition',
     'nonmonotonic-poll b',
     repeating(join(1, 'assign', ['x', 'y'])),
   ],
   [
-    'a client goes back after a subscription without the partition',
+    'a client polls a message again after a subscription without the partition',
     'valid',
     repeating(join(1, 'subscribe', ['y'])),
   ],
   [
-    'a client goes back after a subscription with the partition',
+    'a client polls a message again after a subscription with the partition',
     'valid',
     repeating(join(1, 'subscribe', ['x', 'y'])),
   ],
-  ['an aborted transaction is repeated', 'valid', [...aborted, txn(1, 'ok', got('x1=b x2=c'))]],
+  [
+    'an aborted transaction is repeated',
+    'valid',
+    [...aborted, txn(1, 'ok', pollCall('x1=b x2=c'))],
+  ],
   [
     'an aborted transaction is repeated with an unknown outcome',
     'valid',
-    [...aborted, txn(1, 'info', got('x1=b x2=c'))],
+    [...aborted, txn(1, 'info', pollCall('x1=b x2=c'))],
   ],
   [
-    'a client goes on behind an aborted transaction',
+    'a client skips the messages that its aborted transaction polled',
     'poll-skip b',
-    [...aborted, txn(1, 'ok', got('x3=d'))],
+    [...aborted, txn(1, 'ok', pollCall('x3=d'))],
   ],
   [
-    'it does so in a transaction that aborts',
+    'an aborted transaction skips the messages that an earlier aborted one polled',
     'poll-skip b',
-    [...aborted, txn(1, 'fail', got('x3=d'))],
+    [...aborted, txn(1, 'fail', pollCall('x3=d'))],
   ],
   [
-    'it does so in a transaction of unknown outcome',
+    'an indeterminate transaction skips the messages that an aborted one polled',
     'poll-skip b',
-    [...aborted, txn(1, 'info', got('x3=d'))],
+    [...aborted, txn(1, 'info', pollCall('x3=d'))],
   ],
   [
-    'only an aborted transaction gets a message',
+    'a message is polled only by an aborted transaction',
     'lost-write a',
-    [send(2, 'x0=a x1=b'), txn(1, 'fail', got('x0=a')), poll(3, 'x1=b')],
+    [send(2, 'x0=a x1=b'), txn(1, 'fail', pollCall('x0=a')), poll(3, 'x1=b')],
   ],
-  ['sends of a client go back', 'nonmonotonic-send a', descending()],
+  ['a later send of a client gets a lower offset', 'nonmonotonic-send a', descending()],
   [
-    'they do so after an assignment with the partition',
+    'a send gets a lower offset after an assignment with the partition',
     'nonmonotonic-send a',
     descending(join(1, 'assign', ['x', 'y'])),
   ],
   [
-    'they do so after a subscription with the partition',
+    'a send gets a lower offset after a subscription with the partition',
     'nonmonotonic-send a',
     descending(join(1, 'subscribe', ['x', 'y'])),
   ],
   [
-    'a send of unknown outcome goes back',
+    'an indeterminate send gets a lower offset than the send before it',
     'nonmonotonic-send a',
     [send(1, 'x1=b'), send(1, 'x=a', 'info'), poll(2, 'x0=a x1=b')],
   ],
-  ['one poll skips', 'int-poll-skip b', [...filled, poll(1, 'x0=a x2=c')]],
+  ['a single poll skips a message', 'int-poll-skip b', [...filled, poll(1, 'x0=a x2=c')]],
   [
-    'one poll of an aborted transaction skips',
+    'a single poll of an aborted transaction skips a message',
     'int-poll-skip b',
-    [...filled, txn(1, 'fail', got('x0=a x2=c'))],
+    [...filled, txn(1, 'fail', pollCall('x0=a x2=c'))],
   ],
   [
-    'two polls of one operation skip',
+    'a message is skipped between two polls of one operation',
     'int-poll-skip b',
-    [...filled, txn(1, 'ok', got('x0=a'), got('x2=c'))],
+    [...filled, txn(1, 'ok', pollCall('x0=a'), pollCall('x2=c'))],
   ],
   [
-    'they do so in a group',
+    'a group member skips a message between two polls of one operation',
     'int-poll-skip b',
-    [...subscribed, txn(1, 'ok', got('x0=a'), got('x2=c'))],
+    [...subscribed, txn(1, 'ok', pollCall('x0=a'), pollCall('x2=c'))],
   ],
   [
-    'they do so during a rebalance',
+    'a group member skips a message between two polls during a rebalance',
     'valid',
-    [...subscribed, txn(1, 'ok', got('x0=a'), got('x2=c'), ['rebalance', ['x']])],
+    [...subscribed, txn(1, 'ok', pollCall('x0=a'), pollCall('x2=c'), ['rebalance', ['x']])],
   ],
-  ['one poll goes back', 'int-nonmonotonic-poll a', [...filled, poll(1, 'x2=c x0=a')]],
   [
-    'two polls of one operation overlap',
+    'a single poll returns decreasing offsets',
+    'int-nonmonotonic-poll a',
+    [...filled, poll(1, 'x2=c x0=a')],
+  ],
+  [
+    'two polls of one operation return the same message',
     'int-nonmonotonic-poll c',
-    [...filled, txn(1, 'ok', got('x1=b x2=c'), got('x2=c'))],
+    [...filled, txn(1, 'ok', pollCall('x1=b x2=c'), pollCall('x2=c'))],
   ],
   [
-    'a message is between two of one operation',
+    'a message of another client lies between two sends of one operation',
     'valid',
     [send(1, 'x1=a x=c'), send(2, 'x=b', 'info'), poll(3, 'x1=a x2=b x3=c')],
   ],
-  ['sends of one operation go back', 'int-nonmonotonic-send a', [send(1, 'x3=c x1=a')]],
   [
-    'a poll shows this of an operation of unknown outcome',
+    'the sends of one operation get decreasing offsets',
+    'int-nonmonotonic-send a',
+    [send(1, 'x3=c x1=a')],
+  ],
+  [
+    'a poll reveals that the sends of an indeterminate operation got decreasing offsets',
     'int-nonmonotonic-send a',
     [send(1, 'x=b x=a', 'info'), poll(2, 'x2=a x4=b')],
   ],
   [
-    'a message is polled at another offset',
+    'a message is polled at a different offset than its send reported',
     'duplicate a',
     [send(1, 'x1=a'), send(2, 'x=b', 'info'), poll(3, 'x2=b x3=a')],
   ],
   [
-    'several messages share two offsets',
+    'two messages each appear at the same two offsets',
     'duplicate ab, inconsistent-offsets b',
     [send(1, 'x0=a'), poll(2, 'x1=a'), send(1, 'x0=b'), poll(3, 'x1=b')],
   ],
   [
-    'a failed poll gets a message at another offset',
+    'a failed poll returns a message at a different offset than its send reported',
     'duplicate a',
     [send(1, 'x1=a'), send(1, 'x2=b', 'fail'), poll(2, 'x11=a', 'fail')],
   ],
   [
-    'polls lag, are empty, and have no result',
+    'polls lag behind, are empty, or have no result',
     'valid',
     [
       ...filled,
@@ -288,33 +308,33 @@ const same: readonly Situation[] = [
     [poll(1, ''), send(1, 'x0=a x1=b'), poll(1, 'x0=a'), poll(1, 'x1=b')],
   ],
   [
-    'two transactions poll each other',
+    'two transactions each poll a message of the other',
     'G1c b',
     [
-      together(
-        txn(1, 'ok', ...sends('x0=a'), got('y0=b')),
-        txn(2, 'ok', ...sends('y0=b'), got('x0=a')),
+      concurrently(
+        txn(1, 'ok', ...sends('x0=a'), pollCall('y0=b')),
+        txn(2, 'ok', ...sends('y0=b'), pollCall('x0=a')),
       ),
     ],
   ],
   [
     'a transaction polls its own message',
     'precommitted-read a',
-    [txn(1, 'ok', ...sends('x0=a'), got('x0=a'))],
+    [txn(1, 'ok', ...sends('x0=a'), pollCall('x0=a'))],
   ],
 ]
 
-/** docs/reference/checkers.md gives the reasons. */
-const different: readonly Situation[] = [
+/** Scenarios in which schism deliberately disagrees with Jepsen. docs/reference/checkers.md gives the reasons. */
+const different: readonly Scenario[] = [
   ['nothing is sent', 'unknown', [join(1, 'assign', ['x'])]],
   ['the last message is never polled', 'unknown', [send(1, 'x0=a x1=b'), poll(2, 'x0=a')]],
   [
-    'sends go back after an assignment without the partition',
+    'a send gets a lower offset after an assignment without the partition',
     'nonmonotonic-send a',
     descending(join(1, 'assign', ['y'])),
   ],
   [
-    'sends go back after a subscription without the partition',
+    'a send gets a lower offset after a subscription without the partition',
     'nonmonotonic-send a',
     descending(join(1, 'subscribe', ['y'])),
   ],
@@ -324,7 +344,7 @@ const different: readonly Situation[] = [
     [send(1, 'x2=a', 'fail'), poll(2, 'x12=a', 'fail')],
   ],
   [
-    'a client skips after an empty poll',
+    'a client skips a message after an empty poll',
     'poll-skip b',
     skipping(txn(1, 'ok', ['poll', { x: [] }])),
   ],
@@ -334,28 +354,28 @@ const different: readonly Situation[] = [
     [...filled, join(9, 'assign', [['x', 'beginning']]), poll(9, 'x0=a')],
   ],
   [
-    'a client seeks to the beginning and misses it',
+    'a client seeks to the beginning and misses the first message',
     'poll-skip a',
     [...filled, join(1, 'assign', [['x', 'beginning']]), poll(1, 'x1=b')],
   ],
 ]
 
-describe('log agrees with Jepsen if', () => {
-  test.each(same)('%s: %s', (_, expected, operations) => {
+describe('the log checker agrees with Jepsen:', () => {
+  test.each(agreeing)('if %s, the result is %s', (_, expected, operations) => {
     expect(judge(operations)).toBe(expected)
   })
 
-  test('a message is polled before its transaction has ended', () => {
-    const [invocation, completion] = txn(1, 'ok', ...sends('x0=a'), got('y0=b'))
+  test('a cycle through a message that is polled before its transaction ends is G1c-realtime', () => {
+    const [invocation, completion] = txn(1, 'ok', ...sends('x0=a'), pollCall('y0=b'))
     const operations = [[invocation!], poll(2, 'x0=a'), send(3, 'y0=b'), [completion!]]
     expect(judge(operations)).toMatch(/^G1c-realtime/)
   })
 
-  test('a cycle has ww edges, which count only if transactions are isolated', () => {
+  test('a cycle with ww edges is a violation only if transactions are isolated', () => {
     const all = poll(3, 'x0=a x1=b y0=c y1=d')
-    const crossed = [together(send(1, 'x0=a y1=d'), send(2, 'x1=b y0=c')), all]
+    const crossed = [concurrently(send(1, 'x0=a y1=d'), send(2, 'x1=b y0=c')), all]
     const mixed = [
-      together(send(1, 'x0=a y1=d'), txn(2, 'ok', got('x0=a'), ...sends('y0=c'))),
+      concurrently(send(1, 'x0=a y1=d'), txn(2, 'ok', pollCall('x0=a'), ...sends('y0=c'))),
       poll(3, 'y0=c y1=d'),
     ]
     expect([judge(crossed), judge(mixed)]).toEqual(['valid', 'valid'])
@@ -363,13 +383,13 @@ describe('log agrees with Jepsen if', () => {
     expect(judge(mixed, { transactions: 'isolated' })).toMatch(/^G1c/)
   })
 
-  test('a message is never polled, and unseen messages are violations', () => {
+  test('with the option unseen: violation, a message that is never polled is a violation', () => {
     expect(judge([send(1, 'x0=a x1=b'), poll(2, 'x0=a')], { unseen: 'violation' })).toBe('unseen b')
   })
 })
 
-describe('log differs from Jepsen on purpose if', () => {
-  test.each(different)('%s: %s', (_, expected, operations) => {
+describe('the log checker deliberately differs from Jepsen:', () => {
+  test.each(different)('if %s, the result is %s', (_, expected, operations) => {
     expect(judge(operations)).toBe(expected)
   })
 })
@@ -384,11 +404,14 @@ const step = fc.record({
     maxLength: 3,
   }),
   type: fc.constantFrom<OpType>('ok', 'ok', 'ok', 'fail', 'info'),
-  isLucky: fc.boolean(),
+  takesEffect: fc.boolean(),
 })
 type Step = typeof step extends fc.Arbitrary<infer S> ? S : never
 
-/** A correct Kafka with transactions and one consumer group. Positions count committed messages. */
+/**
+ * Simulates a correct Kafka with transactions and one consumer group. A consumer's position is an index into the committed
+ * messages, not an offset.
+ */
 class Kafka {
   private readonly logs: Record<string, (readonly [number, number])[]> = { x: [], y: [] }
   private readonly committed: Record<string, number> = { x: 0, y: 0 }
@@ -399,7 +422,7 @@ class Kafka {
   }))
   private offset = 0
 
-  perform({ thread, f, partitions, calls, type, isLucky }: Step): Events {
+  perform({ thread, f, partitions, calls, type, takesEffect }: Step): Events {
     const client = this.clients[thread]!
     const { process, isMember } = client
     const kept = (name: string) => (isMember ? undefined : client.positions[name])
@@ -422,7 +445,7 @@ class Kafka {
       })
       return ['poll', Object.fromEntries(polled)]
     })
-    if (type === 'ok' || (type === 'info' && isLucky))
+    if (type === 'ok' || (type === 'info' && takesEffect))
       for (const [kind, name, sent] of done)
         if (kind === 'send') this.logs[name as string]!.push(sent as never)
     if (type === 'ok') {

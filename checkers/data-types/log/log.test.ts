@@ -11,7 +11,7 @@ const judge = (...text: readonly string[]): Verdict => log(lines(...text), unlim
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
-/** Sends messages to partition 0, which are acknowledged without an offset, or with one: `[5, 1]`. */
+/** Sends messages to partition 0. A plain message is acknowledged without an offset; `[5, 1]` is message 1 at offset 5. */
 const send = (process: number, ...messages: readonly unknown[]): string[] =>
   messages.flatMap((message) => [
     `${process} invoke send [["send", 0, ${Array.isArray(message) ? message[1] : message}]]`,
@@ -21,7 +21,7 @@ const assign = (process: number, from: number): string[] => [
   `${process} invoke assign [[0, ${from}]]`,
   `${process} ok assign [[0, ${from}]]`,
 ]
-/** Polls partition 0: offsets and messages. */
+/** A poll of partition 0 that returns the given pairs of offset and message. */
 const poll = (process: number, ...messages: readonly (readonly [number, number])[]): string[] => [
   `${process} invoke poll [["poll", null]]`,
   `${process} ok poll [["poll", {"0": ${JSON.stringify(messages)}}]]`,
@@ -38,7 +38,7 @@ const commit = (process: number, offset: number, outcome = 'ok'): string[] => [
   `${process} ${outcome} commit [[0, ${offset}]]`,
 ]
 
-const departures: Readonly<Record<string, readonly string[]>> = {
+const exampleByAnomaly: Readonly<Record<string, readonly string[]>> = {
   vanished: [...send(0, 1), ...poll(1, [4, 1]), ...assign(2, 0), ...poll(2)],
   'lost-commit': [
     ...send(0, 1),
@@ -73,18 +73,22 @@ const departures: Readonly<Record<string, readonly string[]>> = {
     '1 ok txn [["send", 1, [0, 2]], ["poll", {"0": [[0, 1]]}]]',
   ],
   G1a: [
-    ...['0 invoke send [["send", 0, 1]]', '0 fail send [["send", 0, 1]] !refused'],
+    '0 invoke send [["send", 0, 1]]',
+    '0 fail send [["send", 0, 1]] !refused',
     ...poll(1, [1, 1]),
   ],
   unexpected: [...poll(1, [1, 1]), ...send(0, 1)],
 }
 
 describe('the log checker reports', () => {
-  test.each(Object.entries(departures))('%s', (type, text) => {
-    expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
-  })
+  test.each(Object.entries(exampleByAnomaly))(
+    'only %s for a minimal example of that anomaly',
+    (type, text) => {
+      expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
+    },
+  )
 
-  test('int-send-skip, if its transactions are isolated', () => {
+  test('int-send-skip only if transactions are isolated', () => {
     const history = lines(
       ...txn(0, ['send', 0, [1, 1]], ['send', 0, [3, 3]]),
       ...send(1, [2, 2]),
@@ -96,7 +100,7 @@ describe('the log checker reports', () => {
     })
   })
 
-  test('G0, if its transactions are isolated', () => {
+  test('G0 only if transactions are isolated', () => {
     const history = lines(
       '0 invoke txn [["send", 0, 1], ["send", 1, 2]]',
       '1 invoke txn [["send", 0, 3], ["send", 1, 4]]',
@@ -112,14 +116,14 @@ describe('the log checker reports', () => {
     })
   })
 
-  test('a partly visible indeterminate transaction', () => {
+  test('unseen for an indeterminate transaction of which only one message is visible', () => {
     const torn = ['invoke', 'info'].map((type) => `0 ${type} txn [["send", 0, 1], ["send", 0, 2]]`)
     expect(found(judge(...torn, ...assign(1, 0), ...poll(1, [0, 1]), ...poll(1)))).toMatchObject([
       { type: 'unseen', elements: [2] },
     ])
   })
 
-  test('a failed transaction that polled its own message', () => {
+  test('G1a and precommitted-read for a failed transaction that polled its own message', () => {
     const verdict = judge(
       '0 invoke txn [["send", 0, 1], ["poll", null]]',
       '0 fail txn [["send", 0, 1], ["poll", {"0": [[0, 1]]}]] !aborted',
@@ -128,7 +132,7 @@ describe('the log checker reports', () => {
   })
 
   test('a lost write with the operations that prove it', () => {
-    expect(found(judge(...departures['lost-write']!))).toEqual([
+    expect(found(judge(...exampleByAnomaly['lost-write']!))).toEqual([
       {
         type: 'lost-write',
         ops: [0, 2, 4, 6],
@@ -174,9 +178,17 @@ describe('a log is valid', () => {
     Object.entries({
       'begins at the committed offset': [...commit(2, 4), ...subscribe],
       'subscribed before the commit': [...subscribe, ...commit(2, 5)],
-      'follows a commit with an unknown outcome': [...commit(2, 5, 'info'), ...subscribe],
-      'follows a commit that moved back': [...commit(2, 5), ...commit(2, 4), ...subscribe],
-      'may follow a late commit': [...commit(3, 4, 'info'), ...commit(2, 5), ...subscribe],
+      'polls below the offset of an indeterminate commit': [...commit(2, 5, 'info'), ...subscribe],
+      'starts at the offset of a later commit that moved the group back': [
+        ...commit(2, 5),
+        ...commit(2, 4),
+        ...subscribe,
+      ],
+      'starts at the offset of an indeterminate commit that may have taken effect last': [
+        ...commit(3, 4, 'info'),
+        ...commit(2, 5),
+        ...subscribe,
+      ],
     }),
   )('if a member of the group %s', (_, text) => {
     expect(judge(...send(0, 1), ...text, ...poll(1, [4, 1])).valid).toBe(true)

@@ -11,17 +11,23 @@ export interface Observation {
 }
 
 export class Message {
-  /** The operation that sent it. */
+  /** The operation that sent the message. */
   sender: LogOperation | undefined
-  /** The first and the last operation that polled it. */
+  /** The first and the last operation that polled the message. */
   poller: LogOperation | undefined
   lastPoller: LogOperation | undefined
-  /** Whether a successful operation polled it. Polls of an aborted transaction do not count: their messages must be redelivered. */
+  /**
+   * Whether a successful operation polled the message. An aborted transaction does not count, because its polls are rolled
+   * back.
+   */
   isDelivered = false
-  /** The operation that proves it committed: its acknowledged send, or the first poll of any message of its transaction. */
+  /**
+   * The operation that proves the message was committed: either its acknowledged send, or the first poll that returned any
+   * message of the same transaction.
+   */
   confirmation: LogOperation | undefined
-  /** The first observation at each of its offsets. In a correct log, a message has one offset. */
-  readonly sights: Observation[] = []
+  /** One observation for each offset at which the message was seen. In a correct log, there is at most one. */
+  readonly observations: Observation[] = []
 
   constructor(
     readonly partition: Partition,
@@ -29,7 +35,7 @@ export class Message {
   ) {}
 
   get offset(): number | undefined {
-    return this.sights[0]?.offset
+    return this.observations[0]?.offset
   }
 }
 
@@ -39,7 +45,7 @@ export class Partition {
   readonly first = new Map<number, Observation>()
   /** Pairs of observations of different messages at the same offset. */
   readonly conflicts: (readonly [Observation, Observation])[] = []
-  private all: Float64Array | undefined
+  private sortedOffsets: Float64Array | undefined
 
   constructor(readonly name: string) {}
 
@@ -51,19 +57,19 @@ export class Partition {
     return message
   }
 
-  see(message: Message, offset: number, operation: LogOperation): void {
-    if (message.sights.some((sight) => sight.offset === offset)) return
-    const sight = { offset, message, operation }
-    message.sights.push(sight)
+  observe(message: Message, offset: number, operation: LogOperation): void {
+    if (message.observations.some((observation) => observation.offset === offset)) return
+    const observation = { offset, message, operation }
+    message.observations.push(observation)
     const first = this.first.get(offset)
-    if (first === undefined) this.first.set(offset, sight)
-    else this.conflicts.push([first, sight])
+    if (first === undefined) this.first.set(offset, observation)
+    else this.conflicts.push([first, observation])
   }
 
   /** The observation with the lowest offset in the range [from, to), if any. */
   firstBetween(from: number, to: number): Observation | undefined {
-    this.all ??= Float64Array.from(this.first.keys()).sort()
-    const offsets = this.all
+    this.sortedOffsets ??= Float64Array.from(this.first.keys()).sort()
+    const offsets = this.sortedOffsets
     let low = 0
     let high = offsets.length
     while (low < high) {
@@ -76,13 +82,16 @@ export class Partition {
   }
 }
 
-/** @throws NotInModel if a message was sent twice, because its copies could not be told apart */
+/**
+ * Builds the partitions from all sends and polls.
+ * @throws NotInModel if a message was sent twice, because its copies could not be told apart
+ */
 export const collectPartitions = (
   operations: readonly LogOperation[],
   step: () => void,
 ): ReadonlyMap<string, Partition> => {
   const partitions = new Map<string, Partition>()
-  const partitionOf = (name: string): Partition => {
+  const getPartition = (name: string): Partition => {
     const partition = partitions.get(name) ?? new Partition(name)
     partitions.set(name, partition)
     return partition
@@ -90,7 +99,7 @@ export const collectPartitions = (
   for (const operation of operations)
     for (const part of operation.parts) {
       step()
-      const partition = partitionOf(part.partition)
+      const partition = getPartition(part.partition)
       if (part.kind === 'send') {
         const message = partition.message(part.message)
         if (message.sender !== undefined)
@@ -99,7 +108,7 @@ export const collectPartitions = (
           )
         message.sender = operation
         if (operation.type === OK && part.offset !== undefined)
-          partition.see(message, part.offset, operation)
+          partition.observe(message, part.offset, operation)
       } else
         for (const [offset, value] of part.messages) {
           step()
@@ -107,7 +116,7 @@ export const collectPartitions = (
           message.poller ??= operation
           message.lastPoller = operation
           message.isDelivered ||= operation.type === OK
-          if (offset !== undefined) partition.see(message, offset, operation)
+          if (offset !== undefined) partition.observe(message, offset, operation)
         }
     }
   for (const operation of operations) confirmMessages(operation, partitions)
@@ -115,8 +124,8 @@ export const collectPartitions = (
 }
 
 /**
- * Marks the messages of an operation as committed if it was acknowledged or one of them was polled. Its sends are atomic, so
- * all of them are then in the log, at the offsets that they reported.
+ * Marks all messages of `sender` as committed if the operation was acknowledged, or if any of its messages was polled. The
+ * sends of one operation are atomic, so they are then all in the log, at the offsets that they reported.
  */
 const confirmMessages = (
   sender: LogOperation,
@@ -134,11 +143,11 @@ const confirmMessages = (
   if (confirmation === undefined) return
   for (const { message, offset } of sends) {
     message.confirmation = confirmation
-    if (offset !== undefined) message.partition.see(message, offset, sender)
+    if (offset !== undefined) message.partition.observe(message, offset, sender)
   }
 }
 
-/** The operations that prove an observation. An indeterminate send also needs the poll that confirms it. */
+/** Lists the operations that prove a message was at an offset. For an indeterminate send, this includes the confirming poll. */
 export const proofOf = ({ operation, message }: Observation): readonly LogOperation[] =>
   operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 

@@ -22,10 +22,10 @@ export interface Polled {
   readonly messages: readonly (readonly [offset: number | undefined, message: Primitive])[]
 }
 
-/** An offset, the beginning of the partition, or undefined for the client's current position. */
+/** Where a consumer starts to read: at an offset, at the beginning of the partition, or (undefined) at its current position. */
 export type Start = number | 'beginning' | undefined
 
-/** One client operation, in the order of the completions. */
+/** One client operation on the log, with its sends and polls parsed. */
 export interface LogOperation {
   /** The position of the invocation. */
   readonly start: number
@@ -34,16 +34,19 @@ export interface LogOperation {
   readonly process: number
   readonly type: number
   readonly f: string
-  /** Sends, and what polls returned, also in a transaction that did not commit. */
+  /** The operation's sends and poll results. They are listed even if the transaction did not commit. */
   readonly parts: readonly (Sent | Polled)[]
   /** The partitions and offsets of an `assign` or a `commit`. */
   readonly offsets: ReadonlyMap<string, Start>
   readonly rebalanced: readonly string[]
 }
 
-const names = ['assign', 'subscribe', 'send', 'poll', 'commit', 'txn', 'crash']
+const operationNames = ['assign', 'subscribe', 'send', 'poll', 'commit', 'txn', 'crash']
 
-/** All operations: those without a completion first, then the others as they completed. @throws NotInModel */
+/**
+ * Parses all client operations. Operations that never completed come first, then the rest in completion order.
+ * @throws NotInModel
+ */
 export const readOperations = (history: History, meter: Meter): readonly LogOperation[] => {
   const { type, process, f, partner } = history.columns
   const open: LogOperation[] = []
@@ -53,10 +56,10 @@ export const readOperations = (history: History, meter: Meter): readonly LogOper
     if (process[position] === NEMESIS) continue
     const isInvoked = type[position] === INVOKE
     if (isInvoked && partner[position] !== NONE) continue
-    // Jepsen records the state of Kafka's partitions with this operation.
+    // Skip Jepsen's debugging operation, which only records the state of Kafka's partitions.
     if (history.fs[f[position]!] === 'debug-topic-partitions') continue
-    if (!names.includes(history.fs[f[position]!]!))
-      throw unexpectedOperationError(history, position, names.join(', '))
+    if (!operationNames.includes(history.fs[f[position]!]!))
+      throw unexpectedOperationError(history, position, operationNames.join(', '))
     const operation = readOperation(history, isInvoked ? position : partner[position]!)
     if (isInvoked) open.push(operation)
     else completed.push(operation)
@@ -80,23 +83,25 @@ const readOperation = (history: History, start: number): LogOperation => {
     rebalanced: [],
   }
   if (name === 'crash' || name === 'subscribe') return operation
-  const asked = value.at(start)
-  const answered = end === NONE ? undefined : value.at(end)
+  const request = value.at(start)
+  const response = end === NONE ? undefined : value.at(end)
   try {
     if (name === 'assign' || name === 'commit') {
-      const list = readList((outcome === OK ? answered : undefined) ?? asked ?? [])
+      const list = readList((outcome === OK ? response : undefined) ?? request ?? [])
       return { ...operation, offsets: new Map(list.map(readStart)) }
     }
-    const calls = (outcome === OK ? readList(answered) : mergeCalls(asked, answered)).map(readList)
+    const calls = (outcome === OK ? readList(response) : mergeCalls(request, response)).map(
+      readList,
+    )
     const rebalances = calls.filter(([kind]) => kind === 'rebalance')
     return {
       ...operation,
       parts: calls.flatMap(readCall),
-      rebalanced: rebalances.flatMap(([, partitions]) => readList(partitions).map(nameOf)),
+      rebalanced: rebalances.flatMap(([, partitions]) => readList(partitions).map(toPartitionName)),
     }
   } catch (error) {
     if (!(error instanceof NotInModel)) throw error
-    const shown = JSON.stringify(Array.isArray(answered) ? answered : asked)
+    const shown = JSON.stringify(Array.isArray(response) ? response : request)
     throw new NotInModel(
       `operation ${history.columns.index[start]}: value ${shown}: expected ${error.message}`,
     )
@@ -110,10 +115,13 @@ const readList = (value: unknown): readonly unknown[] => {
   throw new NotInModel(CALLS)
 }
 
-/** Merges the calls of a failed or indeterminate operation with its completion, which has partial results or an error. */
-const mergeCalls = (asked: unknown, answered: unknown): readonly unknown[] => {
-  const results = Array.isArray(answered) && answered.every(Array.isArray) ? answered : []
-  return [...results, ...readList(asked).slice(results.length)]
+/**
+ * Lists the sends and polls of a failed or indeterminate operation. Uses the partial results in its completion, if any, and
+ * takes the remaining calls from its invocation.
+ */
+const mergeCalls = (request: unknown, response: unknown): readonly unknown[] => {
+  const results = Array.isArray(response) && response.every(Array.isArray) ? response : []
+  return [...results, ...readList(request).slice(results.length)]
 }
 
 const readCall = ([kind, first, second]: readonly unknown[]): readonly (Sent | Polled)[] => {
@@ -123,8 +131,8 @@ const readCall = ([kind, first, second]: readonly unknown[]): readonly (Sent | P
   return Object.entries(first ?? {}).map(readPoll)
 }
 
-/** JSON has only strings as the keys of a poll, so partition 1 is partition "1". */
-const nameOf = (partition: unknown): string =>
+/** Converts a partition to a string. Poll results are JSON objects with string keys, so partition 1 must equal partition "1". */
+const toPartitionName = (partition: unknown): string =>
   String(typeof partition === 'object' ? keyNames.of(partition) : partition)
 
 const readOffset = (offset: unknown): number | undefined => {
@@ -133,17 +141,17 @@ const readOffset = (offset: unknown): number | undefined => {
   throw new NotInModel('a number as the offset')
 }
 
-/** `[partition, offset]`, `[partition, "beginning"]`, or a partition alone. */
+/** Parses one entry of an assignment or commit: `[partition, offset]`, `[partition, "beginning"]`, or just a partition. */
 const readStart = (one: unknown): readonly [string, Start] => {
-  if (!Array.isArray(one)) return [nameOf(one), undefined]
-  return [nameOf(one[0]), one[1] === 'beginning' ? one[1] : readOffset(one[1])]
+  if (!Array.isArray(one)) return [toPartitionName(one), undefined]
+  return [toPartitionName(one[0]), one[1] === 'beginning' ? one[1] : readOffset(one[1])]
 }
 
 const readSend = (partition: unknown, given: unknown): Sent => {
   const [offset, message] = Array.isArray(given) ? given : [undefined, given]
   return {
     kind: 'send',
-    partition: nameOf(partition),
+    partition: toPartitionName(partition),
     message: primitive(message),
     offset: readOffset(offset),
   }
@@ -151,7 +159,7 @@ const readSend = (partition: unknown, given: unknown): Sent => {
 
 const readPoll = ([field, messages]: readonly [string, unknown]): Polled => ({
   kind: 'poll',
-  partition: nameOf(fieldNames.back(field)),
+  partition: toPartitionName(fieldNames.back(field)),
   messages: readList(messages ?? [])
     .map(readList)
     .map(([offset, message]) => [readOffset(offset), primitive(message)]),

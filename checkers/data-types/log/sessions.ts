@@ -13,19 +13,19 @@ import type { Finding } from './findings.ts'
 import { type Message, type Partition, proofOf } from './partitions.ts'
 import type { LogOperation, Polled, Start } from './records.ts'
 
-/** One client on one partition, from its assignment on. */
+/** The progress of one consumer through one partition, since the partition was assigned to it. */
 export interface Session {
-  /** Whether its assignment named an offset. */
+  /** Whether the assignment gave an explicit start offset. */
   readonly hasOffset: boolean
-  /** The first offset that it had to receive, and the assignment or poll that set it; undefined until known. */
+  /** The offset at which the consumer started, and the assignment or poll that revealed it. Both are undefined until known. */
   start: number | undefined
   began: LogOperation | undefined
-  /** The next offset that it must receive, and the operation that set it. */
+  /** The offset that the consumer must receive next, and the assignment or poll that moved it there. */
   next: number | undefined
   last: LogOperation | undefined
-  /** The highest offset that it polled. */
+  /** The highest offset that the consumer has polled. */
   furthest: { readonly offset: number; readonly poll: LogOperation } | undefined
-  /** The most recently sent message that it polled. */
+  /** Of all messages that the consumer has polled, the one whose send began last. */
   latest: { readonly message: Message; readonly poll: LogOperation } | undefined
   /** The last poll that reached the end of the partition. */
   ended: LogOperation | undefined
@@ -40,34 +40,34 @@ export const trackConsumers = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
 ): Followed => {
-  const follower = new Follower(partitions)
-  for (const operation of operations) follower.follow(operation)
-  // Without explicit offsets, a client starts at the beginning or where earlier polls stopped. Together, the sessions then
-  // cover the log from offset 0.
-  if (!operations.some(namesOffsets))
-    for (const session of [...follower.sessions.values()].flat())
+  const tracker = new ConsumerTracker(partitions)
+  for (const operation of operations) tracker.track(operation)
+  // If no operation has an explicit offset, each client starts at the beginning or where earlier polls stopped. The
+  // consumers together then cover the whole log, so treat each one as starting at offset 0.
+  if (!operations.some(hasExplicitOffsets))
+    for (const session of [...tracker.sessions.values()].flat())
       if (session.start !== undefined) session.start = 0
-  return follower
+  return tracker
 }
 
-const namesOffsets = ({ offsets }: LogOperation): boolean =>
+const hasExplicitOffsets = ({ offsets }: LogOperation): boolean =>
   [...offsets.values()].some((start) => typeof start === 'number')
 
 interface Client {
   readonly isSubscribed: boolean
-  /** By partition. */
+  /** The client's session on each partition, keyed by partition name. */
   readonly sessions: Map<string, Session>
 }
 
-class Follower implements Followed {
+class ConsumerTracker implements Followed {
   readonly sessions = new Map<string, Session[]>()
   readonly findings: Finding[] = []
-  /** By process. */
+  /** The consumer state of each process. */
   private readonly clients = new Map<number, Client>()
 
   constructor(private readonly partitions: ReadonlyMap<string, Partition>) {}
 
-  follow(operation: LogOperation): void {
+  track(operation: LogOperation): void {
     const { process, type, f } = operation
     if (type === INVOKE) return
     const client = this.clients.get(process) ?? { isSubscribed: false, sessions: new Map() }
@@ -78,7 +78,7 @@ class Follower implements Followed {
     else if (f === 'assign') this.clients.set(process, this.assign(client, operation))
     else if (f === 'subscribe')
       this.clients.set(process, { isSubscribed: true, sessions: new Map() })
-    else this.poll(operation, (name) => this.sessionOf(client, name))
+    else this.poll(operation, (name) => this.getSession(client, name))
     for (const name of operation.rebalanced) client.sessions.delete(name)
   }
 
@@ -87,7 +87,7 @@ class Follower implements Followed {
     for (const [name, start] of assignment.offsets) {
       const session =
         start === undefined
-          ? this.sessionOf(before, name)
+          ? this.getSession(before, name)
           : this.register(name, createSession(assignment, start))
       sessions.set(name, session)
     }
@@ -106,17 +106,17 @@ class Follower implements Followed {
     for (const [name, { hasOffset }] of sessions) if (hasOffset) sessions.delete(name)
   }
 
-  private poll(operation: LogOperation, sessionOf: (name: string) => Session): void {
+  private poll(operation: LogOperation, getSession: (name: string) => Session): void {
     for (const part of operation.parts) {
       if (part.kind !== 'poll') continue
       const { partition: name, messages } = part
-      const findings = advance(sessionOf(name), this.partitions.get(name)!, messages, operation)
+      const findings = advance(getSession(name), this.partitions.get(name)!, messages, operation)
       if (operation.rebalanced.includes(name)) continue
       for (const finding of findings) this.findings.push(finding)
     }
   }
 
-  private sessionOf({ sessions }: Client, name: string): Session {
+  private getSession({ sessions }: Client, name: string): Session {
     const session = sessions.get(name) ?? this.register(name, createSession())
     sessions.set(name, session)
     return session
@@ -171,7 +171,7 @@ const advance = (
   return findings
 }
 
-/** Reports a poll that goes back, or that skips an offset known to hold a message. */
+/** Reports a poll that returns a lower offset than expected, or that skips an offset known to hold a message. */
 const findJump = (
   { next, last }: Session,
   message: Message,

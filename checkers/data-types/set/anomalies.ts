@@ -9,12 +9,12 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import { type ElementFates, NEVER } from './element-fates.ts'
 import type { Gap } from './final-gaps.ts'
 
-/** The element IDs in each category, in order of first appearance. */
+/** The IDs of a set's elements, grouped by outcome (lost, stale, and so on). Each list is in order of first appearance. */
 export interface Groups {
   /** Number of acknowledged adds. */
   acked: number
   readonly lost: number[]
-  /** Missing at some replicas in the end, present at others. */
+  /** Elements that some replicas have in their final reads and others lack. */
   readonly divergent: number[]
   readonly stale: number[]
   readonly unexpected: number[]
@@ -35,17 +35,17 @@ export class AnomalyFormatter {
     if (lost.length === 0) return undefined
     const [example] = lost as [number]
     const { start } = this.fates.reads[this.fates.missing[example]!]!
-    const [first, last] = this.window(lost)
+    const [first, last] = this.formatTimeRange(lost)
     const acknowledged = lost.every((element) => this.fates.acked[element]! >= 0)
     const what = acknowledged
-      ? `${lost.length} of ${this.groups.acked} acknowledged adds ${are(lost)} lost`
-      : `${pluralize(lost.length, 'element')} that had been there ${are(lost)} lost`
+      ? `${lost.length} of ${this.groups.acked} acknowledged adds ${isOrAre(lost)} lost`
+      : `${pluralize(lost.length, 'element')} that had been there ${isOrAre(lost)} lost`
     const when = lost.length === 1 ? `at ${first}` : `from ${first} to ${last}`
     const summary =
       `${what}: ${listElements(this.fates, lost)}, ${acknowledged ? 'acknowledged' : 'there'} ${when}; ` +
       `${this.name(example)} is missing from the read that ${this.process(start)} began ` +
       `at ${this.time(start)}, and no read from then on holds it`
-    return this.anomaly('lost', summary, lost, [...this.knownBy(example), start])
+    return this.anomaly('lost', summary, lost, [...this.proveExistence(example), start])
   }
 
   formatDivergence(gaps: readonly Gap[]): Anomaly | undefined {
@@ -59,7 +59,7 @@ export class AnomalyFormatter {
         `${site} lacks ${elements.length} (${listElements(this.fates, elements)})`,
     )
     const summary =
-      `${divergent.length} of ${acked} acknowledged adds ${are(divergent)} missing from some replicas ` +
+      `${divergent.length} of ${acked} acknowledged adds ${isOrAre(divergent)} missing from some replicas ` +
       `in the end: ${abbreviateList(sites)}; ${this.name(example)}, acknowledged at ` +
       `${this.time(this.fates.acked[example]!)}, ` +
       `is missing from the last read of ${gap.site}, begun at ${this.time(start)}`
@@ -74,9 +74,9 @@ export class AnomalyFormatter {
     const summary =
       `${pluralize(stale.length, 'element')} already there when a read without ${stale.length === 1 ? 'it' : 'them'} began: ` +
       `${listElements(this.fates, stale)}; ${this.name(example)} was there by ` +
-      `${this.time(this.knownAt(example))} and is missing from the read that ` +
+      `${this.time(this.findKnownPosition(example))} and is missing from the read that ` +
       `${this.process(start)} began at ${this.time(start)}`
-    return this.anomaly('stale-read', summary, stale, [...this.knownBy(example), start])
+    return this.anomaly('stale-read', summary, stale, [...this.proveExistence(example), start])
   }
 
   formatUnexpected(): Anomaly | undefined {
@@ -115,14 +115,14 @@ export class AnomalyFormatter {
     elements: readonly number[],
     positions: readonly number[],
   ): Anomaly {
-    // Initial elements have negative positions.
+    // Leave out the adds of initial elements: they are not in the history, and have negative positions.
     const proof = positions.filter((position) => position >= 0)
     const values = elements.map((element) => this.fates.elements[element]!)
     return makeAnomaly(this.history, type, summary, proof, values)
   }
 
-  /** The invocations that prove that the element existed before the read that lacks it. */
-  private knownBy(element: number): number[] {
+  /** Lists the operations that prove that the element was in the set before the read that missed it. */
+  private proveExistence(element: number): number[] {
     const { acked, ackedAdd, attempted, firstSeen, missing, reads } = this.fates
     const lacking = reads[missing[element]!]!
     if (acked[element] !== NEVER && acked[element]! < lacking.start) return [ackedAdd[element]!]
@@ -130,16 +130,16 @@ export class AnomalyFormatter {
     return attempted[element] === NEVER ? [seenBy] : [attempted[element]!, seenBy]
   }
 
-  /** The position from which the element was certainly in the set. */
-  private knownAt(element: number): number {
+  /** Returns the history position from which the element was certainly in the set. */
+  private findKnownPosition(element: number): number {
     const acked = this.fates.acked[element]!
     const seen = this.fates.firstSeen[element]!
     const lacking = this.fates.reads[this.fates.missing[element]!]!
     return acked !== NEVER && acked < lacking.start ? acked : seen
   }
 
-  private window(elements: readonly number[]): readonly [first: string, last: string] {
-    const at = elements.map((element) => this.knownAt(element))
+  private formatTimeRange(elements: readonly number[]): readonly [first: string, last: string] {
+    const at = elements.map((element) => this.findKnownPosition(element))
     const first = at.reduce((a, b) => Math.min(a, b))
     const last = at.reduce((a, b) => Math.max(a, b))
     return [this.time(first), this.time(last)]
@@ -161,4 +161,4 @@ export class AnomalyFormatter {
 export const listElements = ({ elements }: ElementFates, some: readonly number[]): string =>
   abbreviateList(some.map((element) => show(elements[element]!)))
 
-const are = ({ length }: readonly number[]): string => (length === 1 ? 'is' : 'are')
+const isOrAre = ({ length }: readonly number[]): string => (length === 1 ? 'is' : 'are')

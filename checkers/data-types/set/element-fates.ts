@@ -9,38 +9,40 @@ import { readSetHistory, type SetRead } from '../../shared/set-history.ts'
 
 /** Position of an event that did not happen. */
 export const NEVER = -1
-/** Position of the adds of initial elements. */
+/** A stand-in history position for the adds of initial elements, which precede the history. */
 const BEGINNING = -2
 
+/** When each element of a set was added, read and missed. Each Int32Array is indexed by element ID. */
 export interface ElementFates {
   readonly elements: readonly Primitive[]
-  /** The first invocation of an add that did not fail, or NEVER. */
+  /** The position of the element's first add, ignoring failed adds; or NEVER. */
   readonly added: Int32Array
-  /** The add acknowledged first: its invocation and completion, or NEVER. */
+  /** The positions of the invocation (`ackedAdd`) and completion (`acked`) of the element's first acknowledged add; or NEVER. */
   readonly ackedAdd: Int32Array
   readonly acked: Int32Array
-  /** The first invocation of an add, failed or not, or NEVER. */
+  /** The position of the element's first add, even if that add failed; or NEVER. */
   readonly attempted: Int32Array
-  /** Completions of the first and the last read that contained it, or NEVER. */
+  /** The positions at which the first and the last read of the element completed; or NEVER. */
   readonly firstSeen: Int32Array
   readonly lastSeen: Int32Array
-  /** The latest invocation of a read that contained it, or NEVER. */
+  /** The position of the latest invocation among the reads that returned the element; or NEVER. */
   readonly lastPresent: Int32Array
-  /** When it was first known to exist: its acknowledgement or the end of a read of it, whichever is earlier; or NEVER. */
+  /** The position from which the element is known to exist: the earlier of `acked` and `firstSeen`; or NEVER. */
   readonly known: Int32Array
   /** The index of the last read that was invoked after `known` and lacks the element, or NEVER. */
   readonly absent: Int32Array
   /** Like `absent`, but only if that read was required to contain the element. */
   readonly missing: Int32Array
-  /** A read that returned it before any add that did not fail was invoked, or NEVER. */
+  /** The index of a read that returned the element before it was added, ignoring failed adds; or NEVER. */
   readonly unexpected: Int32Array
-  /** A read that contained it more than once, or NEVER. */
+  /** The index of a read that returned the element more than once; or NEVER. */
   readonly doubled: Int32Array
-  /** In the order of their completions. */
+  /** The successful reads, in completion order. */
   readonly reads: readonly SetRead[]
 }
 
 /**
+ * Computes the timeline of each element of a set.
  * @param seenIsKnown whether a read must also contain the elements that other reads returned before it began
  * @param initial the elements of the set before the first event
  * @throws NotInModel
@@ -101,7 +103,7 @@ const noteAdd = (
 
 const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
   for (const element of read.elements) {
-    // Completions are unique, so this read contains the element twice.
+    // If `lastSeen` already points to this read, the read contains the element twice.
     if (fates.lastSeen[element] === read.end) fates.doubled[element] = at
     if (fates.firstSeen[element] === NEVER) fates.firstSeen[element] = read.end
     fates.lastSeen[element] = read.end
@@ -112,7 +114,7 @@ const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
 }
 
 /**
- * Fills in `known` and `absent`: for each element, the last read that lacks it although it was known before the read began.
+ * Fills in `known` and `absent`: for each element, the last read that began after the element was known, yet lacks it.
  *
  * Visits the reads in reverse order of invocation, with a list of candidate elements. A candidate leaves the list at the
  * first read that lacks it, or once the reads begin before it was known. For example, if x is acknowledged and then the
@@ -127,23 +129,23 @@ const findAbsent = (fates: ElementFates, meter: Meter): void => {
     const [ack, seen] = [acked[element]!, firstSeen[element]!]
     known[element] = ack === NEVER ? seen : seen === NEVER ? ack : Math.min(ack, seen)
   }
-  const left = Int32Array.from(known.keys())
+  const candidates = Int32Array.from(known.keys())
     .filter((element) => known[element] !== NEVER)
     .sort((a, b) => known[a]! - known[b]!)
-  let size = left.length
-  const heldBy = new Int32Array(known.length).fill(NEVER)
+  let size = candidates.length
+  const lastReadWith = new Int32Array(known.length).fill(NEVER)
   const latestFirst = Int32Array.from(reads.keys()).sort(
     (a, b) => reads[b]!.start - reads[a]!.start,
   )
   for (const at of latestFirst) {
     const { start, elements } = reads[at]!
-    while (size > 0 && known[left[size - 1]!]! >= start) size--
-    for (const element of elements) heldBy[element] = at
+    while (size > 0 && known[candidates[size - 1]!]! >= start) size--
+    for (const element of elements) lastReadWith[element] = at
     meter.poll()
     let kept = 0
     for (let i = 0; i < size; i++) {
-      const element = left[i]!
-      if (heldBy[element] === at) left[kept++] = element
+      const element = candidates[i]!
+      if (lastReadWith[element] === at) candidates[kept++] = element
       else absent[element] = at
     }
     size = kept
@@ -162,6 +164,9 @@ const findMissing = (
   }
 }
 
-/** Whether a required element is missing from a read, and from every read that ended after that read began. */
+/**
+ * Whether an element is lost: a read that had to contain it did not, and neither did any read that ended after that one
+ * began.
+ */
 export const isLost = ({ missing, lastSeen, reads }: ElementFates, element: number): boolean =>
   missing[element] !== NEVER && lastSeen[element]! < reads[missing[element]!]!.start

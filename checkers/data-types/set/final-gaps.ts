@@ -17,9 +17,9 @@ import {
 } from '../../shared/quiescence.ts'
 import { type ElementFates, isLost, NEVER } from './element-fates.ts'
 
-/** Acknowledged elements that one replica lacks and others hold. */
+/** Acknowledged elements that are missing from the final read of one replica, although other replicas have them. */
 export interface Gap {
-  /** The node, or the process if the history names no nodes. */
+  /** The name of the replica's node, or of the reading process if the history names no nodes. */
   readonly site: string
   readonly read: number
   readonly elements: readonly number[]
@@ -27,15 +27,15 @@ export interface Gap {
 
 export interface FinalGaps {
   readonly gaps: readonly Gap[]
-  /** Nodes that the run could not read in the end. */
+  /** The nodes that have no successful final read. */
   readonly unread: readonly string[]
 }
 
 export const findFinalGaps = (history: History, fates: ElementFates, meter: Meter): FinalGaps => {
   if (explainUnhealedFault(history) !== undefined) return { gaps: [], unread: [] }
-  const rest = findQuiescence(history)
-  const sites = [
-    ...findFinalReads(history, fates.reads, ({ start }) => start > rest).values(),
+  const quiescentFrom = findQuiescence(history)
+  const replicas = [
+    ...findFinalReads(history, fates.reads, ({ start }) => start > quiescentFrom).values(),
   ].flat()
   const missing: number[] = []
   fates.missing.forEach((read, element) => {
@@ -45,21 +45,21 @@ export const findFinalGaps = (history: History, fates: ElementFates, meter: Mete
     gaps:
       missing.length === 0 || isCutOff(history)
         ? []
-        : findGaps(history, fates, sites, missing, meter),
-    unread: listUnreadNodes(history, sites),
+        : findGaps(history, fates, replicas, missing, meter),
+    unread: listUnreadNodes(history, replicas),
   }
 }
 
 const findGaps = (
   history: History,
   fates: ElementFates,
-  sites: readonly ReplicaReads[],
+  replicas: readonly ReplicaReads[],
   missing: readonly number[],
   meter: Meter,
 ): readonly Gap[] => {
   const heldAt = new Int32Array(fates.elements.length).fill(NEVER)
   const lackedBy = new Int32Array(fates.elements.length)
-  const gaps = sites.map(({ name, last }, site): Gap => {
+  const gaps = replicas.map(({ name, last }, site): Gap => {
     for (const read of last)
       for (const element of fates.reads[read]!.elements) {
         meter.step()
@@ -78,14 +78,17 @@ const findGaps = (
   })
   return gaps.flatMap((gap) => {
     const elements = gap.elements.filter(
-      (element) => lackedBy[element]! < sites.length || !isLost(fates, element),
+      (element) => lackedBy[element]! < replicas.length || !isLost(fates, element),
     )
     return elements.length === 0 ? [] : [{ ...gap, elements }]
   })
 }
 
-/** Only schism's own runs, which record a final phase, must read every node. In other histories, one read may be enough. */
-const listUnreadNodes = (history: History, sites: readonly ReplicaReads[]): readonly string[] =>
+/**
+ * Lists the nodes without a final read. This applies only to schism's own runs, which record a final phase. Histories from
+ * other tools need not read every node.
+ */
+const listUnreadNodes = (history: History, replicas: readonly ReplicaReads[]): readonly string[] =>
   readObservations(history).some((one) => one.kind === 'phase' && one.phase === 'final')
-    ? listNodes(history).filter((node) => !sites.some(({ name }) => name === node))
+    ? listNodes(history).filter((node) => !replicas.some(({ name }) => name === node))
     : []

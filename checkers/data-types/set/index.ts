@@ -36,7 +36,7 @@ import { findOrderViolation, type OrderRule } from './order.ts'
 export interface SetOptions {
   /** Whether every read must contain all elements that were acknowledged or read before it began; false by default. */
   readonly linearizable?: boolean
-  /** The orders that reads must respect (`order.ts`); none unless given. */
+  /** The order rules to check, such as `monotonic-reads` (see `order.ts`). Default: none. */
   readonly order?: readonly OrderRule[]
   /** The initial elements, for all keys or per key. */
   readonly beginning?: InitialValues
@@ -52,8 +52,8 @@ export const setWith = ({
     const fates = traceElements(history, linearizable, meter, initial)
     const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
     const isFinal = linearizable || !(isUnrecovered || isCutOff(history))
-    const ending = findFinalGaps(history, fates, meter)
-    const groups = classifyElements(fates, ending, isFinal)
+    const finalGaps = findFinalGaps(history, fates, meter)
+    const groups = classifyElements(fates, finalGaps, isFinal)
     const stats = makeStats(history, fates, groups)
     const formatter = new AnomalyFormatter(history, fates, groups)
     const { unjudged, acked } = groups
@@ -61,12 +61,12 @@ export const setWith = ({
     const reason =
       unjudged.length > 0
         ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${listElements(fates, unjudged)})`
-        : `not read in the end: ${ending.unread.join(', ')}`
+        : `not read in the end: ${finalGaps.unread.join(', ')}`
     const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
     const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
     const anomalies = [
       formatter.formatLost(),
-      formatter.formatDivergence(ending.gaps),
+      formatter.formatDivergence(finalGaps.gaps),
       linearizable ? formatter.formatStaleRead() : undefined,
       formatter.formatUnexpected(),
       formatter.formatDuplicated(),
@@ -74,7 +74,11 @@ export const setWith = ({
     return makeVerdict(
       // A lost element also violates the order rules, so check those only if there is no other anomaly.
       anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
-      [unjudged.length + ending.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
+      [
+        unjudged.length + finalGaps.unread.length > 0
+          ? { code: 'no-final-reads', reason }
+          : undefined,
+      ],
       stats,
       fates.reads.length === 0 ? 'the set was never read' : vacuous,
     )

@@ -39,7 +39,7 @@ interface Step {
   readonly mask?: number
 }
 
-/** Whether some order of the steps respects each process's order, and has every read return the current set. */
+/** The oracle for sequential consistency: whether the steps have an interleaving in which every read returns the current set. */
 const isSequential = (steps: readonly Step[], state = 0): boolean =>
   steps.length === 0 ||
   steps.some((step, at) => {
@@ -53,16 +53,16 @@ const PROCESSES = [0, 1, 2]
 
 test('the session guarantees plus the long-fork rule are equivalent to sequential consistency', () => {
   const check = setWith({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
-  const drawn = fc.record({
+  const randomStep = fc.record({
     process: fc.constantFrom(...PROCESSES),
     isAdd: fc.boolean(),
     mask: fc.nat(255),
   })
   const outcomes = new Set<boolean>()
   fc.assert(
-    fc.property(fc.array(drawn, { minLength: 3, maxLength: 8 }), (draws) => {
+    fc.property(fc.array(randomStep, { minLength: 3, maxLength: 8 }), (randomSteps) => {
       let adds = 0
-      const steps = draws.map(
+      const steps = randomSteps.map(
         ({ process, isAdd, mask }): Step =>
           isAdd ? { process, element: adds++ } : { process, mask: mask % (1 << adds) },
       )

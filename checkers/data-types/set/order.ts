@@ -33,7 +33,7 @@ export const orderRules = [
 ] as const
 export type OrderRule = (typeof orderRules)[number]
 
-/** The first violation of one of the rules. */
+/** Returns the first violation of any of the given rules, or undefined if all hold. */
 export const findOrderViolation = (
   history: History,
   fates: ElementFates,
@@ -43,23 +43,23 @@ export const findOrderViolation = (
   if (rules.length === 0) return undefined
   const order = new ReadOrder(history, fates, rules, meter)
   const fork = rules.includes('long-fork') ? order.findFork() : undefined
-  // The proofs of the other rules are easier to read.
-  return order.findGap() ?? fork
+  // Report a long fork only if no other rule is violated, because the other proofs are easier to read.
+  return order.findRuleViolation() ?? fork
 }
 
 class ReadOrder {
-  /** By element: the most recently marked read that contains it. */
-  private readonly heldBy: (SetRead | undefined)[]
-  /** By element: the previous acknowledged add of its process, and the previous read. */
+  /** For each element, the last read passed to `mark` that contains it. This makes membership tests O(1). */
+  private readonly lastReadWith: (SetRead | undefined)[]
+  /** For each element, the last acknowledged add and the last read that its process made before adding it. */
   private readonly previousAdd: Int32Array
   private readonly readBeforeAdd: (SetRead | undefined)[]
-  /** By read: the number of earlier acknowledged adds of its process, and the previous read of its process. */
+  /** For each read: how many acknowledged adds its process had made before, and the process's previous read. */
   private readonly before = new Map<SetRead, { adds: number; read: SetRead | undefined }>()
-  /** By process: its acknowledged adds, in their order. */
-  private readonly addsOf = new Map<number, number[]>()
+  /** The acknowledged adds of each process, in program order. */
+  private readonly addsByProcess = new Map<number, number[]>()
   /** The acknowledged elements, in the order of their acknowledgements. */
   private readonly acknowledged: readonly number[]
-  /** Whether the reads are known to form a chain. If so, comparing their sizes decides inclusion. */
+  /** True once we know that the reads are totally ordered by inclusion. A subset test then only has to compare sizes. */
   private isChain = false
 
   constructor(
@@ -69,23 +69,23 @@ class ReadOrder {
     private readonly meter: Meter,
   ) {
     const { elements, added, acked, reads } = fates
-    this.heldBy = new Array(elements.length).fill(undefined)
+    this.lastReadWith = new Array(elements.length).fill(undefined)
     this.readBeforeAdd = new Array(elements.length).fill(undefined)
     this.previousAdd = new Int32Array(elements.length).fill(NEVER)
     const attempted = [...elements.keys()].filter((element) => added[element]! >= 0)
     this.acknowledged = attempted
       .filter((element) => acked[element]! >= 0)
       .sort((a, b) => acked[a]! - acked[b]!)
-    const startOf = (step: number | SetRead): number =>
+    const getStart = (step: number | SetRead): number =>
       typeof step === 'number' ? added[step]! : step.start
     const lastReads = new Map<number, SetRead>()
-    for (const step of [...attempted, ...reads].sort((a, b) => startOf(a) - startOf(b))) {
-      const process = this.processAt(startOf(step))
-      const adds = this.addsOf.get(process) ?? []
+    for (const step of [...attempted, ...reads].sort((a, b) => getStart(a) - getStart(b))) {
+      const process = this.processAt(getStart(step))
+      const adds = this.addsByProcess.get(process) ?? []
       if (typeof step === 'number') {
         this.previousAdd[step] = adds.at(-1) ?? NEVER
         this.readBeforeAdd[step] = lastReads.get(process)
-        if (acked[step]! >= 0) appendTo(this.addsOf, process, step)
+        if (acked[step]! >= 0) appendTo(this.addsByProcess, process, step)
       } else {
         this.before.set(step, { adds: adds.length, read: lastReads.get(process) })
         lastReads.set(process, step)
@@ -94,8 +94,8 @@ class ReadOrder {
   }
 
   /**
-   * Finds two reads of which neither is a subset of the other, such as {1, 2} and {1, 3}. Sorted by size, the reads form a
-   * chain exactly when each is a subset of the next, so it is enough to compare neighbours.
+   * Finds a long fork: two reads of which neither is a subset of the other, such as {1, 2} and {1, 3}. It sorts the reads by
+   * size and compares neighbours. If each read is a subset of the next, there is no fork.
    */
   findFork(): Anomaly | undefined {
     const bySize = this.fates.reads.toSorted((a, b) => a.elements.length - b.elements.length)
@@ -107,14 +107,17 @@ class ReadOrder {
       this.mark(smaller)
       const other = this.findMissing(smaller, larger.elements)!
       const why = `holds ${this.name(other)}, and ${this.describe(smaller)} shows the opposite`
-      return this.report('long-fork', larger, missing, why, [smaller.start, this.addOf(other)])
+      return this.report('long-fork', larger, missing, why, [
+        smaller.start,
+        this.getAddPosition(other),
+      ])
     }
     this.isChain = true
     return undefined
   }
 
   /** Finds a read that lacks an element required by a rule other than `long-fork`. */
-  findGap(): Anomaly | undefined {
+  findRuleViolation(): Anomaly | undefined {
     const checks = {
       'read-your-writes': this.checkOwnAdds,
       'monotonic-reads': this.checkPreviousRead,
@@ -134,7 +137,7 @@ class ReadOrder {
   }
 
   private checkOwnAdds(read: SetRead): Anomaly | undefined {
-    const own = this.addsOf.get(this.processAt(read.start)) ?? []
+    const own = this.addsByProcess.get(this.processAt(read.start)) ?? []
     const missing = this.findMissing(read, own.slice(0, this.before.get(read)!.adds))
     if (missing === undefined) return undefined
     return this.report('read-your-writes', read, missing, 'follows its own add of that element', [])
@@ -142,7 +145,7 @@ class ReadOrder {
 
   private checkPreviousRead(read: SetRead): Anomaly | undefined {
     const previous = this.before.get(read)!.read
-    const missing = previous && this.findMissingOf(read, previous)
+    const missing = previous && this.findMissingFromRead(read, previous)
     if (missing === undefined) return undefined
     const why = `follows ${this.describe(previous!)}, which held it`
     return this.report('monotonic-reads', read, missing, why, [previous!.start])
@@ -151,31 +154,31 @@ class ReadOrder {
   private checkEarlierAdds(read: SetRead): Anomaly | undefined {
     for (const element of read.elements) {
       const earlier = this.previousAdd[element]!
-      if (earlier === NEVER || this.heldBy[earlier] === read) continue
+      if (earlier === NEVER || this.lastReadWith[earlier] === read) continue
       const why = `holds ${this.name(element)}, which the same process added later`
-      return this.report('monotonic-writes', read, earlier, why, [this.addOf(element)])
+      return this.report('monotonic-writes', read, earlier, why, [this.getAddPosition(element)])
     }
     return undefined
   }
 
   private checkReadsBeforeAdds(read: SetRead): Anomaly | undefined {
-    // Without a chain, each comparison costs the length of a read. It is enough to compare with the last read of each process,
-    // because this rule is only used together with `monotonic-reads`.
+    // A subset test can cost the length of a read, so test only the latest relevant read of each process. That is enough
+    // because this rule is always checked together with `monotonic-reads`.
     const lastAdds = new Map<number, number>()
     for (const element of read.elements) {
       const earlier = this.readBeforeAdd[element]
       if (earlier === undefined || this.isKnownToHold(read, earlier)) continue
       const process = this.processAt(earlier.start)
       const last = lastAdds.get(process)
-      if (last === undefined || this.addOf(last) < this.addOf(element))
+      if (last === undefined || this.getAddPosition(last) < this.getAddPosition(element))
         lastAdds.set(process, element)
     }
     for (const element of lastAdds.values()) {
       const earlier = this.readBeforeAdd[element]!
-      const missing = this.findMissingOf(read, earlier)
+      const missing = this.findMissingFromRead(read, earlier)
       if (missing === undefined) continue
       const why = `holds ${this.name(element)}, whose process had read ${this.name(missing)} before it added that`
-      const proof = [earlier.start, this.addOf(element)]
+      const proof = [earlier.start, this.getAddPosition(element)]
       return this.report('writes-follow-reads', read, missing, why, proof)
     }
     return undefined
@@ -185,28 +188,28 @@ class ReadOrder {
     let latest = read.elements[0]
     if (latest === undefined) return undefined
     for (const element of read.elements)
-      if (this.addOf(element) > this.addOf(latest)) latest = element
+      if (this.getAddPosition(element) > this.getAddPosition(latest)) latest = element
     for (const element of this.acknowledged) {
-      if (this.fates.acked[element]! > this.addOf(latest)) break
-      if (this.heldBy[element] === read) continue
+      if (this.fates.acked[element]! > this.getAddPosition(latest)) break
+      if (this.lastReadWith[element] === read) continue
       const why = `holds ${this.name(latest)}, whose add began after ${this.name(element)} was acknowledged`
-      return this.report('causal-reverse', read, element, why, [this.addOf(latest)])
+      return this.report('causal-reverse', read, element, why, [this.getAddPosition(latest)])
     }
     return undefined
   }
 
   private mark(read: SetRead): void {
     this.meter.poll()
-    for (const element of read.elements) this.heldBy[element] = read
+    for (const element of read.elements) this.lastReadWith[element] = read
   }
 
-  /** The first of the elements that a read lacks. The read must be the one that was marked last. */
+  /** Returns the first of `elements` that `read` lacks. Call `mark(read)` first. */
   private findMissing(read: SetRead, elements: Iterable<number>): number | undefined {
-    for (const element of elements) if (this.heldBy[element] !== read) return element
+    for (const element of elements) if (this.lastReadWith[element] !== read) return element
     return undefined
   }
 
-  private findMissingOf(read: SetRead, other: SetRead): number | undefined {
+  private findMissingFromRead(read: SetRead, other: SetRead): number | undefined {
     return this.isKnownToHold(read, other) ? undefined : this.findMissing(read, other.elements)
   }
 
@@ -222,8 +225,10 @@ class ReadOrder {
     others: readonly number[],
   ): Anomaly {
     const summary = `${this.describe(read)} lacks ${this.name(missing)}, although it ${why}`
-    // Initial elements have no add.
-    const proof = [this.addOf(missing), read.start, ...others].filter((position) => position >= 0)
+    // Initial elements have no add in the history, so drop their negative positions.
+    const proof = [this.getAddPosition(missing), read.start, ...others].filter(
+      (position) => position >= 0,
+    )
     return makeAnomaly(this.history, rule, summary, proof)
   }
 
@@ -235,7 +240,7 @@ class ReadOrder {
     return show(this.fates.elements[element]!)
   }
 
-  private addOf(element: number): number {
+  private getAddPosition(element: number): number {
     return this.fates.added[element]!
   }
 

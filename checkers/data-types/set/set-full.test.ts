@@ -11,7 +11,7 @@ const numRuns = propertyRuns(2500)
 const seed = 20261121
 const set = setWith({})
 
-/** Events are one millisecond apart, as in `checker_test.clj`. */
+/** Parses a history and spaces its events one millisecond apart, as Jepsen's `checker_test.clj` does. */
 const at = (...text: readonly string[]): History =>
   History.from(
     [...lines(...text)].map(({ index: _, ...event }, ms) => ({ ...event, time: ms * 1e6 })),
@@ -23,14 +23,14 @@ describe("Jepsen's set-full-test", () => {
   const [a, acked] = ['0 invoke add 0', '0 ok add 0']
   const [r, present, lacking] = ['1 invoke read', '1 ok read [0]', '1 ok read []']
 
-  test('never read', () => {
+  test('an acknowledged element that is never read makes the verdict unknown', () => {
     expect(judge(a, acked)).toMatchObject({
       valid: 'unknown',
       stats: { attempted: 1, neverRead: 1, stable: 0, lost: 0, stale: 0, duplicated: 0 },
     })
   })
 
-  test('never confirmed, never read', () => {
+  test('an element that is neither acknowledged nor read makes the verdict unknown', () => {
     expect(judge(a, r, lacking)).toMatchObject({
       valid: 'unknown',
       reason: 'no element was acknowledged or seen',
@@ -39,19 +39,19 @@ describe("Jepsen's set-full-test", () => {
   })
 
   test.each([
-    ['concurrent read before', [r, a, present, acked]],
-    ['concurrent read outside', [r, a, acked, present]],
-    ['concurrent read inside', [a, r, present, acked]],
-    ['concurrent read after', [a, r, acked, present]],
-    ['subsequent read', [a, acked, r, present]],
-  ])('successful read either concurrently or after: %s', (_, text) => {
+    ['overlaps the start of the add', [r, a, present, acked]],
+    ['spans the whole add', [r, a, acked, present]],
+    ['lies within the add', [a, r, present, acked]],
+    ['overlaps the end of the add', [a, r, acked, present]],
+    ['follows the add', [a, acked, r, present]],
+  ])('an element is stable if it is returned by a read that %s', (_, text) => {
     expect(judge(...text)).toMatchObject({
       valid: true,
       stats: { attempted: 1, stable: 1, lost: 0, stale: 0, neverRead: 0, 'stableMs.max': 0 },
     })
   })
 
-  test('absent read after', () => {
+  test('an element is lost if a read after its acknowledgement lacks it', () => {
     expect(judge(a, acked, r, lacking)).toMatchObject({
       valid: false,
       stats: { attempted: 1, stable: 0, lost: 1, stale: 0, neverRead: 0, 'lostMs.max': 0 },
@@ -59,18 +59,18 @@ describe("Jepsen's set-full-test", () => {
   })
 
   test.each([
-    ['before', [r, a, lacking, acked]],
-    ['outside', [r, a, acked, lacking]],
-    ['inside', [a, r, lacking, acked]],
-    ['after', [a, r, acked, lacking]],
-  ])('absent read concurrently: %s', (_, text) => {
+    ['overlaps the start of the add', [r, a, lacking, acked]],
+    ['spans the whole add', [r, a, acked, lacking]],
+    ['lies within the add', [a, r, lacking, acked]],
+    ['overlaps the end of the add', [a, r, acked, lacking]],
+  ])('the verdict is unknown if the only read lacks the element and %s', (_, text) => {
     expect(judge(...text)).toMatchObject({
       valid: 'unknown',
       stats: { attempted: 1, stable: 0, lost: 0, stale: 0, neverRead: 1 },
     })
   })
 
-  test('write, present, missing', () => {
+  test('elements that are read and then disappear are lost', () => {
     const read = (elements: string) => ['2 invoke read', `2 ok read ${elements}`]
     const text = ['0 invoke add 0', '1 invoke add 1', ...read('[1]'), '0 ok add 0', '1 ok add 1']
     expect(judge(...text, ...read('[0,1]'), ...read('[0]'), ...read('[]'))).toMatchObject({
@@ -80,14 +80,22 @@ describe("Jepsen's set-full-test", () => {
     })
   })
 
-  /*
-   * Jepsen has 0 lost here: the read of process 3, invoked last, lacks it. But process 2's read, which holds
-   * it, ended later. Each of the last two reads lacks what the other one holds: the replicas differ.
+  /**
+   * Jepsen reports element 0 as lost here, because the read that was invoked last (process 3) lacks it. But the read of
+   * process 2 contains element 0 and ended later. schism therefore concludes that the replicas differ.
    */
-  test('write, flutter, stable/lost', () => {
+  test('two concurrent final reads that each lack an element of the other are a divergence', () => {
     const text = [
-      ...['0 invoke add 0', '0 ok add 0', '1 invoke add 1', '2 invoke read', '2 ok read [1]'],
-      ...['1 ok add 1', '2 invoke read', '3 invoke read', '3 ok read [1]', '2 ok read [0]'],
+      '0 invoke add 0',
+      '0 ok add 0',
+      '1 invoke add 1',
+      '2 invoke read',
+      '2 ok read [1]',
+      '1 ok add 1',
+      '2 invoke read',
+      '3 invoke read',
+      '3 ok read [1]',
+      '2 ok read [0]',
     ]
     expect(judge(...text)).toMatchObject({
       valid: false,
@@ -107,7 +115,7 @@ describe("Jepsen's set-full-test", () => {
 type Fate = 'lost' | 'divergence' | 'stale-read' | undefined
 
 /** The oracle: classifies one element directly from the definition. */
-const fateOf = (history: History, element: number, linearizable: boolean): Fate => {
+const classifyElement = (history: History, element: number, linearizable: boolean): Fate => {
   const all = [...history.operations()]
   const reads = all.filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
   const holds = ({ completion }: Operation): boolean =>
@@ -126,13 +134,13 @@ const fateOf = (history: History, element: number, linearizable: boolean): Fate 
     acked(read) || (linearizable && reads.some((one) => holds(one) && before(one, read)))
   const lacking = reads.filter((read) => known(read) && !holds(read))
   const lost = lacking.some((read) => !reads.some((one) => holds(one) && !before(one, read)))
-  const disturbance = [...history].findLast(
+  const lastAddEvent = [...history].findLast(
     ({ f, type }) => f === 'add' && (type === 'invoke' || type === 'ok'),
   )
-  const rest = disturbance?.index ?? -1
+  const rest = lastAddEvent?.index ?? -1
   const nodes = [...new Set(reads.map(({ invoke }) => invoke.node))]
   if (nodes.some((node) => node !== undefined)) {
-    /** The final reads of each node: those that no other read of the node follows. */
+    /** The final reads of each node. A read is final if no other read of the same node begins after it ends. */
     const last = nodes
       .map((node) => reads.filter(({ invoke }) => invoke.node === node))
       .map((own) => own.filter((read) => !own.some((later) => before(read, later))))
@@ -189,13 +197,13 @@ const histories = fc
       ...[...history].map(({ index: _, time: __, ...event }) => event),
       ...last.toSorted((a, b) => a.time - b.time).map(({ event }) => event),
     ]
-    const place = ({ process }: EventInput) =>
+    const assignNode = ({ process }: EventInput) =>
       isReplicated ? { node: `n${Number(process) % 3}` } : {}
-    return History.from(events.map((event) => ({ ...event, ...place(event) })))
+    return History.from(events.map((event) => ({ ...event, ...assignNode(event) })))
   })
 
 describe.each([false, true])('on random histories, linearizable: %s', (linearizable) => {
-  test('every element is classified as by the oracle, and proofs of loss and divergence hold on their own', () => {
+  test('the checker classifies every element as the oracle does, and proofs of loss and divergence hold on their own', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = setWith({ linearizable })(history, unlimited)
@@ -203,19 +211,20 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
         const elements = (type: string) =>
           (anomalies.find((one) => one.type === type)?.elements ?? []).toSorted()
         const expected = (fate: Fate) =>
-          [0, 1, 2].filter((element) => fateOf(history, element, linearizable) === fate)
+          [0, 1, 2].filter((element) => classifyElement(history, element, linearizable) === fate)
         expect(elements('lost')).toEqual(expected('lost'))
         expect(elements('divergence')).toEqual(expected('divergence'))
         expect(elements('stale-read')).toEqual(linearizable ? expected('stale-read') : [])
         expect(verdict.stats).toMatchObject({ stale: expected('stale-read').length })
         for (const { type, ops } of anomalies) {
           if (type !== 'lost' && type !== 'divergence') continue
-          const departs = (some: readonly number[]): boolean =>
+          const showsLoss = (some: readonly number[]): boolean =>
             [0, 1, 2].some(
               (element) =>
-                fateOf(restrictToOperations(history, some), element, linearizable) === 'lost',
+                classifyElement(restrictToOperations(history, some), element, linearizable) ===
+                'lost',
             )
-          expect(departs(ops)).toBe(true)
+          expect(showsLoss(ops)).toBe(true)
         }
       }),
       { numRuns, seed },

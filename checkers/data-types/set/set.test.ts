@@ -19,7 +19,7 @@ const judge = (...text: readonly string[]): Verdict => set(lines(...text), unlim
 /** Puts each process on its own node: process 1 on n1. */
 const replicated = (...text: readonly string[]): History =>
   History.from([...lines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
-const unplaced = ({ index: _, time: __, ...event }: EventInput): EventInput => event
+const withoutIndexAndTime = ({ index: _, time: __, ...event }: EventInput): EventInput => event
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -45,7 +45,7 @@ describe('a set is valid when', () => {
     expect(judge(...text).valid).toBe(true)
   })
 
-  test('a node lacks an element until it has caught up: it is stale', () => {
+  test('a node lacks an element only until it catches up, which counts as stale', () => {
     const history = replicated(...add(1, 5), ...read(2, []), ...read(1, [5]), ...read(2, [5]))
     expect(set(history, unlimited)).toMatchObject({ valid: true, stats: { stale: 1, lost: 0 } })
     expect(found(strict(history, unlimited))[0]?.type).toBe('stale-read')
@@ -53,7 +53,7 @@ describe('a set is valid when', () => {
 })
 
 describe('a set is invalid when', () => {
-  test('the final read lacks an acknowledged element: it is lost', () => {
+  test('the final read lacks an acknowledged element, which is reported as lost', () => {
     const [anomaly] = found(judge(...add(0, 1), ...add(0, 2), ...add(1, 3), ...read(2, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 6], elements: [2, 3] })
     expect(anomaly?.summary).toMatch(
@@ -109,14 +109,14 @@ describe('a set is invalid when', () => {
     ])
   })
 
-  test('it must be linearizable, and a read lacks an element that an earlier read returned', () => {
+  test('linearizability is required, and a read lacks an element that an earlier read returned', () => {
     const text = ['0 invoke add 1', ...read(1, [1]), ...read(2, []), '0 ok add 1', ...read(1, [1])]
     const [anomaly] = found(strict(lines(...text), unlimited))
     expect(anomaly).toMatchObject({ type: 'stale-read', ops: [0, 1, 3] })
     expect(set(lines(...text), unlimited).valid).toBe(true)
   })
 
-  test('it must be linearizable, and an indeterminate add appears and then disappears', () => {
+  test('linearizability is required, and an indeterminate add appears and then disappears', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...read(1, [1]), ...read(2, [])]
     const verdict = strict(lines(...text), unlimited)
     expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
@@ -159,13 +159,15 @@ describe('a set is unknown when', () => {
   test('a run has no final read of one of its nodes', () => {
     const phase = { kind: 'phase', phase: 'final' } as const
     const final = { process: 'nemesis', type: 'info', f: 'observe', value: phase } as const
-    const played = (...reads: readonly string[]): History =>
+    const withFinalReads = (...reads: readonly string[]): History =>
       History.from(
-        [...replicated(...add(1, 5), ...add(2, 6)), final, ...replicated(...reads)].map(unplaced),
+        [...replicated(...add(1, 5), ...add(2, 6)), final, ...replicated(...reads)].map(
+          withoutIndexAndTime,
+        ),
       )
-    expect(set(played(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid).toBe(true)
+    expect(set(withFinalReads(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid).toBe(true)
     expect(
-      set(played(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited),
+      set(withFinalReads(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited),
     ).toMatchObject({
       valid: 'unknown',
       reason: 'not read in the end: n2',
@@ -191,7 +193,9 @@ test('visibility is the time from the acknowledgement to the first read that sho
 })
 
 /** Simulates a correct set under an interleaving of threads, and ends with a final read. */
-const play = (steps: readonly (readonly [thread: number, late: boolean])[]): EventInput[] => {
+const simulateSet = (
+  steps: readonly (readonly [thread: number, late: boolean])[],
+): EventInput[] => {
   const events: EventInput[] = []
   const elements = new Set<number>()
   const open = new Map<number, { f: string; value: number | null; done: boolean }>()
@@ -220,7 +224,7 @@ describe('on random histories', () => {
   test('a correct set passes both the eventual and the linearizable check', () => {
     fc.assert(
       fc.property(steps, (some) => {
-        const history = History.from(play(some))
+        const history = History.from(simulateSet(some))
         expect(set(history, unlimited).valid).toBe(true)
         expect(strict(history, unlimited).valid).toBe(true)
       }),
@@ -231,7 +235,7 @@ describe('on random histories', () => {
   test('an element removed from the final read is lost exactly when it was acknowledged', () => {
     fc.assert(
       fc.property(steps, fc.nat(), (some, pick) => {
-        const events = play(some)
+        const events = simulateSet(some)
         const final = events.at(-1)!
         const elements = final.value as number[]
         if (elements.length === 0) return
@@ -274,11 +278,14 @@ test('finds the thousand lost elements among a million', () => {
 describe('initial elements', () => {
   const text = [...read(0, [1]), ...add(0, 2), ...read(0, [1, 2])]
 
-  test('are present from the first event, for all keys or for one key', () => {
-    const begun = setWith({ beginning: { initial: [1] } })
+  test('are in the set from the start, and can be given for all keys or per key', () => {
+    const checkWithInitial = setWith({ beginning: { initial: [1] } })
     expect(judge(...text).valid).toBe(false)
-    expect(begun(lines(...text), unlimited)).toMatchObject({ valid: true, stats: { stable: 2 } })
-    expect(found(begun(lines(...text, ...read(0, [2])), unlimited))).toMatchObject([
+    expect(checkWithInitial(lines(...text), unlimited)).toMatchObject({
+      valid: true,
+      stats: { stable: 2 },
+    })
+    expect(found(checkWithInitial(lines(...text, ...read(0, [2])), unlimited))).toMatchObject([
       {
         type: 'lost',
         ops: [6],
@@ -304,10 +311,10 @@ describe('initial elements', () => {
     fc.assert(
       fc.property(histories, initial, fc.boolean(), (history, elements, linearizable) => {
         const before = lines(...elements.flatMap((element) => add(99, element)))
-        const whole = History.from([...before, ...history].map(unplaced))
-        const asAdded = setWith({ linearizable })(whole, unlimited)
-        const begun = setWith({ linearizable, beginning: { initial: elements } })
-        const verdict = begun(history, unlimited)
+        const withAdds = History.from([...before, ...history].map(withoutIndexAndTime))
+        const asAdded = setWith({ linearizable })(withAdds, unlimited)
+        const checkWithInitial = setWith({ linearizable, beginning: { initial: elements } })
+        const verdict = checkWithInitial(history, unlimited)
         expect(verdict.valid).toBe(asAdded.valid)
         expect(found(verdict).map(({ type, elements }) => [type, elements?.toSorted()])).toEqual(
           found(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),

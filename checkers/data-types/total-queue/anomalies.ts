@@ -5,39 +5,40 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import type { QueueFlow } from './flow.ts'
 
 /**
- * Reports acknowledged enqueues that were never dequeued, when there are more of them than indeterminate dequeues (`takers`)
- * can explain. Copies of an element are indistinguishable, so the proof lists all of its enqueues.
+ * Reports lost elements: acknowledged enqueues that were never dequeued. Copies of an element are indistinguishable, so the
+ * proof lists all enqueues of the example element.
+ * @param maybeRemoved how many of the missing elements indeterminate dequeues may have removed
  */
 export const formatLost = (
   flow: QueueFlow,
   copies: readonly number[],
-  takers: number,
+  maybeRemoved: number,
   drained: 'shown' | 'assumed',
 ): Anomaly | undefined => {
   const { history, emptyStart } = flow
   const { process, partner } = history.columns
   const [example] = copies
   if (example === undefined) return undefined
-  const puts = flow.puts.of(example)
+  const enqueues = flow.enqueues.of(example)
   const put = flow.acked(example).at(-1)!
   const empty =
     drained === 'shown'
       ? `, and the queue was empty when process ${process[emptyStart]} asked at ${history.moment(emptyStart)}`
       : ''
-  const but =
-    takers === 0
+  const caveat =
+    maybeRemoved === 0
       ? ''
-      : `; dequeues of unknown outcome can have taken no more than ${takers} of them`
+      : `; dequeues of unknown outcome can have taken no more than ${maybeRemoved} of them`
   const summary =
     `${pluralize(copies.length, 'acknowledged enqueue')} never came out: ${listElements(flow, copies)}; ` +
     `${show(flow.element(example))} was acknowledged to process ${process[put]} at ` +
-    `${history.moment(partner[put]!)}${empty}${but}`
+    `${history.moment(partner[put]!)}${empty}${caveat}`
   const end = drained === 'shown' ? [emptyStart] : []
-  const given = flow.outs
+  const given = flow.dequeues
     .of(example)
-    .filter((out) => out > puts[0]!)
+    .filter((out) => out > enqueues[0]!)
     .map((out) => partner[out]!)
-  const proof = [...puts, ...given, ...end]
+  const proof = [...enqueues, ...given, ...end]
   return makeElementAnomaly(flow, 'lost', summary, copies, proof)
 }
 
@@ -46,9 +47,9 @@ export const formatUnexpected = (flow: QueueFlow): Anomaly | undefined => {
   const [example] = elements
   if (example === undefined) return undefined
   const { history } = flow
-  const out = flow.firstSight(example)
+  const out = flow.findFirstReturn(example)
   const why =
-    flow.puts.count(example) > 0
+    flow.enqueues.count(example) > 0
       ? 'its enqueue began only later'
       : flow.failed.has(example)
         ? 'every enqueue of it failed'
@@ -65,27 +66,27 @@ export const formatDuplicated = (flow: QueueFlow): Anomaly | undefined => {
   const [example] = elements
   if (example === undefined) return undefined
   const { history } = flow
-  const [before, given] = findSurplus(flow.puts.of(example), flow.outs.of(example))
-  const told = given.map(
+  const [before, given] = findSurplus(flow.enqueues.of(example), flow.dequeues.of(example))
+  const receivers = given.map(
     (out) => `process ${history.columns.process[out]} at ${history.moment(out)}`,
   )
   const summary =
     `${pluralize(elements.length, 'element')} came out more often than put in: ${listElements(flow, elements)}; ` +
-    `${show(flow.element(example))} was enqueued ${pluralize(before.length, 'time')} and then given to ${abbreviateList(told)}`
+    `${show(flow.element(example))} was enqueued ${pluralize(before.length, 'time')} and then given to ${abbreviateList(receivers)}`
   const invocations = given.map((out) => history.columns.partner[out]!)
   return makeElementAnomaly(flow, 'duplicated', summary, elements, [...before, ...invocations])
 }
 
 /**
- * The proof of a duplicate: dequeues that outnumber the enqueues before them, and those enqueues. It uses a single drain if
- * that is enough, and otherwise the earliest dequeues.
+ * Finds the proof that an element was duplicated: some of its dequeues, and the smaller number of enqueues that precede
+ * them. Uses a single drain if that is enough, and otherwise the earliest dequeues.
  */
 const findSurplus = (
-  puts: readonly number[],
-  outs: readonly number[],
-): readonly [puts: readonly number[], outs: readonly number[]] => {
-  const later = outs.filter((out) => out > puts[0]!)
-  const before = (out: number): readonly number[] => puts.filter((put) => put < out)
+  enqueues: readonly number[],
+  dequeues: readonly number[],
+): readonly [enqueues: readonly number[], dequeues: readonly number[]] => {
+  const later = dequeues.filter((out) => out > enqueues[0]!)
+  const before = (out: number): readonly number[] => enqueues.filter((put) => put < out)
   const drain = later.find((out, number) => later[number + before(out).length] === out)
   if (drain !== undefined) return [before(drain), later.filter((out) => out === drain)]
   const at = later.findIndex((out, number) => number >= before(out).length)

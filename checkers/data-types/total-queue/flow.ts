@@ -11,32 +11,32 @@ import type { Meter } from '../../shared/limits.ts'
 import { VersionTable } from '../../shared/registers/versions.ts'
 import { bucketSort, filterIndices } from '../../shared/sorting.ts'
 
-/** Acknowledged copies that were never dequeued: one entry for each copy. */
+/** Elements that were acknowledged but never dequeued. An element is listed once for each missing copy. */
 interface Missing {
-  /** The queue was empty after they had been acknowledged. */
+  /** Elements that are certainly gone, because the queue was found empty after they were acknowledged. */
   readonly proven: readonly number[]
-  /** The queue was never shown to be empty after that. */
+  /** Elements that may still be in the queue, because it was not found empty after they were acknowledged. */
   readonly waiting: readonly number[]
 }
 
 export class QueueFlow {
-  /** Invocations of enqueues that did not fail. */
-  readonly puts = new PositionsByElement()
-  /** Completions of dequeues and drains that returned the element. */
-  readonly outs = new PositionsByElement()
-  /** By element: the completion of the first peek that returned it. */
+  /** For each element, the positions at which its enqueues were invoked. Failed enqueues are left out. */
+  readonly enqueues = new PositionsByElement()
+  /** For each element, the completion positions of the dequeues and drains that returned it. */
+  readonly dequeues = new PositionsByElement()
+  /** For each element, the completion position of the first peek that returned it. */
   private readonly peeked = new Map<number, number>()
   /** Elements with an enqueue that failed. */
   readonly failed = new Set<number>()
   attempted = 0
   acknowledged = 0
   /** How many elements indeterminate dequeues and drains may have removed. */
-  takers = 0
-  /** The dequeue or drain invoked last that found the queue empty, or NONE. */
+  maybeRemoved = 0
+  /** The invocation position of the last operation that found the queue empty, or NONE. */
   emptyStart = NONE
   private emptyEnd = NONE
-  /** The last invocation of a dequeue that returned an element. */
-  private lastGiving = NONE
+  /** The invocation position of the last dequeue or peek that returned an element. */
+  private lastNonEmptyStart = NONE
   private readonly values: VersionTable
 
   constructor(
@@ -56,67 +56,73 @@ export class QueueFlow {
       if (name !== 'enqueue' && !isInvoked) this.noteAnswer(name, position)
       else if (name === 'enqueue' && isInvoked) this.noteEnqueue(position)
       else if (name !== 'peek' && this.outcome(position) === INFO)
-        this.takers += name === 'drain' ? Number.POSITIVE_INFINITY : 1
+        this.maybeRemoved += name === 'drain' ? Number.POSITIVE_INFINITY : 1
     }
-    this.puts.group(this.values.size)
-    this.outs.group(this.values.size)
+    this.enqueues.group(this.values.size)
+    this.dequeues.group(this.values.size)
   }
 
-  /** An element as it was recorded. */
+  /** Returns the value that an element ID stands for. */
   element(element: number): Primitive {
     return this.values.value(element)
   }
 
   /**
-   * The invocation of the last operation that found the queue empty. Every element acknowledged before it must have left the
-   * queue. Returns 0 if the queue was never found empty, or if a later dequeue or peek returned an element.
+   * Returns the position at which the last operation that found the queue empty was invoked. Every element acknowledged
+   * before that position must have left the queue. Returns 0 if the queue was never found empty, or if a later dequeue or
+   * peek returned an element.
    */
   emptyFrom(): number {
-    return this.emptyStart === NONE || this.lastGiving > this.emptyEnd ? 0 : this.emptyStart
+    return this.emptyStart === NONE || this.lastNonEmptyStart > this.emptyEnd ? 0 : this.emptyStart
   }
 
-  /** Elements of which acknowledged copies were never dequeued, once for each copy. */
+  /**
+   * Finds the acknowledged elements that were never dequeued.
+   * @param empty the position at which the queue was last known to be empty
+   */
   missing(empty: number): Missing {
     const proven: number[] = []
     const waiting: number[] = []
     const { partner } = this.history.columns
     for (let element = 0; element < this.values.size; element++) {
       this.meter.step()
-      if (this.puts.count(element) === 0) continue
-      const once = this.puts.count(element) === 1 && this.outs.count(element) === 1
-      if (once && this.outs.first(element) > this.puts.first(element)) continue
-      const outs = this.outs.of(element)
+      if (this.enqueues.count(element) === 0) continue
+      const once = this.enqueues.count(element) === 1 && this.dequeues.count(element) === 1
+      if (once && this.dequeues.first(element) > this.enqueues.first(element)) continue
+      const dequeues = this.dequeues.of(element)
       const acked = this.acked(element)
       const early = acked.filter((put) => partner[put]! < empty)
-      const short = acked.length - countMatched(acked, outs)
-      const certain = early.length - countMatched(early, outs)
-      for (let copy = 0; copy < short; copy++) (copy < certain ? proven : waiting).push(element)
+      const unmatchedCount = acked.length - countMatched(acked, dequeues)
+      const certain = early.length - countMatched(early, dequeues)
+      for (let copy = 0; copy < unmatchedCount; copy++)
+        (copy < certain ? proven : waiting).push(element)
     }
     return { proven, waiting }
   }
 
-  /** The completion of the first operation that returned an element; infinite if there is none. */
-  firstSight(element: number): number {
-    const out = this.outs.count(element) === 0 ? Number.POSITIVE_INFINITY : this.outs.first(element)
+  /** Returns the position at which a dequeue, drain or peek first returned the element, or Infinity if none did. */
+  findFirstReturn(element: number): number {
+    const out =
+      this.dequeues.count(element) === 0 ? Number.POSITIVE_INFINITY : this.dequeues.first(element)
     return Math.min(out, this.peeked.get(element) ?? out)
   }
 
-  /** Elements that were returned before an enqueue of them had begun. */
+  /** Finds elements that were returned before any enqueue of them had begun. */
   unexpected(): readonly number[] {
-    const { puts } = this
+    const { enqueues } = this
     return filterIndices(this.values.size, (element) => {
-      const put = puts.count(element) === 0 ? Number.POSITIVE_INFINITY : puts.first(element)
-      return this.firstSight(element) < put
+      const put = enqueues.count(element) === 0 ? Number.POSITIVE_INFINITY : enqueues.first(element)
+      return this.findFirstReturn(element) < put
     })
   }
 
-  /** Elements that were enqueued, and at some point had been dequeued more often than enqueued. */
+  /** Finds elements that, at some point in the history, had been dequeued more often than they had been enqueued. */
   duplicated(): readonly number[] {
     return filterIndices(this.values.size, (element) => {
-      if (this.puts.count(element) === 0 || this.outs.count(element) < 2) return false
-      const puts = this.puts.of(element)
-      const later = this.outs.of(element).filter((out) => out > puts[0]!)
-      return countMatched(puts, later) < later.length
+      if (this.enqueues.count(element) === 0 || this.dequeues.count(element) < 2) return false
+      const enqueues = this.enqueues.of(element)
+      const later = this.dequeues.of(element).filter((out) => out > enqueues[0]!)
+      return countMatched(enqueues, later) < later.length
     })
   }
 
@@ -124,17 +130,17 @@ export class QueueFlow {
   recovered(): number {
     let copies = 0
     for (let element = 0; element < this.values.size; element++) {
-      const out = Math.min(this.puts.count(element), this.outs.count(element))
-      const isOne = this.puts.count(element) === 1
-      if (out === 0 || (isOne && this.outcome(this.puts.first(element)) === OK)) continue
+      const out = Math.min(this.enqueues.count(element), this.dequeues.count(element))
+      const isOne = this.enqueues.count(element) === 1
+      if (out === 0 || (isOne && this.outcome(this.enqueues.first(element)) === OK)) continue
       copies += Math.max(0, out - this.acked(element).length)
     }
     return copies
   }
 
-  /** Invocations of the acknowledged enqueues of an element. */
+  /** Returns the positions at which the acknowledged enqueues of an element were invoked. */
   acked(element: number): readonly number[] {
-    return this.puts.of(element).filter((put) => this.outcome(put) === OK)
+    return this.enqueues.of(element).filter((put) => this.outcome(put) === OK)
   }
 
   private outcome(start: number): number {
@@ -147,9 +153,9 @@ export class QueueFlow {
     const outcome = this.outcome(start)
     this.attempted++
     if (outcome === FAIL) this.failed.add(element)
-    else this.puts.add(element, start)
+    else this.enqueues.add(element, start)
     if (outcome === OK) this.acknowledged++
-    this.meter.bytes = this.values.bytes + (this.puts.size + this.outs.size) * 16
+    this.meter.bytes = this.values.bytes + (this.enqueues.size + this.dequeues.size) * 16
   }
 
   private noteAnswer(name: 'dequeue' | 'drain' | 'peek', end: number): void {
@@ -160,15 +166,15 @@ export class QueueFlow {
     if (name === 'drain')
       for (const element of readList(this.history, end)) {
         this.meter.step()
-        this.outs.add(this.values.of(0, element), end)
+        this.dequeues.add(this.values.of(0, element), end)
       }
     else {
       const given = isOk ? (value.at(end) ?? null) : null
       if (given !== null) {
         const element = this.values.of(0, given)
-        if (name === 'dequeue') this.outs.add(element, end)
+        if (name === 'dequeue') this.dequeues.add(element, end)
         else if (!this.peeked.has(element)) this.peeked.set(element, end)
-        this.lastGiving = Math.max(this.lastGiving, start)
+        this.lastNonEmptyStart = Math.max(this.lastNonEmptyStart, start)
         return
       }
       const error = this.history.error(end)
@@ -181,7 +187,7 @@ export class QueueFlow {
   }
 }
 
-/** Positions in the history by element, ascending. */
+/** Maps each element to an ascending list of history positions. */
 class PositionsByElement {
   size = 0
   private elements = new Int32Array(1024)
@@ -207,7 +213,7 @@ class PositionsByElement {
     return offset[element + 1]! - offset[element]!
   }
 
-  /** The first position of an element that has one. */
+  /** Returns the first position recorded for an element. The element must have at least one. */
   first(element: number): number {
     const { offset, items } = this.groups
     return this.positions[items[offset[element]!]!]!
@@ -225,13 +231,13 @@ class PositionsByElement {
  * lists are ascending positions.
  *
  * It matches greedily from the end, because the last enqueue has the fewest dequeues to choose from. For example, with
- * enqueues at 1 and 6 and dequeues at 3 and 4, only the first enqueue is matched. O(puts).
+ * enqueues at 1 and 6 and dequeues at 3 and 4, only the first enqueue is matched. O(enqueues).
  */
-const countMatched = (puts: readonly number[], outs: readonly number[]): number => {
-  let left = outs.length
+const countMatched = (enqueues: readonly number[], dequeues: readonly number[]): number => {
+  let left = dequeues.length
   let count = 0
-  for (let at = puts.length - 1; at >= 0 && left > 0; at--)
-    if (outs[left - 1]! > puts[at]!) {
+  for (let at = enqueues.length - 1; at >= 0 && left > 0; at--)
+    if (dequeues[left - 1]! > enqueues[at]!) {
       left--
       count++
     }

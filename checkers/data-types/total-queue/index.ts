@@ -10,7 +10,7 @@
  *
  * A dequeue found the queue empty if it completed ok with nil, or failed with the error `empty` or without an error.
  *
- * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. For the latter, use
+ * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. To count losses as Jepsen does, use
  * `drained: 'assumed'` with `indeterminate: 'takes-nothing'`. O(n).
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
@@ -53,13 +53,13 @@ export const totalQueueWith = ({
     const flow = new QueueFlow(history, meter)
     const empty = drained === 'assumed' ? history.length : flow.emptyFrom()
     const missing = flow.missing(empty)
-    const takers = indeterminate === 'takes-nothing' ? 0 : flow.takers
-    const surplus = missing.proven.length - takers
+    const maybeRemoved = indeterminate === 'takes-nothing' ? 0 : flow.maybeRemoved
+    const surplus = missing.proven.length - maybeRemoved
     const proven = surplus > 0
     const stats = {
       attempted: flow.attempted,
       acknowledged: flow.acknowledged,
-      dequeued: flow.outs.size,
+      dequeued: flow.dequeues.size,
       lost: proven ? surplus : 0,
       unexpected: flow.unexpected().length,
       duplicated: flow.duplicated().length,
@@ -74,7 +74,7 @@ export const totalQueueWith = ({
           `enqueues that never came out (${names(missing.waiting)})`
     return makeVerdict(
       [
-        proven ? formatLost(flow, missing.proven, takers, drained) : undefined,
+        proven ? formatLost(flow, missing.proven, maybeRemoved, drained) : undefined,
         formatUnexpected(flow),
         delivery === 'exactly-once' ? formatDuplicated(flow) : undefined,
       ],
@@ -85,7 +85,7 @@ export const totalQueueWith = ({
           : undefined,
       ],
       stats,
-      flow.outs.size > 0 || flow.emptyStart !== NONE
+      flow.dequeues.size > 0 || flow.emptyStart !== NONE
         ? undefined
         : (waiting ?? 'nothing came out of the queue'),
     )

@@ -22,14 +22,19 @@ const drain = (elements: readonly number[]): string[] => [
 describe("Jepsen's total-queue-test", () => {
   const asJepsen = totalQueueWith({ drained: 'assumed', indeterminate: 'takes-nothing' })
 
-  test('empty: Jepsen says valid, and schism says unknown', () => {
+  test('an empty history is unknown, although Jepsen calls it valid', () => {
     expect(judge()).toMatchObject({ valid: 'unknown', code: 'vacuous' })
   })
 
-  test('sane', () => {
+  test('a history in which every enqueued element is dequeued is valid', () => {
     const text = [
-      ...['1 invoke enqueue 1', '2 invoke enqueue 2', '2 ok enqueue 2'],
-      ...['3 invoke dequeue 1', '3 ok dequeue 1', '3 invoke dequeue 2', '3 ok dequeue 2'],
+      '1 invoke enqueue 1',
+      '2 invoke enqueue 2',
+      '2 ok enqueue 2',
+      '3 invoke dequeue 1',
+      '3 ok dequeue 1',
+      '3 invoke dequeue 2',
+      '3 ok dequeue 2',
     ]
     expect(asJepsen(lines(...text), unlimited)).toEqual({
       valid: true,
@@ -46,14 +51,22 @@ describe("Jepsen's total-queue-test", () => {
   })
 
   const pathological = [
-    ...['1 invoke enqueue "hung"', '2 invoke enqueue "enqueued"', '2 ok enqueue "enqueued"'],
-    ...['3 invoke enqueue "dup"', '3 ok enqueue "dup"', '4 invoke dequeue'],
-    ...['5 invoke dequeue', '5 ok dequeue "wtf"', '6 invoke dequeue', '6 ok dequeue "dup"'],
-    ...['7 invoke dequeue', '7 ok dequeue "dup"'],
+    '1 invoke enqueue "hung"',
+    '2 invoke enqueue "enqueued"',
+    '2 ok enqueue "enqueued"',
+    '3 invoke enqueue "dup"',
+    '3 ok enqueue "dup"',
+    '4 invoke dequeue',
+    '5 invoke dequeue',
+    '5 ok dequeue "wtf"',
+    '6 invoke dequeue',
+    '6 ok dequeue "dup"',
+    '7 invoke dequeue',
+    '7 ok dequeue "dup"',
   ]
   const stats = { attempted: 3, acknowledged: 2, unexpected: 1, duplicated: 1, recovered: 0 }
 
-  test('pathological', () => {
+  test('the pathological history has a lost, an unexpected and a duplicated element', () => {
     expect(asJepsen(lines(...pathological), unlimited)).toMatchObject({
       valid: false,
       stats: { ...stats, lost: 1 },
@@ -64,13 +77,13 @@ describe("Jepsen's total-queue-test", () => {
     })
   })
 
-  test('pathological, but the dequeue that hangs may have taken the missing element', () => {
+  test('by default, the pathological history has no lost element, because the hung dequeue may have removed it', () => {
     expect(judge(...pathological)).toMatchObject({ valid: false, stats: { ...stats, lost: 0 } })
   })
 })
 
 describe('a queue is invalid when', () => {
-  test('an acknowledged element is never dequeued and the queue is found empty: it is lost', () => {
+  test('an acknowledged element is never dequeued and the queue is found empty, which is reported as lost', () => {
     const [anomaly] = found(judge(...enqueue(1), ...enqueue(2), ...drain([1])))
     expect(anomaly).toEqual({
       type: 'lost',
@@ -116,15 +129,15 @@ describe('a queue is unknown when', () => {
       enqueue(1),
       'the queue was not shown to be empty after 1 of 1 acknowledged enqueues that never came out (1)',
     ],
-    'something came out after it was empty': [
+    'an element is missing, but another was dequeued after the queue was found empty': [
       [...enqueue(1), ...enqueue(2), ...dequeue(null), ...dequeue(2)],
       'the queue was not shown to be empty after 1 of 2 acknowledged enqueues that never came out (1)',
     ],
-    'a dequeue of unknown outcome may have taken the element': [
+    'a dequeue of unknown outcome may have taken the missing element': [
       [...enqueue(1), '2 invoke dequeue', '2 info dequeue !timeout', ...dequeue(null)],
       'dequeues of unknown outcome may have taken what never came out (1)',
     ],
-    'a drain of unknown outcome may have taken all': [
+    'a drain of unknown outcome may have taken all missing elements': [
       [...enqueue(1), ...enqueue(2), '2 invoke drain', '2 info drain !timeout', ...dequeue(null)],
       'dequeues of unknown outcome may have taken what never came out (1, 2)',
     ],
@@ -172,7 +185,7 @@ describe('on random histories', () => {
       fc.property(histories, (history) => {
         const check = totalQueueWith({ delivery: 'exactly-once' })
         for (const { type, ops } of found(check(history, unlimited))) {
-          const departs = (some: readonly number[]): boolean => {
+          const hasAnomaly = (some: readonly number[]): boolean => {
             const fates = queueFates(restrictToOperations(history, some))
             if (type === 'lost') return fates.lost > 0
             return fates[type as 'unexpected' | 'duplicated'].length > 0
@@ -180,10 +193,10 @@ describe('on random histories', () => {
           const enqueues = [...restrictToOperations(history, ops).operations()].filter(
             ({ invoke: { f } }) => f === 'enqueue',
           )
-          expect(departs(ops)).toBe(true)
+          expect(hasAnomaly(ops)).toBe(true)
           // Copies of an element are indistinguishable, so a proof lists all of them and may not be minimal.
           if (enqueues.length > 1) continue
-          for (const op of ops) expect(departs(ops.filter((other) => other !== op))).toBe(false)
+          for (const op of ops) expect(hasAnomaly(ops.filter((other) => other !== op))).toBe(false)
         }
       }),
       { numRuns, seed },

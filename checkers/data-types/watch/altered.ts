@@ -8,7 +8,7 @@ import { type Attempt, type Events, nameOf, type WatchCall } from './events.ts'
 export interface Altered {
   readonly call: WatchCall
   readonly write: Attempt
-  /** What the watch got, and what is wrong with it. */
+  /** Describes the event that the watch received, and how it differs from the write. */
   readonly why: string
 }
 

@@ -8,7 +8,7 @@ import { type Events, nameOf, type WatchCall } from './events.ts'
 import type { Missing, Undelivered } from './loss.ts'
 import type { Misplaced } from './order.ts'
 
-/** A reported change that no client had made by then. */
+/** A change that a watch reported before any client had tried to write it. */
 export interface Phantom {
   readonly call: WatchCall
   readonly change: string
@@ -33,7 +33,7 @@ export class WatchFormatter {
         'after-progress': `after the notice that all changes up to revision ${other} had been reported`,
         'nonmonotonic-progress': `as a progress notice, although the watch had reached revision ${other}`,
       }[type]
-      const text = `${pluralize(all.length, 'report')} ${headings[type]}: ${this.watcher(call)} got revision ${revision} ${why}`
+      const text = `${pluralize(all.length, 'report')} ${headings[type]}: ${this.describeWatcher(call)} got revision ${revision} ${why}`
       return makeAnomaly(this.history, type, text, [call.start])
     })
   }
@@ -42,7 +42,7 @@ export class WatchFormatter {
     const [first] = found
     if (first === undefined) return undefined
     const { call, change } = first
-    const text = `${pluralize(found.length, 'change')} reported that no client had made: ${this.watcher(call)} got ${change}`
+    const text = `${pluralize(found.length, 'change')} reported that no client had made: ${this.describeWatcher(call)} got ${change}`
     return makeAnomaly(this.history, 'phantom', text, [call.start])
   }
 
@@ -50,7 +50,7 @@ export class WatchFormatter {
     const [first] = found
     if (first === undefined) return undefined
     const { call, write, why } = first
-    const text = `${pluralize(found.length, 'change')} not reported as written: ${this.watcher(call)} got ${why}`
+    const text = `${pluralize(found.length, 'change')} not reported as written: ${this.describeWatcher(call)} got ${why}`
     return makeAnomaly(this.history, 'altered', text, [write.start, call.start])
   }
 
@@ -60,10 +60,10 @@ export class WatchFormatter {
     const { change, source, call } = first
     const proof =
       source.acked === NONE
-        ? `${this.watcher(source)} got`
+        ? `${this.describeWatcher(source)} got`
         : `process ${this.history.columns.process[source.start]} wrote`
     const text =
-      `${pluralize(found.length, 'change')} missing from watches: ${this.watcher(call)} covered revisions ${call.from} to ` +
+      `${pluralize(found.length, 'change')} missing from watches: ${this.describeWatcher(call)} covered revisions ${call.from} to ` +
       `${call.to} without ${nameOf(change)} of revision ${source.revision}, which ${proof}`
     return makeAnomaly(this.history, 'missing', text, [source.start, call.start])
   }
@@ -73,15 +73,15 @@ export class WatchFormatter {
     if (one === undefined) return undefined
     const { source, first, last } = one
     const text =
-      `${pluralize(found.length, 'acknowledged write')} not reported: the watch of ${this.watcher(last)} was open until ` +
+      `${pluralize(found.length, 'acknowledged write')} not reported: the watch of ${this.describeWatcher(last)} was open until ` +
       `${this.history.moment(last.end)} without revision ${source.revision}, acknowledged at ${this.history.moment(source.acked)}`
     return makeAnomaly(this.history, 'undelivered', text, [source.start, first.start, last.start])
   }
 
-  /** Reports the first read that returned an older revision than a watch had delivered before the read began. */
+  /** Reports the first stale read: it began after a watch had delivered some revision, yet returned an older revision. */
   formatUnreadable({ watches, reads }: Events): Anomaly | undefined {
     const reports = watches
-      .map((call) => ({ call, newest: newestChange(call) }))
+      .map((call) => ({ call, newest: findNewestRevision(call) }))
       .sort((a, b) => a.call.end - b.call.end)
     let next = 0
     let known: (typeof reports)[number] | undefined
@@ -90,22 +90,22 @@ export class WatchFormatter {
         if (known === undefined || reports[next]!.newest > known.newest) known = reports[next]
       if (known === undefined || known.newest <= revision) continue
       const text =
-        `a read returned revision ${revision}, although ${this.watcher(known.call)} had already got a change of ` +
+        `a read returned revision ${revision}, although ${this.describeWatcher(known.call)} had already got a change of ` +
         `revision ${known.newest}`
       return makeAnomaly(this.history, 'unreadable', text, [known.call.start, start])
     }
     return undefined
   }
 
-  private watcher({ start }: { readonly start: number }): string {
+  private describeWatcher({ start }: { readonly start: number }): string {
     const node = findNodeName(this.history, start)
     return `process ${this.history.columns.process[start]}${node === undefined ? '' : ` at ${node}`}`
   }
 }
 
-const newestChange = ({ notices }: WatchCall): number =>
+const findNewestRevision = ({ notices }: WatchCall): number =>
   notices.reduce(
-    (most, { revision, changes }) => (changes === undefined ? most : Math.max(most, revision)),
+    (max, { revision, changes }) => (changes === undefined ? max : Math.max(max, revision)),
     0,
   )
 

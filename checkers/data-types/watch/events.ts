@@ -1,30 +1,33 @@
-/** Reads the writes, reads and watches of a history, with the changes that each of them proves. */
+/** Parses the writes, reads and watches of a history for the watch checker. */
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NotInModel } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
-/** A key and its new value; null: deleted. */
+/** A key and its new value, which is null if the key was deleted. */
 export type Change = readonly [key: string, value: number | null]
 
-/** The changes of one transaction, as one message reported them; undefined for a progress notice. */
+/** One message on a watch: the changes made at one revision. If `changes` is undefined, it is a progress notification. */
 export interface Notice {
   readonly revision: number
   readonly changes: readonly Change[] | undefined
 }
 
-/** A completed call of a watch. Positions are those of its invocation and its completion. */
+/**
+ * One successful `watch` operation. A client follows a watch through a series of such calls. `start` and `end` are the
+ * history positions of the invocation and the completion.
+ */
 export interface WatchCall {
   readonly start: number
   readonly end: number
   /** The first revision that the call covers. */
   readonly from: number
-  /** The first revision of the whole watch. */
+  /** The revision at which the watch was opened, possibly by an earlier call. */
   readonly first: number
-  /** The last revision that the call covers, by a change or a progress notice; less than `from` if it received neither. */
+  /** The highest revision of any change or progress notification in this call; less than `from` if there was none. */
   readonly to: number
-  /** Whether it continues the watch of the process's previous call. */
+  /** Whether this call continues the watch of the process's previous call, instead of opening a new watch. */
   readonly continues: boolean
   readonly notices: readonly Notice[]
   /** Whether the system cancelled the watch because the requested revisions were compacted. */
@@ -35,7 +38,7 @@ export interface WatchCall {
 export interface KnownTransaction {
   readonly revision: number
   readonly changes: readonly Change[]
-  /** Position of the invocation that proves it. */
+  /** The invocation position of the write or watch that proves the transaction committed. */
   readonly start: number
   /** Position of the write's acknowledgement; NONE if the evidence is a watch. */
   readonly acked: number
@@ -46,13 +49,13 @@ export interface Events {
   readonly reads: readonly { readonly start: number; readonly revision: number }[]
   /** Acknowledged writes that changed something. */
   readonly writes: readonly KnownTransaction[]
-  /** By change: the writes that may have made it, in the order of their invocations. */
+  /** For each change (`key=value`), the writes that may have made it, in invocation order. */
   readonly attempts: ReadonlyMap<string, readonly Attempt[]>
 }
 
-/** A write that did not fail, with the changes that it asked for. */
+/** An acknowledged or indeterminate write, with the changes that it requested. */
 export interface Attempt extends Pick<KnownTransaction, 'start' | 'changes'> {
-  /** Undefined unless an acknowledgement reported it. */
+  /** The revision that the write's acknowledgement reported, if any. */
   readonly revision: number | undefined
 }
 
@@ -64,8 +67,8 @@ export const readEvents = (history: History, meter: Meter): Events => {
   const reads: { readonly start: number; readonly revision: number }[] = []
   const writes: KnownTransaction[] = []
   const attempts = new Map<string, Attempt[]>()
-  /** By process: the first revision of its watch. */
-  const firsts = new Map<number, number>()
+  /** For each process, the revision at which it opened its current watch. */
+  const firstRevisions = new Map<number, number>()
   for (let start = 0; start < history.length; start++) {
     meter.step()
     if (process[start] === NEMESIS || type[start] !== INVOKE) continue
@@ -76,10 +79,10 @@ export const readEvents = (history: History, meter: Meter): Events => {
       case 'write': {
         if (outcome === FAIL) break
         const { revision } = (result ?? {}) as { readonly revision?: number }
-        const attempt = { start, revision, changes: changesIn(value.at(start)) }
+        const attempt = { start, revision, changes: readChanges(value.at(start)) }
         for (const change of attempt.changes) appendTo(attempts, nameOf(change), attempt)
         if (revision !== undefined)
-          writes.push({ revision, changes: changesIn(result), start, acked: end })
+          writes.push({ revision, changes: readChanges(result), start, acked: end })
         break
       }
       case 'read':
@@ -87,8 +90,14 @@ export const readEvents = (history: History, meter: Meter): Events => {
         break
       case 'watch':
         if (outcome === OK) {
-          const call = readWatch(value.at(start), result, start, end, firsts.get(process[start]!))
-          firsts.set(process[start]!, call.first)
+          const call = readWatch(
+            value.at(start),
+            result,
+            start,
+            end,
+            firstRevisions.get(process[start]!),
+          )
+          firstRevisions.set(process[start]!, call.first)
           watches.push(call)
           meter.hold(call.notices.length * 150)
         }
@@ -103,7 +112,7 @@ export const readEvents = (history: History, meter: Meter): Events => {
   return { watches, reads, writes, attempts }
 }
 
-const changesIn = (value: unknown): readonly Change[] => {
+const readChanges = (value: unknown): readonly Change[] => {
   const { changes } = (value ?? {}) as { readonly changes?: readonly Change[] }
   if (!isList(changes)) throw new NotInModel('a write without a list of changes')
   return changes
@@ -112,21 +121,24 @@ const changesIn = (value: unknown): readonly Change[] => {
 const isList = (changes: unknown): changes is readonly Change[] =>
   Array.isArray(changes) && changes.every((change) => Array.isArray(change))
 
-/** @param begun the first revision of the process's previous watch; the default for a call that continues that watch */
+/**
+ * Parses one call of a watch.
+ * @param previousFirst the revision at which the process opened its previous watch; used if this call continues that watch
+ */
 const readWatch = (
-  asked: unknown,
-  told: unknown,
+  request: unknown,
+  response: unknown,
   start: number,
   end: number,
-  begun: number | undefined,
+  previousFirst: number | undefined,
 ): WatchCall => {
-  const continues = (asked as { readonly from?: unknown } | null)?.from === undefined
+  const continues = (request as { readonly from?: unknown } | null)?.from === undefined
   const {
     from,
-    start: first = (continues ? begun : undefined) ?? from,
+    start: first = (continues ? previousFirst : undefined) ?? from,
     notices,
     compacted,
-  } = (told ?? {}) as {
+  } = (response ?? {}) as {
     readonly from?: unknown
     readonly start?: unknown
     readonly notices?: readonly (readonly [number, (readonly Change[])?])[]
@@ -146,7 +158,7 @@ const readWatch = (
     from,
     first,
     notices: list,
-    to: list.reduce((most, { revision }) => Math.max(most, revision), from - 1),
+    to: list.reduce((max, { revision }) => Math.max(max, revision), from - 1),
     continues,
     isCompacted: compacted !== undefined,
   }

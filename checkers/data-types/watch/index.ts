@@ -26,17 +26,17 @@ import { type Events, nameOf, readEvents } from './events.ts'
 import { findMissing, findUndelivered } from './loss.ts'
 import { findMisplaced } from './order.ts'
 
-/** From weak to strong. */
+/** The watch guarantees that can be checked, from weakest to strongest. */
 export const watchPromises = ['ordered', 'complete', 'linearizable'] as const
 export type WatchPromise = (typeof watchPromises)[number]
 
 export interface WatchOptions {
   /**
-   * ordered: changes may be lost; complete: no change is lost; linearizable: also, reads are at least as recent as earlier
-   * reports. `complete` unless given.
+   * The guarantee to check. With `ordered`, a watch may lose changes. With `complete` (the default), it must not. With
+   * `linearizable`, reads must also be at least as recent as any change that a watch has already reported.
    */
   readonly promise?: WatchPromise | undefined
-  /** How long a watch may take to report a change; 10,000 unless given. */
+  /** How long a watch may take to report a change. Default: 10,000 ms. */
   readonly graceMs?: number | undefined
 }
 
@@ -53,16 +53,16 @@ export const watchWith = ({ promise = 'complete', graceMs = 10_000 }: WatchOptio
     ]
     const reasons: (string | undefined)[] = []
     if (promise !== 'ordered') {
-      const open = explainUnhealedFault(history)
+      const unhealedFault = explainUnhealedFault(history)
       const undelivered =
-        open === undefined
+        unhealedFault === undefined
           ? findUndelivered(history, events, { quiet: findLastFault(history), graceMs })
           : []
       anomalies.push(
         formatter.formatMissing(findMissing(events, meter)),
         formatter.formatUndelivered(undelivered),
       )
-      reasons.push(open, explainEnd(events))
+      reasons.push(unhealedFault, explainUnreachedWrite(events))
     }
     if (promise === 'linearizable') anomalies.push(formatter.formatUnreadable(events))
     const reported = watches.reduce((sum, { notices }) => sum + notices.length, 0)
@@ -77,7 +77,7 @@ export const watchWith = ({ promise = 'complete', graceMs = 10_000 }: WatchOptio
 
 export const watch: Checker = watchWith({})
 
-/** Reported changes that no client had written by then. */
+/** Finds changes that a watch reported before any client had tried to write them. */
 const findPhantoms = ({ watches, attempts }: Events): readonly Phantom[] =>
   watches.flatMap((call) =>
     call.notices
@@ -87,8 +87,8 @@ const findPhantoms = ({ watches, attempts }: Events): readonly Phantom[] =>
   )
 
 /** Returns a reason for an unknown verdict if no watch reached the last acknowledged write. */
-const explainEnd = ({ watches, writes }: Events): string | undefined => {
-  const last = writes.reduce((most, { revision }) => Math.max(most, revision), 0)
+const explainUnreachedWrite = ({ watches, writes }: Events): string | undefined => {
+  const last = writes.reduce((max, { revision }) => Math.max(max, revision), 0)
   return last === 0 || watches.some(({ from, to }) => from <= last && to >= last)
     ? undefined
     : `no watch reached the last acknowledged write (revision ${last})`

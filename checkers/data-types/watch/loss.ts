@@ -1,4 +1,4 @@
-/** Changes that a watch should have reported: other operations of the history prove that they happened. */
+/** Finds changes that a watch failed to report, although an acknowledgement or another watch proves that they happened. */
 import { type History, NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import {
@@ -15,25 +15,28 @@ export interface Missing {
   readonly call: WatchCall
 }
 
-/** Finds known changes that a call did not report, although it covers their revisions. O(reported changes · log transactions). */
+/**
+ * Finds committed changes that a watch skipped: their revision lies within the range of a call, but the call did not report
+ * them. O(reported changes · log transactions).
+ */
 export const findMissing = ({ watches, writes }: Events, meter: Meter): readonly Missing[] => {
-  const sources = [...writes, ...watches.flatMap(reportedBy)].sort(
+  const sources = [...writes, ...watches.flatMap(listReportedTransactions)].sort(
     (a, b) => a.revision - b.revision || a.start - b.start,
   )
   meter.hold(sources.length * 80)
   return watches.flatMap((call): Missing[] => {
-    const told = new Map<number, Set<string>>()
+    const reported = new Map<number, Set<string>>()
     for (const { revision, changes = [] } of call.notices) {
-      const names = told.get(revision) ?? new Set()
+      const names = reported.get(revision) ?? new Set()
       for (const change of changes) names.add(nameOf(change))
-      told.set(revision, names)
+      reported.set(revision, names)
     }
     const missing: Missing[] = []
-    for (let at = firstFrom(sources, call.from); at < sources.length; at++) {
+    for (let at = findFirstAtRevision(sources, call.from); at < sources.length; at++) {
       meter.step()
       const source = sources[at]!
       if (source.revision > call.to) break
-      const names = told.get(source.revision)
+      const names = reported.get(source.revision)
       for (const change of source.changes)
         if (!names?.has(nameOf(change))) missing.push({ change, source, call })
     }
@@ -41,13 +44,13 @@ export const findMissing = ({ watches, writes }: Events, meter: Meter): readonly
   })
 }
 
-const reportedBy = ({ notices, start }: WatchCall): readonly KnownTransaction[] =>
+const listReportedTransactions = ({ notices, start }: WatchCall): readonly KnownTransaction[] =>
   notices.flatMap(({ revision, changes }) =>
     changes === undefined ? [] : [{ revision, changes, start, acked: NONE }],
   )
 
-/** The index of the first source with at least this revision. */
-const firstFrom = (sources: readonly KnownTransaction[], revision: number): number => {
+/** Returns the index of the first transaction at or after `revision`, by binary search. */
+const findFirstAtRevision = (sources: readonly KnownTransaction[], revision: number): number => {
   let [low, high] = [0, sources.length]
   while (low < high) {
     const middle = (low + high) >> 1
@@ -57,7 +60,7 @@ const firstFrom = (sources: readonly KnownTransaction[], revision: number): numb
   return low
 }
 
-/** An acknowledged write that an open watch has not reported for a long time. */
+/** An acknowledged write that an open watch did not report within the grace period. */
 export interface Undelivered {
   readonly source: KnownTransaction
   /** The first and the last call of the watch. */
@@ -89,7 +92,7 @@ export const findUndelivered = (
   })
 }
 
-/** The first and the last call of each watch. */
+/** Groups successive calls into watches, and returns the first and the last call of each watch. */
 const findChains = (
   { columns: { process } }: History,
   watches: readonly WatchCall[],

@@ -18,7 +18,7 @@ export interface Misplaced {
   readonly type: OrderAnomaly
   readonly call: WatchCall
   readonly revision: number
-  /** The conflicting revision: that of an earlier event or notice, or the first revision of the call. */
+  /** The revision that `revision` conflicts with. It belongs to an earlier event or notice, or is the call's start revision. */
   readonly other: number
 }
 
@@ -27,7 +27,8 @@ export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY
   let progress = Number.NEGATIVE_INFINITY
-  // The revision that earlier calls reached. Until a watch reports something, its server may be behind the requested revision.
+  // `earlier` is the revision that previous calls of this watch reached. It is unset if they reported nothing, because the
+  // server may then still be behind the requested revision.
   const earlier = call.from > call.first ? call.from - 1 : Number.NEGATIVE_INFINITY
   for (const { revision, changes } of call.notices) {
     meter.step()

@@ -36,14 +36,14 @@ const open = (process: number, from: number, ...notices: readonly Notice[]): Op 
   result: { from, forMs: 500, notices },
 })
 /** Continues a watch that started at revision 1 and has covered all revisions before `from`. */
-const go = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
+const resume = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
   process,
   f: 'watch',
   value: { forMs: 500 },
   result: { start: 1, from, forMs: 500, notices },
 })
 
-/** Operations one after another, each within a second. */
+/** Checks a history in which the operations run one after another, one per second. */
 const judge = (options: WatchOptions, ...ops: readonly Op[]): Verdict => {
   const events = ops.flatMap(({ process, f, value, result }, at): EventInput[] => [
     { process, f, type: 'invoke', value, time: at * 1e9 },
@@ -51,7 +51,7 @@ const judge = (options: WatchOptions, ...ops: readonly Op[]): Verdict => {
   ])
   return watchWith(options)(History.from(events), unlimited)
 }
-const typesOf = (...ops: readonly Op[]): readonly string[] =>
+const findAnomalyTypes = (...ops: readonly Op[]): readonly string[] =>
   found(judge({ promise: 'linearizable' }, ...ops)).map(({ type }) => type)
 
 const a1: Change = ['a', 1]
@@ -71,7 +71,9 @@ describe('a watch', () => {
       valid: true,
       stats: { writes: 3, watches: 1, reported: 3 },
     })
-    expect(typesOf(...writes, open(0, 3, log[1]!, [3]), go(0, 4, log[2]!, [9]))).toEqual([])
+    expect(
+      findAnomalyTypes(...writes, open(0, 3, log[1]!, [3]), resume(0, 4, log[2]!, [9])),
+    ).toEqual([])
   })
 
   test('may report an indeterminate write, but not a failed one', () => {
@@ -94,8 +96,8 @@ describe('a watch', () => {
 
   test.each<readonly [string, string, ...Notice[]]>([
     ['a change twice in one message', 'duplicated', [2, [a1, a1]]],
-    ['a change again at a later revision', 'altered', [2, [a1]], [5, [a1]]],
-    ['two transactions swapped', 'altered', [2, [a2, b3]], [3, [a1]]],
+    ['the same change again at a later revision', 'altered', [2, [a1]], [5, [a1]]],
+    ['two transactions with their revisions swapped', 'altered', [2, [a2, b3]], [3, [a1]]],
     ['half of a transaction', 'altered', [3, [a2]]],
   ])('that promises only order must not report %s', (_, type, ...rest) => {
     const notices = rest as readonly Notice[]
@@ -105,16 +107,16 @@ describe('a watch', () => {
 
   test('may repeat a progress notice, but its progress must not go back', () => {
     const back = ['nonmonotonic-progress']
-    expect(typesOf(...writes, open(0, 1, ...log, [4], [4]), go(0, 5, [4]))).toEqual([])
-    expect(typesOf(...writes, open(0, 1, ...log), open(1, 90, [4]))).toEqual([])
-    expect(typesOf(...writes, open(0, 1, ...log, [3]))).toEqual(back)
-    expect(typesOf(...writes, open(0, 1, ...log, [9], [8]))).toEqual(back)
-    expect(typesOf(...writes, open(0, 1, ...log), go(0, 5, [3]))).toEqual(back)
-    const withoutStart = { ...go(0, 5), result: { from: 5, notices: [[3]] } }
-    expect(typesOf(...writes, open(0, 1, ...log), withoutStart)).toEqual(back)
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log, [4], [4]), resume(0, 5, [4]))).toEqual([])
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log), open(1, 90, [4]))).toEqual([])
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log, [3]))).toEqual(back)
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log, [9], [8]))).toEqual(back)
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log), resume(0, 5, [3]))).toEqual(back)
+    const withoutStart = { ...resume(0, 5), result: { from: 5, notices: [[3]] } }
+    expect(findAnomalyTypes(...writes, open(0, 1, ...log), withoutStart)).toEqual(back)
   })
 
-  test('of a future revision does not show that the last write was reported', () => {
+  test('of a future revision does not count as having reached the last write, so the verdict is unknown', () => {
     expect(judge({}, ...writes, open(0, 1, log[0]!), open(1, 40_000)).valid).toBe('unknown')
   })
 
@@ -126,11 +128,11 @@ describe('a watch', () => {
   })
 })
 
-describe('known bugs of real systems', () => {
+describe('the checker detects the known bug in which', () => {
   test('a watch goes back to old revisions after a snapshot (etcd-io/etcd#15271)', () => {
     const within = open(0, 2, ...log, log[0]!, log[1]!, log[2]!)
-    expect(typesOf(...writes, within)).toEqual(['out-of-order', 'duplicated'])
-    const verdict = judge({}, ...writes, open(0, 2, ...log), go(0, 5, log[1]!, log[2]!))
+    expect(findAnomalyTypes(...writes, within)).toEqual(['out-of-order', 'duplicated'])
+    const verdict = judge({}, ...writes, open(0, 2, ...log), resume(0, 5, log[1]!, log[2]!))
     expect(found(verdict)).toMatchObject([
       {
         type: 'out-of-order',
@@ -153,11 +155,11 @@ describe('known bugs of real systems', () => {
         },
       ],
     )
-    const later = { ...go(0, 20_000), result: { start: 20_000, from: 20_000, notices: log } }
-    expect(typesOf(...writes, open(0, 20_000), later)).toEqual(['before-start'])
+    const later = { ...resume(0, 20_000), result: { start: 20_000, from: 20_000, notices: log } }
+    expect(findAnomalyTypes(...writes, open(0, 20_000), later)).toEqual(['before-start'])
   })
 
-  test('a watch from the compacted revision lacks the delete there (etcd-io/etcd#18089)', () => {
+  test('a watch from the compacted revision misses the delete at that revision (etcd-io/etcd#18089)', () => {
     const verdict = judge({}, ...writes, write(5, ['c', 7]), open(0, 4, [5, [['c', 7]]]))
     expect(found(verdict)).toMatchObject([
       {
@@ -171,29 +173,35 @@ describe('known bugs of real systems', () => {
   })
 
   test('a slow watch skips changes and is not told of the compaction (etcd-io/etcd#17529)', () => {
-    // No write was acknowledged: another watch is the proof.
+    // No write reports its revision, so only the other watch proves that the skipped change happened.
     const lost = writes.map((one): Op => ({ ...one, result: { changes: [] } }))
-    const verdict = judge({}, ...lost, open(0, 2, ...log), open(1, 2, log[0]!), go(1, 3, log[2]!))
+    const verdict = judge(
+      {},
+      ...lost,
+      open(0, 2, ...log),
+      open(1, 2, log[0]!),
+      resume(1, 3, log[2]!),
+    )
     expect(found(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
   })
 
   test('a change arrives after a progress notice that covers its revision (etcd-io/etcd#15220)', () => {
-    expect(typesOf(...writes, open(0, 2, [4], ...log))).toEqual(['after-progress'])
+    expect(findAnomalyTypes(...writes, open(0, 2, [4], ...log))).toEqual(['after-progress'])
   })
 
   test('a persistent watch goes silent (ZOOKEEPER-4466)', () => {
-    const silent = Array.from({ length: 12 }, () => go(0, 3))
+    const silent = Array.from({ length: 12 }, () => resume(0, 3))
     const [first, ...others] = writes
-    const verdict = judge({}, open(0, 1), first!, go(0, 1, log[0]!), ...others, ...silent)
+    const verdict = judge({}, open(0, 1), first!, resume(0, 1, log[0]!), ...others, ...silent)
     expect(found(verdict)).toMatchObject([{ type: 'undelivered', ops: [0, 6, 32] }])
-    const soon = judge({}, open(0, 1), first!, go(0, 1, log[0]!), ...others, ...silent.slice(4))
+    const soon = judge({}, open(0, 1), first!, resume(0, 1, log[0]!), ...others, ...silent.slice(4))
     expect(soon.valid).toBe('unknown')
   })
 
   test('a transaction is reported in two parts, and a read is older than a report', () => {
     const parts = open(0, 2, log[0]!, [3, [a2]], [3, [b3]], log[2]!)
-    expect(typesOf(...writes, parts, read(4))).toEqual(['split-transaction'])
-    expect(typesOf(...writes, open(0, 2, ...log), read(3))).toEqual(['unreadable'])
+    expect(findAnomalyTypes(...writes, parts, read(4))).toEqual(['split-transaction'])
+    expect(findAnomalyTypes(...writes, open(0, 2, ...log), read(3))).toEqual(['unreadable'])
   })
 })
 
@@ -214,22 +222,22 @@ test('the verdict is unknown for other operations, for malformed values, and whe
 })
 
 const changes: readonly Change[] = [a1, a2, b3, gone]
-const moments = {
+const timing = {
   start: fc.double({ min: 0, max: 1, noNaN: true }),
   length: fc.double({ min: 0, max: 0.4, noNaN: true }),
 } as const
 const someChanges = fc.subarray([...changes], { minLength: 1, maxLength: 2 })
-const drawn = fc.record({
-  /** The real log: one transaction for each revision from 1 on. */
+const scenarios = fc.record({
+  /** The store's true history: one transaction for each revision, starting at 1. */
   log: fc.array(someChanges, { minLength: 1, maxLength: 4 }),
   outcomes: fc.array(fc.constantFrom('ok', 'ok', 'ok', 'info', 'fail'), {
     minLength: 4,
     maxLength: 4,
   }),
-  writes: fc.array(fc.record(moments), { minLength: 4, maxLength: 4 }),
+  writes: fc.array(fc.record(timing), { minLength: 4, maxLength: 4 }),
   watches: fc.array(
     fc.record({
-      ...moments,
+      ...timing,
       process: fc.constantFrom(10, 10, 11),
       from: fc.integer({ min: 1, max: 4 }),
       first: fc.integer({ min: 1, max: 4 }),
@@ -243,47 +251,53 @@ const drawn = fc.record({
     }),
     { minLength: 1, maxLength: 4 },
   ),
-  reads: fc.array(fc.record({ ...moments, revision: fc.nat(4) }), { maxLength: 1 }),
+  reads: fc.array(fc.record({ ...timing, revision: fc.nat(4) }), { maxLength: 1 }),
 })
 
-const historyOf = ({
+const buildHistory = ({
   log,
   outcomes,
   writes,
   watches,
   reads,
-}: typeof drawn extends fc.Arbitrary<infer T> ? T : never): History => {
-  const placed: { readonly at: number; readonly event: EventInput }[] = []
-  const place = (at: number, to: number, call: object, type: string, result: unknown): void => {
-    placed.push({ at, event: { ...call, type: 'invoke' } as EventInput })
-    placed.push({ at: to, event: { ...call, type, value: result } as EventInput })
+}: typeof scenarios extends fc.Arbitrary<infer T> ? T : never): History => {
+  const timedEvents: { readonly at: number; readonly event: EventInput }[] = []
+  const addOperation = (
+    at: number,
+    to: number,
+    call: object,
+    type: string,
+    result: unknown,
+  ): void => {
+    timedEvents.push({ at, event: { ...call, type: 'invoke' } as EventInput })
+    timedEvents.push({ at: to, event: { ...call, type, value: result } as EventInput })
   }
   log.forEach((some, nth) => {
     const { start, length } = writes[nth]!
     const call = { process: nth, f: 'write', value: { changes: some } }
     const result = { changes: some, revision: nth + 1 }
-    // Most writes begin before the watches end.
-    place(start / 2, start / 2 + length, call, outcomes[nth]!, result)
+    // Halve the start times, so that most writes begin before the watches end.
+    addOperation(start / 2, start / 2 + length, call, outcomes[nth]!, result)
   })
-  // The calls of one process follow one another.
-  const free = new Map<number, number>()
+  // When each process's last call ended. Its next call must begin after that.
+  const busyUntil = new Map<number, number>()
   for (const { start, length, process, from, to, continues, first, wrong, isRight } of watches) {
-    const begin = Math.max(start, free.get(process) ?? 0) + 0.01
+    const begin = Math.max(start, busyUntil.get(process) ?? 0) + 0.01
     const notices: Notice[] = log.flatMap((some, at): Notice[] =>
       from <= at + 1 && at + 1 <= to ? [[at + 1, some]] : [],
     )
     if (!isRight)
       for (const [at, revision, some] of wrong)
         notices.splice(at, 0, some === undefined ? [revision] : [revision, some])
-    const isOpen = continues && free.has(process)
+    const isOpen = continues && busyUntil.has(process)
     const call = { process, f: 'watch', value: isOpen ? {} : { from } }
     const result = { start: isOpen ? Math.min(first, from) : from, from, notices }
-    place(begin, begin + length, call, 'ok', result)
-    free.set(process, begin + length)
+    addOperation(begin, begin + length, call, 'ok', result)
+    busyUntil.set(process, begin + length)
   }
   for (const { start, length, revision } of reads)
-    place(start, start + length, { process: 12, f: 'read', value: null }, 'ok', revision)
-  return History.from(placed.toSorted((a, b) => a.at - b.at).map(({ event }) => event))
+    addOperation(start, start + length, { process: 12, f: 'read', value: null }, 'ok', revision)
+  return History.from(timedEvents.toSorted((a, b) => a.at - b.at).map(({ event }) => event))
 }
 
 describe('on random histories', () => {
@@ -291,7 +305,7 @@ describe('on random histories', () => {
 
   test('the checker agrees with the oracle, and every proof is minimal', () => {
     fc.assert(
-      fc.property(drawn.map(historyOf), (history) => {
+      fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = found(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
         expect(types.toSorted()).toEqual([...watchViolations(history)].toSorted())
