@@ -10,14 +10,19 @@
 import { resolve } from 'node:path'
 import { unlimited } from '../checkers/core/checker.ts'
 import { type EventInput, HistoryBuilder } from '../checkers/core/history/history.ts'
-import { type Database, eventsOf, FOUR_CASES, runDatabase } from '../checkers/testing/databases.ts'
+import {
+  CYCLE_IN_EVERY_VERSION_ORDER,
+  type DatabaseOptions,
+  generateDatabaseEvents,
+  runDatabase,
+} from '../checkers/testing/databases.ts'
 import { rwRegister } from '../checkers/transactions/rw-register.ts'
 import { repeated, runInChildProcess, table, timed } from './measure.ts'
 
 interface Row {
   readonly name: string
   readonly level: string
-  readonly database: Database
+  readonly database: DatabaseOptions
 }
 
 interface Measured {
@@ -34,13 +39,13 @@ interface Peer {
 
 const PEER_MOST = 100_000
 
-const kinds: readonly (readonly [name: string, level: string, Partial<Database>])[] = [
+const kinds: readonly (readonly [name: string, level: string, Partial<DatabaseOptions>])[] = [
   ['valid', 'strict-serializable', {}],
   ['valid', 'strong-snapshot-isolation', { snapshots: true }],
   ['valid', 'serializable', {}],
   ['valid', 'snapshot-isolation', { snapshots: true }],
-  ['four cases', 'serializable', { planted: FOUR_CASES }],
-  ['four cases', 'snapshot-isolation', { snapshots: true, planted: FOUR_CASES }],
+  ['four cases', 'serializable', { planted: CYCLE_IN_EVERY_VERSION_ORDER }],
+  ['four cases', 'snapshot-isolation', { snapshots: true, planted: CYCLE_IN_EVERY_VERSION_ORDER }],
   ['reads lag', 'strong-session-serializable', { lag: 20 }],
 ]
 
@@ -64,7 +69,7 @@ const measure = async ({ level, database }: Row, peerPath?: string): Promise<Mea
   return { valid, first, best: Math.min(first, ...repeated(3, check)), megabytes }
 }
 
-const prepareOwn = (level: string, database: Database): (() => unknown) => {
+const prepareOwn = (level: string, database: DatabaseOptions): (() => unknown) => {
   const builder = new HistoryBuilder()
   runDatabase(database, (event) => builder.add(event))
   const history = builder.build()
@@ -73,11 +78,11 @@ const prepareOwn = (level: string, database: Database): (() => unknown) => {
 
 const preparePeer = async (
   level: string,
-  database: Database,
+  database: DatabaseOptions,
   path: string,
 ): Promise<() => unknown> => {
   const peer: Peer = await import(resolve(path))
-  const transactions = peer.transactionsOf(eventsOf(database))
+  const transactions = peer.transactionsOf(generateDatabaseEvents(database))
   return () => peer.decide(transactions, level).holds
 }
 

@@ -3,8 +3,8 @@
  * every read must show the same sum. Read skew and lost updates show up as a wrong total.
  */
 
-import { bankWith } from '../checkers/data-types/bank/index.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createBankChecker } from '../checkers/data-types/bank/index.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import {
   iterateRandomly,
   phases,
@@ -56,7 +56,7 @@ export default defineWorkload({
       value: Object.fromEntries(accounts.map((account) => [account, balance])),
     }
     const most = options['max-transfer']
-    const bank = bankWith(
+    const bank = createBankChecker(
       {},
       {
         staleReads: level !== 'strong-snapshot-isolation',
@@ -69,7 +69,7 @@ export default defineWorkload({
         calls(stream(random.fork('bank').seed), accounts, most),
       ),
       final: readByAll([read]),
-      checkers: { bank, stats: stats({ needs: ['transfer', 'read'] }) },
+      checkers: { bank, stats: createStatsChecker({ needs: ['transfer', 'read'] }) },
     }
   },
 })

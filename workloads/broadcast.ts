@@ -8,10 +8,10 @@
 
 import {
   type BroadcastPromise,
-  broadcastWith,
-  promises,
+  broadcastPromises,
+  createBroadcastChecker,
 } from '../checkers/data-types/broadcast/index.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import {
   iterateRandomly,
   later,
@@ -36,7 +36,7 @@ export default defineWorkload({
     promise: {
       type: 'choice',
       summary: 'guarantee to test; all: one channel for each guarantee',
-      choices: ['all', ...promises],
+      choices: ['all', ...broadcastPromises],
       default: 'all',
     },
     'settle-ms': {
@@ -57,7 +57,9 @@ export default defineWorkload({
     },
   },
   plan({ random, options }) {
-    const channels = promises.filter((one) => options.promise === 'all' || options.promise === one)
+    const channels = broadcastPromises.filter(
+      (one) => options.promise === 'all' || options.promise === one,
+    )
     const graceMs = options['grace-ms']
     const settleNs = milliseconds(options['settle-ms'])
     const read = (channel: BroadcastPromise): BroadcastCall => ({
@@ -68,14 +70,14 @@ export default defineWorkload({
     const all = readByAll(channels.map(read))
     const checkers = channels.map((promise): [string, Checker<BroadcastCall>] => [
       `broadcast ${promise}`,
-      broadcastWith({ promise, channel: promise, graceMs }),
+      createBroadcastChecker({ promise, channel: promise, graceMs }),
     ])
     return {
       generator: calls(stream(random.fork('broadcast').seed), channels, read),
       final: phases(later(settleNs, all), later(milliseconds(graceMs), all)),
       checkers: {
         ...Object.fromEntries(checkers),
-        stats: stats({ needs: ['broadcast', 'read'] }),
+        stats: createStatsChecker({ needs: ['broadcast', 'read'] }),
       },
     }
   },

@@ -3,7 +3,7 @@
  * transaction. A read that sees a write must also see every write that was acknowledged before that write was invoked.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { causalReverse } from '../checkers/transactions/causal-reverse.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
@@ -42,7 +42,7 @@ export default defineWorkload({
           { name: 'causal-reverse', check: causalReverse, type: 'rw-register' },
           context,
         ),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

@@ -1,5 +1,5 @@
 /** Runs a fixed sequence of commands from a plan, in the system's own language. See docs/guides/schedules.md. */
-import { commands } from '../checkers/data-types/commands.ts'
+import { commandsChecker } from '../checkers/data-types/commands.ts'
 import { done } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 
@@ -9,5 +9,5 @@ export default defineWorkload({
   safe: [],
   options: {},
   needsPlan: true,
-  plan: () => ({ generator: done, checkers: { commands } }),
+  plan: () => ({ generator: done, checkers: { commands: commandsChecker } }),
 })

@@ -1,6 +1,6 @@
 /** Clients commit or roll back changes, and compare the committed changes with the messages that a consumer has received. */
-import { type Deliveries, deliveryWith } from '../checkers/data-types/delivery.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createDeliveryChecker, type Deliveries } from '../checkers/data-types/delivery.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
@@ -28,8 +28,8 @@ export default defineWorkload({
       ),
       final: readUntilSettled<DeliveryCall>(graceMs, isSettled),
       checkers: {
-        delivery: deliveryWith({ delivery: level, graceMs }),
-        stats: stats({ needs: ['commit', 'read'] }),
+        delivery: createDeliveryChecker({ delivery: level, graceMs }),
+        stats: createStatsChecker({ needs: ['commit', 'read'] }),
       },
     }
   },

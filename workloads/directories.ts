@@ -1,6 +1,6 @@
 /** Clients create files and rename them between two directories. Each operation changes several blocks, and must be atomic. */
 import directory from '../checkers/models/directory.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { readKeys } from '../harness/generators/index.ts'
 import { type DirectoryCall, defineWorkload } from '../harness/index.ts'
@@ -38,7 +38,7 @@ export default defineWorkload({
     final: (keys) => readKeys(keys.map((key): DirectoryCall => ({ f: 'list', key, value: null }))),
     checkers: {
       linearizable: linearizable(directory),
-      stats: stats({ needs: ['create', 'rename', 'list'] }),
+      stats: createStatsChecker({ needs: ['create', 'rename', 'list'] }),
     },
   }),
 })

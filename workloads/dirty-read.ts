@@ -4,7 +4,7 @@
  * transactions.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { dirtyReads } from '../checkers/transactions/dirty-read.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
@@ -41,7 +41,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...anomalyCheckers({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

@@ -4,8 +4,8 @@
  * epochs count as terms. The system must be able to report its leader.
  */
 
-import { electionSafety } from '../checkers/data-types/election-safety.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { electionSafetyChecker } from '../checkers/data-types/election-safety.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
@@ -19,8 +19,8 @@ export default defineWorkload({
   plan: () => ({
     generator: repeat({ f: 'leader', value: null }),
     checkers: {
-      'election-safety': electionSafety,
-      stats: stats({ needs: ['leader'] }),
+      'election-safety': electionSafetyChecker,
+      stats: createStatsChecker({ needs: ['leader'] }),
     },
   }),
 })

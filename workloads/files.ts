@@ -3,8 +3,8 @@
  * Appends may leave duplicates unless the system promises `exactly-once`, and reads may lag unless it promises
  * `linearizable`.
  */
-import { fileContentsWith } from '../checkers/data-types/file-contents.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createFileContentsChecker } from '../checkers/data-types/file-contents.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { later, milliseconds, readKeys } from '../harness/generators/index.ts'
 import { defineWorkload, type FileCall } from '../harness/index.ts'
 import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'
@@ -54,8 +54,8 @@ export default defineWorkload({
       }),
       final: (keys) => later(milliseconds(staleMs + 1), readKeys<FileCall>(listReads(keys))),
       checkers: {
-        'file-contents': fileContentsWith({ appends, staleMs }),
-        stats: stats({ needs: ['append', 'read'] }),
+        'file-contents': createFileContentsChecker({ appends, staleMs }),
+        stats: createStatsChecker({ needs: ['append', 'read'] }),
       },
     }
   },

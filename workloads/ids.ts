@@ -1,6 +1,6 @@
 /** Clients request new IDs, such as auto-incremented primary keys. No ID may be issued twice. */
-import { uniqueIds } from '../checkers/data-types/unique-ids.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { uniqueIdsChecker } from '../checkers/data-types/unique-ids.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload, type IdCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
@@ -13,6 +13,6 @@ export default defineWorkload({
   options: {},
   plan: () => ({
     generator: repeat<IdCall>({ f: 'generate', value: null }),
-    checkers: { 'unique-ids': uniqueIds, stats: stats() },
+    checkers: { 'unique-ids': uniqueIdsChecker, stats: createStatsChecker() },
   }),
 })

@@ -1,6 +1,6 @@
 /** Each client submits a word-count job, polls its state a few times, and submits the next one. */
-import { type JobStatus, jobOutputWith } from '../checkers/data-types/job-output.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createJobOutputChecker, type JobStatus } from '../checkers/data-types/job-output.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type JobCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
@@ -45,8 +45,8 @@ export default defineWorkload({
       ),
       final: readUntilSettled<JobCall>(graceMs, ({ state }: JobStatus) => state !== 'running'),
       checkers: {
-        'job-output': jobOutputWith(graceMs),
-        stats: stats({ needs: ['submit', 'read'] }),
+        'job-output': createJobOutputChecker(graceMs),
+        stats: createStatsChecker({ needs: ['submit', 'read'] }),
       },
     }
   },

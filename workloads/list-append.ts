@@ -4,7 +4,7 @@
  * isolation anomaly.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { listAppend } from '../checkers/transactions/list-append.ts'
 import {
   stream,
@@ -33,7 +33,7 @@ export default defineWorkload({
       ),
       checkers: {
         'list-append': listAppend(level),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

@@ -5,8 +5,8 @@
  * such applications; `lease=obeyed` models applications that check the lease before every step.
  */
 
-import { lockSafetyWith } from '../checkers/data-types/lock-safety/index.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createLockSafetyChecker } from '../checkers/data-types/lock-safety/index.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { eachThread, milliseconds } from '../harness/generators/index.ts'
 import {
   type Checker,
@@ -93,7 +93,7 @@ export default defineWorkload({
       generator: eachThread(holder(habits, { at: 'free', from: 0, held: 0 })),
       guard: holdOneAtMost,
       checkers: {
-        'lock-safety': lockSafetyWith({
+        'lock-safety': createLockSafetyChecker({
           leaseMs: options.lease === 'obeyed' ? ttlMs * RELIABLE : Number.POSITIVE_INFINITY,
         }),
         stats: statsWithNotifications,
@@ -120,7 +120,7 @@ const holdOneAtMost = (client: Client<LockCall>): Client<LockCall> => {
 
 /** Adds the number of waiters woken per release to the stats, if the clients report it. More than one indicates a herd effect. */
 const statsWithNotifications: Checker<LockCall> = (history, limits) => {
-  const verdict = stats({ needs: ['acquire', 'release'] })(history, limits)
+  const verdict = createStatsChecker({ needs: ['acquire', 'release'] })(history, limits)
   let [notifications, releases] = [0, 0]
   for (const { type, f, value } of history) {
     if (type !== 'invoke' && f === 'acquire') notifications += value?.notifications ?? 0

@@ -4,8 +4,8 @@
  * partition from the beginning up to that marker.
  */
 
-import { log } from '../checkers/data-types/log/index.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { logChecker } from '../checkers/data-types/log/index.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import {
   done,
   eachThread,
@@ -77,7 +77,10 @@ export default defineWorkload({
           eachThread(readAll(partitions, begin(partitions))),
         ),
       ),
-      checkers: { log, stats: stats({ needs: ['send', 'poll', ...(commits ? ['commit'] : [])] }) },
+      checkers: {
+        log: logChecker,
+        stats: createStatsChecker({ needs: ['send', 'poll', ...(commits ? ['commit'] : [])] }),
+      },
     }
   },
 })

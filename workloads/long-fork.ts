@@ -4,7 +4,7 @@
  * isolation forbids this; parallel snapshot isolation allows it.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { longFork } from '../checkers/transactions/long-fork.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
@@ -40,7 +40,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...anomalyCheckers({ name: 'long-fork', check: longFork, type: 'rw-register' }, context),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

@@ -4,7 +4,7 @@
  * grows.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { monotonic } from '../checkers/transactions/monotonic/index.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
@@ -57,7 +57,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...anomalyCheckers({ name: 'monotonic', check: monotonic, type: 'list-append' }, context),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

@@ -5,7 +5,7 @@
  */
 
 import multiRegister from '../checkers/models/multi-register.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
@@ -58,7 +58,7 @@ export default defineWorkload({
         readKeys(keys.map((key): MultiRegisterCall => ({ f: 'txn', key, value: names.map(read) }))),
       checkers: {
         linearizable: linearizable(multiRegister),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

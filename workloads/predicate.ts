@@ -4,7 +4,7 @@
  * must get the same rows (Hermitage's predicate anomalies; P3 in Berenson et al., SIGMOD 1995).
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { predicateAt } from '../checkers/transactions/predicate.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
@@ -42,7 +42,7 @@ export default defineWorkload({
     }),
     checkers: {
       predicate: predicateAt(level),
-      stats: stats({ needs: ['insert', 'scan'] }),
+      stats: createStatsChecker({ needs: ['insert', 'scan'] }),
     },
   }),
 })

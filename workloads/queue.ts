@@ -4,8 +4,8 @@
  * element must have been dequeued by then.
  */
 
-import { totalQueueWith } from '../checkers/data-types/total-queue/index.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createTotalQueueChecker } from '../checkers/data-types/total-queue/index.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'
@@ -60,10 +60,10 @@ export default defineWorkload({
       },
       final: timeLimit(milliseconds(options['drain-ms']) + patience.settleNs, drain(patience, 0)),
       checkers: {
-        'total-queue': totalQueueWith({
+        'total-queue': createTotalQueueChecker({
           delivery: level === 'at-least-once' ? level : 'exactly-once',
         }),
-        stats: stats({ needs: ['enqueue', 'dequeue'] }),
+        stats: createStatsChecker({ needs: ['enqueue', 'dequeue'] }),
       },
     }
   },

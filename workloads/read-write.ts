@@ -6,7 +6,7 @@
 
 import type { Model } from '../checkers/core/model.ts'
 import register from '../checkers/models/register.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { iterateRandomly, limit, perKey, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'
@@ -53,7 +53,7 @@ export default defineWorkload({
       ...planFinalReads<ReadWriteCall>(level, options['settle-ms']),
       checkers: {
         ...checkRegisters(level, register as Model),
-        stats: stats({ needs: ['read', 'write'] }),
+        stats: createStatsChecker({ needs: ['read', 'write'] }),
       },
     }
   },

@@ -7,7 +7,7 @@
 
 import type { Model } from '../checkers/core/model.ts'
 import casRegister from '../checkers/models/cas-register.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
 import { limit, perKey, type Stream, stream } from '../harness/generators/index.ts'
 import {
@@ -91,7 +91,7 @@ export const planRegisters = (
     checkers: {
       ...checkRegisters(level, casRegister as Model),
       ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
-      stats: stats({ needs: ['read', 'write', 'cas'] }),
+      stats: createStatsChecker({ needs: ['read', 'write', 'cas'] }),
     },
   }
 }

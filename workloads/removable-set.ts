@@ -4,7 +4,7 @@
  * may be missing.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { eventual } from '../checkers/weak-consistency/eventual/index.ts'
 import {
   later,
@@ -64,7 +64,7 @@ export default defineWorkload({
           withinNs: settleNs,
         }),
       ),
-      checkers: { eventual, stats: stats({ needs: ['add', 'remove', 'read'] }) },
+      checkers: { eventual, stats: createStatsChecker({ needs: ['add', 'remove', 'read'] }) },
     }
   },
 })

@@ -4,7 +4,7 @@
  * than list-append. But every system supports registers, and some get blind writes wrong.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { sources } from '../checkers/transactions/isolation/register/order.ts'
 import { rwRegister } from '../checkers/transactions/rw-register.ts'
 import {
@@ -45,7 +45,7 @@ export default defineWorkload({
       ),
       checkers: {
         'rw-register': rwRegister(level, known),
-        stats: stats({ needs: ['txn'] }),
+        stats: createStatsChecker({ needs: ['txn'] }),
       },
     }
   },

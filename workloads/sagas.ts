@@ -2,14 +2,18 @@
  * Each client starts a saga, polls its state a few times, and starts the next one. In half of the sagas, a service rejects a
  * step.
  */
-import { hasEffect, type SagaStatus, sagaOutcomeWith } from '../checkers/data-types/saga-outcome.ts'
-import { stats } from '../checkers/run/stats.ts'
+import {
+  createSagaOutcomeChecker,
+  hasUncompensatedStep,
+  type SagaStatus,
+} from '../checkers/data-types/saga-outcome.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
 const isSettled = (status: SagaStatus): boolean =>
-  status.state === 'unknown' ? !hasEffect(status) : status.state !== 'running'
+  status.state === 'unknown' ? !hasUncompensatedStep(status) : status.state !== 'running'
 
 export default defineWorkload({
   summary: 'sagas over several services: is each one completed or fully compensated?',
@@ -40,8 +44,8 @@ export default defineWorkload({
       }),
       final: readUntilSettled<SagaCall>(graceMs, isSettled),
       checkers: {
-        'saga-outcome': sagaOutcomeWith(graceMs),
-        stats: stats({ needs: ['start', 'read'] }),
+        'saga-outcome': createSagaOutcomeChecker(graceMs),
+        stats: createStatsChecker({ needs: ['start', 'read'] }),
       },
     }
   },

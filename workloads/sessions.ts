@@ -5,7 +5,7 @@
 
 import type { Model } from '../checkers/core/model.ts'
 import register from '../checkers/models/register.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { implies } from '../checkers/shared/promises.ts'
 import monotonicReads from '../checkers/weak-consistency/monotonic-reads.ts'
 import readYourWrites from '../checkers/weak-consistency/read-your-writes.ts'
@@ -59,7 +59,7 @@ export default defineWorkload({
     checkers: {
       ...checkGuarantees(level),
       ...checkRegisters(level, register as Model),
-      stats: stats({ needs: ['read', 'write'] }),
+      stats: createStatsChecker({ needs: ['read', 'write'] }),
     },
   }),
 })

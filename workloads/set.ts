@@ -4,7 +4,7 @@
  * thread reads the whole set until all of them see every acknowledged element or the settling time is over.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type SetCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'
@@ -43,7 +43,7 @@ export default defineWorkload({
       ...planFinalReads(level, options['settle-ms']),
       checkers: {
         set: checkSet(level),
-        stats: stats({ needs: ['add', 'read'] }),
+        stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }
   },

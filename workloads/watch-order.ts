@@ -1,6 +1,6 @@
 /** Registers that clients cache: every read sets a one-time watch, which must fire before the client can read a newer value. */
-import { watchOrder } from '../checkers/data-types/watch-order.ts'
-import { stats } from '../checkers/run/stats.ts'
+import { watchOrderChecker } from '../checkers/data-types/watch-order.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type WatchedRegisterCall } from '../harness/index.ts'
 import { drawPerKey, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
@@ -18,6 +18,9 @@ export default defineWorkload({
       (draws, nth) =>
         draws.int(0, 3) === 0 ? { f: 'write', value: nth } : { f: 'read', value: null },
     ),
-    checkers: { 'watch-order': watchOrder, stats: stats({ needs: ['read', 'write'] }) },
+    checkers: {
+      'watch-order': watchOrderChecker,
+      stats: createStatsChecker({ needs: ['read', 'write'] }),
+    },
   }),
 })

@@ -4,7 +4,7 @@
  * on call. Each pair of keys is used once.
  */
 
-import { stats } from '../checkers/run/stats.ts'
+import { createStatsChecker } from '../checkers/run/stats.ts'
 import { writeSkew } from '../checkers/transactions/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
@@ -29,7 +29,7 @@ export default defineWorkload({
     }),
     checkers: {
       ...anomalyCheckers({ name: 'write-skew', check: writeSkew, type: 'rw-register' }, context),
-      stats: stats({ needs: ['txn'] }),
+      stats: createStatsChecker({ needs: ['txn'] }),
     },
   }),
 })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
-import { commands, findDifference } from './commands.ts'
+import { commandsChecker, findDifference } from './commands.ts'
 
 const value = { send: 'SELECT 1', expect: [[1]] }
 const buildHistory = (...outcomes: readonly (readonly [type: string, answer?: unknown])[]) =>
@@ -14,7 +14,7 @@ const buildHistory = (...outcomes: readonly (readonly [type: string, answer?: un
   )
 
 test('an unexpected answer is a violation that names its command', () => {
-  const verdict = commands(buildHistory(['ok', [[1]]], ['ok', [[0]]]), unlimited)
+  const verdict = commandsChecker(buildHistory(['ok', [[1]]], ['ok', [[0]]]), unlimited)
   expect(verdict).toMatchObject({
     valid: false,
     anomalies: [
@@ -28,8 +28,8 @@ test('an unexpected answer is a violation that names its command', () => {
 })
 
 test('expected answers are valid, and an indeterminate command makes the verdict unknown', () => {
-  expect(commands(buildHistory(['ok', [[1]]]), unlimited).valid).toBe(true)
-  expect(commands(buildHistory(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
+  expect(commandsChecker(buildHistory(['ok', [[1]]]), unlimited).valid).toBe(true)
+  expect(commandsChecker(buildHistory(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
 })
 
 const isAsExpected = (answer: unknown, expected: unknown): boolean =>

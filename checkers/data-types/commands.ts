@@ -16,7 +16,7 @@ interface Command {
   readonly answer?: unknown
 }
 
-export const commands: Checker = defineChecker('commands', (history, meter) => {
+export const commandsChecker: Checker = defineChecker('commands', (history, meter) => {
   const wrong: Anomaly[] = []
   let compared = 0
   let unanswered = 0
@@ -97,5 +97,5 @@ const formatAnomaly = (
 
 export default {
   summary: 'commands of a plan are answered as the plan expects',
-  check: commands,
+  check: commandsChecker,
 } satisfies CheckerPlugin

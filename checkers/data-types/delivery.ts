@@ -42,7 +42,7 @@ export interface DeliveryOptions {
   readonly graceMs: number
 }
 
-export const deliveryWith = (options: DeliveryOptions): Checker =>
+export const createDeliveryChecker = (options: DeliveryOptions): Checker =>
   defineRuleChecker<DeliveryCall>(
     'delivery',
     {
@@ -172,7 +172,7 @@ const checkDelivered = (
 
 export default {
   summary: 'every committed change is announced, in order, and nothing else is',
-  check: deliveryWith({ delivery: 'exactly-once', graceMs: GRACE_MS }),
+  check: createDeliveryChecker({ delivery: 'exactly-once', graceMs: GRACE_MS }),
   configurable: defineOptions(
     {
       delivery: {
@@ -184,7 +184,7 @@ export default {
       ...graceOption,
     },
     (given) =>
-      deliveryWith({
+      createDeliveryChecker({
         delivery: given.delivery,
         graceMs: given['grace-ms'],
       }),

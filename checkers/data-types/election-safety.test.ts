@@ -4,7 +4,7 @@ import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { lines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
-import { electionSafety } from './election-safety.ts'
+import { electionSafetyChecker } from './election-safety.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
@@ -14,7 +14,8 @@ const observeLeader = (process: number, value: unknown): string[] => [
   `${process} invoke leader`,
   `${process} ok leader ${JSON.stringify(value)}`,
 ]
-const judge = (...text: readonly string[]): Verdict => electionSafety(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  electionSafetyChecker(lines(...text), unlimited)
 
 test('one leader per term is valid, even if it is observed repeatedly or late', () => {
   const text = [
@@ -63,7 +64,7 @@ describe('a term with two leaders is a violation', () => {
       value: { kind: 'leader', term: 2, leader },
     })
     const history = History.from([observed('n1'), observed('n2')])
-    expect(found(electionSafety(history, unlimited))[0]?.ops).toEqual([0, 1])
+    expect(found(electionSafetyChecker(history, unlimited))[0]?.ops).toEqual([0, 1])
   })
 })
 
@@ -92,8 +93,8 @@ test('on random histories, the checker finds exactly the terms with two leaders'
     return [...new Set(terms.map(({ term }) => String(term)))].toSorted()
   }
   fc.assert(
-    fc.property(interleavings({ call, answer, most: 20 }), (history) => {
-      const [anomaly] = found(electionSafety(history, unlimited))
+    fc.property(interleavings({ call, answer, maxEvents: 20 }), (history) => {
+      const [anomaly] = found(electionSafetyChecker(history, unlimited))
       expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(findSplitTerms(history))
       if (anomaly === undefined) return
       expect(findSplitTerms(restrictToOperations(history, anomaly.ops))).toHaveLength(1)

@@ -15,7 +15,7 @@ import { type Primitive, primitive, show } from '../core/model.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
-export const electionSafety: Checker = defineChecker('election-safety', (history, meter) => {
+export const electionSafetyChecker: Checker = defineChecker('election-safety', (history, meter) => {
   const { type, process, value, partner, key } = history.columns
   const leaders = new Map<string, Leader>()
   const splits = new Map<string, TwoLeaders>()
@@ -76,7 +76,9 @@ const formatTwoLeaders = (history: History, splits: readonly TwoLeaders[]): Anom
     ({ name, position }) => `${formatObserver(history, position)} saw ${show(name)} lead`,
   )
   const terms = splits.map((split) => split.term)
-  const summary = `${pluralize(terms.length, 'term')} had two leaders: ${abbreviateList(terms)}; in term ${term} ${observations.join(', and ')}`
+  const summary =
+    `${pluralize(terms.length, 'term')} had two leaders: ${abbreviateList(terms)}; ` +
+    `in term ${term} ${observations.join(', and ')}`
   return makeAnomaly(history, 'two-leaders', summary, [one.position, other.position], terms)
 }
 
@@ -89,5 +91,5 @@ const formatObserver = (history: History, position: number): string => {
 
 export default {
   summary: 'a term has at most one leader',
-  check: electionSafety,
+  check: electionSafetyChecker,
 } satisfies CheckerPlugin

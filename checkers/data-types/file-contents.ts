@@ -18,7 +18,7 @@ import { appendTo } from '../core/maps.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { defineRuleChecker, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
-export interface Mutation {
+export interface FileMutation {
   /** Identifies the mutation within its file. The mutation writes this number into each of its cells. */
   readonly record: number
   readonly size: number
@@ -28,7 +28,7 @@ export interface Mutation {
 type Cells = readonly (number | null)[]
 
 export type FileCall =
-  | { readonly f: 'append' | 'write'; readonly key?: Key; readonly value: Mutation }
+  | { readonly f: 'append' | 'write'; readonly key?: Key; readonly value: FileMutation }
   /** A read is invoked with null and returns all cells of the file. Padding and holes are null. */
   | { readonly f: 'read'; readonly key?: Key; readonly value: Cells | null }
 
@@ -41,15 +41,15 @@ export interface FileOptions {
   readonly staleMs: number
 }
 
-const isMutation = ({ record, size, offset = 0 }: Mutation): boolean =>
+const isMutation = ({ record, size, offset = 0 }: FileMutation): boolean =>
   [record, size, offset].every(Number.isSafeInteger)
 
-export const fileContentsWith = (options: FileOptions): Checker =>
+export const createFileContentsChecker = (options: FileOptions): Checker =>
   defineRuleChecker<FileCall>(
     'file-contents',
     {
       append: ['{record, size}', isMutation],
-      write: ['{record, size, offset}', (one: Mutation) => isMutation(one) && 'offset' in one],
+      write: ['{record, size, offset}', (one: FileMutation) => isMutation(one) && 'offset' in one],
       read: ['a list of cells', Array.isArray],
     },
     (file) => {
@@ -75,7 +75,7 @@ type File = RuleContext<FileCall>
 const checkOrigins = (
   { report, name, meter }: File,
   read: KeyOperation<Cells>,
-  byRecord: ReadonlyMap<number, KeyOperation<Mutation>>,
+  byRecord: ReadonlyMap<number, KeyOperation<FileMutation>>,
   { appends }: FileOptions,
 ): void => {
   const first = new Map<number, number>()
@@ -101,7 +101,7 @@ const checkOrigins = (
 
 const listMutationsByCell = ({ reads, updates, meter }: File) => {
   const length = reads.reduce((max, { value }) => Math.max(max, value.length), 0)
-  const byCell = new Map<number, KeyOperation<Mutation>[]>()
+  const byCell = new Map<number, KeyOperation<FileMutation>[]>()
   for (const one of updates) {
     const { offset, size } = one.value
     if (offset === undefined || one.outcome === 'fail') continue
@@ -119,7 +119,7 @@ const listMutationsByCell = ({ reads, updates, meter }: File) => {
 const checkCell = (
   { reads, precedes, report, name, meter }: File,
   cell: number,
-  mutations: readonly KeyOperation<Mutation>[],
+  mutations: readonly KeyOperation<FileMutation>[],
   { staleMs }: FileOptions,
 ): void => {
   /**
@@ -160,7 +160,7 @@ const checkCell = (
 export default {
   summary:
     'files hold every acknowledged record, and all clients see the same after successful writes',
-  check: fileContentsWith({ appends: 'at-least-once', staleMs: 0 }),
+  check: createFileContentsChecker({ appends: 'at-least-once', staleMs: 0 }),
   configurable: defineOptions(
     {
       appends: {
@@ -179,7 +179,7 @@ export default {
       },
     },
     (given) =>
-      fileContentsWith({
+      createFileContentsChecker({
         appends: given.appends,
         staleMs: given['stale-ms'],
       }),

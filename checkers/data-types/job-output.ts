@@ -44,7 +44,7 @@ const countWords = (splits: readonly string[]): string => {
   return formatCounts(counts)
 }
 
-export const jobOutputWith = (graceMs: number): Checker =>
+export const createJobOutputChecker = (graceMs: number): Checker =>
   defineRuleChecker<JobCall>(
     'job-output',
     { submit: ['a list of texts', Array.isArray], read: ['{state, output}', isStatus] },
@@ -69,6 +69,6 @@ export const jobOutputWith = (graceMs: number): Checker =>
 
 export default {
   summary: 'every accepted job finishes, with the output of a sequential run',
-  check: jobOutputWith(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => jobOutputWith(given['grace-ms'])),
+  check: createJobOutputChecker(GRACE_MS),
+  configurable: defineOptions(graceOption, (given) => createJobOutputChecker(given['grace-ms'])),
 } satisfies CheckerPlugin

@@ -11,11 +11,11 @@ import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { restrictToOperations } from '../testing/histories.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
-import { deliveryWith } from './delivery.ts'
-import { fileContentsWith } from './file-contents.ts'
-import { jobOutputWith } from './job-output.ts'
-import { sagaOutcomeWith } from './saga-outcome.ts'
-import { watchOrder } from './watch-order.ts'
+import { createDeliveryChecker } from './delivery.ts'
+import { createFileContentsChecker } from './file-contents.ts'
+import { createJobOutputChecker } from './job-output.ts'
+import { createSagaOutcomeChecker } from './saga-outcome.ts'
+import { watchOrderChecker } from './watch-order.ts'
 
 type Outcome = 'ok' | 'fail' | 'info'
 type Op = readonly [f: string, value: unknown, outcome?: Outcome]
@@ -60,7 +60,7 @@ const outcome = fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'fail', 'info')
 const runs = { numRuns: propertyRuns(1500) }
 
 describe('file-contents', () => {
-  const relaxed = fileContentsWith({ appends: 'at-least-once', staleMs: 0 })
+  const relaxed = createFileContentsChecker({ appends: 'at-least-once', staleMs: 0 })
   const append: Op = ['append', { record: 1, size: 2, offset: 2 }]
   const write = (record: number, how?: Outcome): Op => [
     'write',
@@ -71,18 +71,19 @@ describe('file-contents', () => {
   test('a retried append may leave a copy, unless appends are exactly-once', () => {
     const ops: Op[] = [append, ['read', [1, 1, 1, 1]], ['read', [null, null, 1, 1]]]
     expect(judgeSequence(relaxed, ...ops)).toBe('true')
-    expect(judgeSequence(fileContentsWith({ appends: 'exactly-once', staleMs: 0 }), ...ops)).toBe(
-      'duplicated',
-    )
+    expect(
+      judgeSequence(createFileContentsChecker({ appends: 'exactly-once', staleMs: 0 }), ...ops),
+    ).toBe('duplicated')
   })
 
   test('an appended record must be read in full at its offset unless stale reads are allowed, and never before its append', () => {
     expect(judgeSequence(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
     expect(
-      judgeSequence(fileContentsWith({ appends: 'at-least-once', staleMs: 1500 }), append, [
-        'read',
-        [],
-      ]),
+      judgeSequence(
+        createFileContentsChecker({ appends: 'at-least-once', staleMs: 1500 }),
+        append,
+        ['read', []],
+      ),
     ).toBe('unknown')
     expect(judgeSequence(relaxed, ['read', [1]], append)).toBe('phantom')
   })
@@ -144,7 +145,7 @@ describe('file-contents', () => {
 })
 
 describe('delivery', () => {
-  const check = deliveryWith({ delivery: 'exactly-once', graceMs: 0 })
+  const check = createDeliveryChecker({ delivery: 'exactly-once', graceMs: 0 })
   const commits: Op[] = [
     ['commit', { id: 1 }],
     ['commit', { id: 2 }],
@@ -167,7 +168,7 @@ describe('delivery', () => {
   )
 
   test('at-least-once allows duplicates, and an undelivered change is unknown during the grace period', () => {
-    const lenient = deliveryWith({ delivery: 'at-least-once', graceMs: 9000 })
+    const lenient = createDeliveryChecker({ delivery: 'at-least-once', graceMs: 9000 })
     expect(
       judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }]),
     ).toBe('true')
@@ -216,34 +217,40 @@ describe('job-output', () => {
       ['a', 2],
       ['b', 1],
     ]).flatMap(permutations))
-      expect(judgeSequence(jobOutputWith(0), submit, done(...lines))).toBe(
+      expect(judgeSequence(createJobOutputChecker(0), submit, done(...lines))).toBe(
         ['a,2,b,1', 'b,1,a,2'].includes(lines.join()) ? 'true' : 'wrong-output',
       )
   })
 
   test('an accepted job must exist and finish', () => {
-    expect(judgeSequence(jobOutputWith(0), submit, ['read', { state: 'unknown' }])).toBe('lost')
+    expect(judgeSequence(createJobOutputChecker(0), submit, ['read', { state: 'unknown' }])).toBe(
+      'lost',
+    )
     expect(
-      judgeSequence(jobOutputWith(0), ['submit', [], 'info'], ['read', { state: 'unknown' }]),
+      judgeSequence(
+        createJobOutputChecker(0),
+        ['submit', [], 'info'],
+        ['read', { state: 'unknown' }],
+      ),
     ).toBe('true')
-    expect(judgeSequence(jobOutputWith(0), ['submit', [], 'fail'], done())).toBe('phantom')
-    expect(judgeSequence(jobOutputWith(500), submit, ['read', { state: 'running' }])).toBe(
+    expect(judgeSequence(createJobOutputChecker(0), ['submit', [], 'fail'], done())).toBe('phantom')
+    expect(judgeSequence(createJobOutputChecker(500), submit, ['read', { state: 'running' }])).toBe(
       'unfinished',
     )
-    expect(judgeSequence(jobOutputWith(5000), submit, ['read', { state: 'running' }])).toBe(
-      'unknown',
-    )
+    expect(
+      judgeSequence(createJobOutputChecker(5000), submit, ['read', { state: 'running' }]),
+    ).toBe('unknown')
   })
 
   test('a malformed value is reported with its operation and the expected shape', () => {
-    expect(jobOutputWith(0)(inRounds([['read', 7]]), unlimited)).toMatchObject({
+    expect(createJobOutputChecker(0)(inRounds([['read', 7]]), unlimited)).toMatchObject({
       reason: expect.stringMatching(/operation 0: .*\{state, output\}/),
     })
   })
 })
 
 describe('saga-outcome', () => {
-  const check = sagaOutcomeWith(0)
+  const check = createSagaOutcomeChecker(0)
 
   test('accepts exactly the final states that a correct two-step saga can reach', () => {
     const counts = [0, 1, 2].flatMap((done) => [0, 1, 2].map((undone) => [done, undone]))
@@ -302,7 +309,9 @@ test('watch-order accepts a history exactly if a client-side cache, invalidated 
         cached = value
         return ['read', { value, session, notifications }]
       })
-      expect(judgeSequence(watchOrder, ...reads)).toBe(isStale ? 'late-notification' : 'true')
+      expect(judgeSequence(watchOrderChecker, ...reads)).toBe(
+        isStale ? 'late-notification' : 'true',
+      )
     }),
     runs,
   )

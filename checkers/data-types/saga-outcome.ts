@@ -42,7 +42,7 @@ const isStatus = ({ state, steps }: SagaStatus): boolean =>
   states.includes(state) && Array.isArray(steps) && steps.every(Array.isArray)
 
 /** Whether any step of the saga has been done and not compensated. */
-export const hasEffect = ({ steps }: SagaStatus): boolean =>
+export const hasUncompensatedStep = ({ steps }: SagaStatus): boolean =>
   steps.some(([done, undone]) => done > undone)
 
 /**
@@ -51,7 +51,7 @@ export const hasEffect = ({ steps }: SagaStatus): boolean =>
  */
 const MAX_NEEDLESS_COMPENSATIONS = 20
 
-export const sagaOutcomeWith = (graceMs: number): Checker =>
+export const createSagaOutcomeChecker = (graceMs: number): Checker =>
   Object.assign<Checker, Checker>(
     (history, limits) => {
       const ended = { completed: 0, givenUp: 0 }
@@ -91,8 +91,8 @@ const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number
           completed,
           compensated,
         )
-      const [first, last] = [reads.find(({ value }) => hasEffect(value)), reads.at(-1)]
-      const isOrphan = last?.value.state === 'unknown' && hasEffect(last.value)
+      const [first, last] = [reads.find(({ value }) => hasUncompensatedStep(value)), reads.at(-1)]
+      const isOrphan = last?.value.state === 'unknown' && hasUncompensatedStep(last.value)
       if (isOrphan && isOverdue(first!, last, graceMs))
         report(
           'uncompensated',
@@ -134,6 +134,6 @@ const checkSteps = (
 
 export default {
   summary: 'every saga ends with all its steps done, or with all of them compensated',
-  check: sagaOutcomeWith(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => sagaOutcomeWith(given['grace-ms'])),
+  check: createSagaOutcomeChecker(GRACE_MS),
+  configurable: defineOptions(graceOption, (given) => createSagaOutcomeChecker(given['grace-ms'])),
 } satisfies CheckerPlugin

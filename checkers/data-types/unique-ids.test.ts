@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
-import { duplicateIds } from '../testing/basics.ts'
+import { findDuplicateIds } from '../testing/basics.ts'
 import { lines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
-import { uniqueIds } from './unique-ids.ts'
+import { uniqueIdsChecker } from './unique-ids.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
@@ -20,7 +20,7 @@ test('distinct IDs of any type are valid', () => {
     ...generate(0, ['n1', 1]),
     ...generate(0, 'a'),
   ]
-  expect(uniqueIds(lines(...text), unlimited)).toEqual({
+  expect(uniqueIdsChecker(lines(...text), unlimited)).toEqual({
     valid: true,
     stats: { attempted: 4, acknowledged: 4, duplicated: 0 },
   })
@@ -29,7 +29,7 @@ test('distinct IDs of any type are valid', () => {
 // Jepsen's own `unique-ids` docstring: all ok :generate operations must have distinct values.
 test('an ID that is returned repeatedly is a duplicate, and the proof has its first two operations', () => {
   const text = [...generate(0, 7), ...generate(1, 8), ...generate(2, 7), ...generate(3, 7)]
-  expect(uniqueIds(lines(...text), unlimited)).toMatchObject({
+  expect(uniqueIdsChecker(lines(...text), unlimited)).toMatchObject({
     valid: false,
     stats: { duplicated: 1, lowest: 7, highest: 8 },
     anomalies: [
@@ -59,7 +59,10 @@ describe('the verdict is unknown when', () => {
   }
   for (const [name, [text, reason]] of Object.entries(reasons))
     test(name, () => {
-      expect(uniqueIds(lines(...text), unlimited)).toMatchObject({ valid: 'unknown', reason })
+      expect(uniqueIdsChecker(lines(...text), unlimited)).toMatchObject({
+        valid: 'unknown',
+        reason,
+      })
     })
 })
 
@@ -67,19 +70,19 @@ test('on random histories the checker finds exactly the duplicate IDs, with mini
   const histories = interleavings({
     call: fc.constant({ f: 'generate', value: null }),
     answer: (_, pick) => (pick % 8 === 0 ? 'a' : pick),
-    most: 24,
+    maxEvents: 24,
   })
   fc.assert(
     fc.property(histories, (history) => {
-      const verdict = uniqueIds(history, unlimited)
+      const verdict = uniqueIdsChecker(history, unlimited)
       const [anomaly] = verdict.valid === false ? verdict.anomalies : []
-      const expected = duplicateIds(history)
+      const expected = findDuplicateIds(history)
       expect((anomaly?.elements ?? []).toSorted()).toEqual(expected.toSorted())
       if (anomaly === undefined) return
-      expect(duplicateIds(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
+      expect(findDuplicateIds(restrictToOperations(history, anomaly.ops))).toHaveLength(1)
       for (const op of anomaly.ops)
         expect(
-          duplicateIds(
+          findDuplicateIds(
             restrictToOperations(
               history,
               anomaly.ops.filter((o) => o !== op),

@@ -12,7 +12,7 @@ import {
 } from '../shared/define-checker.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
-export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, meter) => {
+export const uniqueIdsChecker: Checker = definePerKeyChecker('unique-ids', (history, meter) => {
   const { type, process, f, value, partner, index } = history.columns
   const firstReturnedAt = new Map<Primitive, number>()
   const duplicates = new Map<Primitive, Duplicate>()
@@ -89,5 +89,5 @@ const findRange = (firstReturnedAt: ReadonlyMap<Primitive, number>): Stats => {
 
 export default {
   summary: 'every generated ID is unique',
-  check: uniqueIds,
+  check: uniqueIdsChecker,
 } satisfies CheckerPlugin

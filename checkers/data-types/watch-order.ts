@@ -22,7 +22,7 @@ export type WatchedRegisterCall =
   /** Invoked with null. Reads the register, and sets a one-time watch on it. */
   | { readonly f: 'read'; readonly key?: Key; readonly value: WatchedRead | null }
 
-export const watchOrder = defineRuleChecker<WatchedRegisterCall>(
+export const watchOrderChecker = defineRuleChecker<WatchedRegisterCall>(
   'watch-order',
   {
     write: ['any value', () => true],
@@ -52,5 +52,5 @@ export const watchOrder = defineRuleChecker<WatchedRegisterCall>(
 
 export default {
   summary: 'a watch fires before its client can read the new value',
-  check: watchOrder,
+  check: watchOrderChecker,
 } satisfies CheckerPlugin

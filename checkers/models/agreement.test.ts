@@ -6,10 +6,10 @@ import type { History } from '../core/history/history.ts'
 import { getObjectModel, type Model } from '../core/model.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import {
-  bruteForce,
+  bruteForceLinearizable,
   randomHistories,
   restrictToOperations,
-  type Subject,
+  type TestedDataType,
   toModelOperation,
   withInitialStates,
 } from '../testing/histories.ts'
@@ -20,7 +20,7 @@ const seed = 20261121
 const numRuns = propertyRuns(2000)
 
 /** Generates random histories, each paired with the model that it was generated for. */
-const histories = <S>(subject: Subject<S>, maxOperations: number) =>
+const histories = <S>(subject: TestedDataType<S>, maxOperations: number) =>
   withInitialStates(subject).chain((initialized) =>
     randomHistories(initialized, maxOperations).map((history) => ({
       history,
@@ -34,13 +34,13 @@ describe('the checker agrees with brute force on random histories of a', () => {
       const seen = { true: 0, false: 0 }
       fc.assert(
         fc.property(histories(subject, 6), ({ history, model }) => {
-          const linear = bruteForce(history, model)
+          const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
           const verdict = linearizable(model)(history, unlimited)
           expect(verdict.valid).toBe(linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForce(restrictToOperations(history, ops), model)).toBe(false)
+          expect(bruteForceLinearizable(restrictToOperations(history, ops), model)).toBe(false)
         }),
         { numRuns, seed },
       )
@@ -73,14 +73,14 @@ describe('a linearizable history stays linearizable when operations are dropped 
       let cut = 0
       fc.assert(
         fc.property(histories(subject, 6), fc.nat(63), ({ history, model }, pick) => {
-          if (!bruteForce(history, model)) return
+          if (!bruteForceLinearizable(history, model)) return
           const all = parseOperations(history, model)
           const dropped = new Set(all.filter((_, i) => ((pick >>> i) & 1) === 1))
           for (const cause of dropped)
             for (const effect of all) if (mayExplain(model, cause, effect)) dropped.add(effect)
           const rest = all.filter((one) => !dropped.has(one)).map(({ index }) => index)
           if (dropped.size > 0 && rest.length > 0) cut++
-          expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
+          expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
         }),
         { numRuns, seed },
       )
@@ -102,13 +102,14 @@ describe('a proof is minimal: dropping any group, or any operation that no other
           for (const cause of kept) {
             const idle = kept.every((one) => one === cause || !mayExplain(model, cause, one))
             const rest = ops.filter((op) => op !== cause.index)
-            if (idle) expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
+            if (idle)
+              expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
           const groups = kept.map(({ op, key }) => getObjectModel(model, key).group?.(op))
           for (const group of groups) {
             const rest = ops.filter((_, at) => group === undefined || groups[at] !== group)
             if (rest.length < ops.length)
-              expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
+              expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
         { numRuns, seed },
@@ -122,13 +123,13 @@ describe('a linearizable history stays linearizable when entire groups (Model.gr
     test(subject.model.name, () => {
       fc.assert(
         fc.property(histories(subject, 6), fc.nat(7), ({ history, model }, pick) => {
-          if (!bruteForce(history, model)) return
+          if (!bruteForceLinearizable(history, model)) return
           const rest = parseOperations(history, model).filter(({ op, key }) => {
             const group = op === undefined ? undefined : getObjectModel(model, key).group!(op)
             return group === undefined || ((pick >>> Number(group)) & 1) === 0
           })
           const indexes = rest.map(({ index }) => index)
-          expect(bruteForce(restrictToOperations(history, indexes), model)).toBe(true)
+          expect(bruteForceLinearizable(restrictToOperations(history, indexes), model)).toBe(true)
         }),
         { numRuns, seed },
       )

@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { Model } from '../core/model.ts'
-import { counterWith } from '../data-types/counter/index.ts'
-import { setWith } from '../data-types/set/index.ts'
-import { totalQueue } from '../data-types/total-queue/index.ts'
+import { createCounterChecker } from '../data-types/counter/index.ts'
+import { createSetChecker } from '../data-types/set/index.ts'
+import { totalQueueChecker } from '../data-types/total-queue/index.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { lines } from '../testing/histories.ts'
 import casRegister from './cas-register.ts'
@@ -82,10 +82,11 @@ describe('a peek returns the next element and leaves it in a', () => {
   })
 
   test('queue checked by total-queue, which ignores order', () => {
-    const around = (peek: string) => judge(totalQueue, 'enqueue 1', peek, 'dequeue -> 1', 'dequeue')
+    const around = (peek: string) =>
+      judge(totalQueueChecker, 'enqueue 1', peek, 'dequeue -> 1', 'dequeue')
     expect(around('peek -> 1').valid).toBe(true)
     expect(around('peek -> 2')).toMatchObject({ anomalies: [{ type: 'unexpected' }] })
-    expect(judge(totalQueue, 'enqueue 1', 'peek -> 1', 'dequeue').valid).toBe(false)
+    expect(judge(totalQueueChecker, 'enqueue 1', 'peek -> 1', 'dequeue').valid).toBe(false)
   })
 })
 
@@ -104,9 +105,9 @@ describe('an update that completes with an unexpected value gives an unknown ver
     ['add 1', linearizable(set), 'read -> [1]'],
     ['enqueue 1', linearizable(queue), 'dequeue -> 1'],
     ['create ["a", 1]', linearizable(directory), 'list -> {"a": 1}'],
-    ['add 1', counterWith({}), 'read -> 1'],
-    ['add 1', setWith({}), 'read -> [1]'],
-    ['enqueue 1', totalQueue, 'dequeue -> 1'],
+    ['add 1', createCounterChecker({}), 'read -> 1'],
+    ['add 1', createSetChecker({}), 'read -> [1]'],
+    ['enqueue 1', totalQueueChecker, 'dequeue -> 1'],
   ])('%s is accepted only with a plain acknowledgement (case %#)', (update, check, read) => {
     for (const result of ['7', '[null, 2]', '[null, 1, 5]'])
       expect(judge(check, `${update} -> ${result}`, read)).toMatchObject({

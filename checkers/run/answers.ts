@@ -10,7 +10,7 @@ import { makeVerdict } from '../shared/define-checker.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 
-export const answers: Checker = (history) => {
+export const answersChecker: Checker = (history) => {
   const malformed = findObservations(history, 'malformed-answer')
   const [first] = malformed
   const others = malformed.length - 1

@@ -4,7 +4,7 @@ import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { findFaultWindows } from '../shared/fault-windows.ts'
 import { interleavings } from '../testing/interleavings.ts'
-import { availability } from './availability.ts'
+import { availabilityChecker } from './availability.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
@@ -49,7 +49,7 @@ const outage = at(
 )
 
 test('the share of answered operations and the longest gap are reported before, during and after the faults', () => {
-  expect(availability(outage, unlimited)).toEqual({
+  expect(availabilityChecker(outage, unlimited)).toEqual({
     valid: true,
     stats: {
       'operations.before': 4,
@@ -78,7 +78,7 @@ test('idle time before an answered operation does not count as unavailability', 
       [5030, 0, 'ok', 'read'],
     ] as const),
   )
-  expect(availability(idle, unlimited).stats).toMatchObject({ 'gapMs.before': 30 })
+  expect(availabilityChecker(idle, unlimited).stats).toMatchObject({ 'gapMs.before': 30 })
 })
 
 test('overlapping faults form one window, and an unhealed fault lasts forever', () => {
@@ -162,7 +162,7 @@ const longestGap = (history: History): number | undefined => {
 
 test('on random histories, the longest gap matches the reference implementation', () => {
   const call = fc.constant({ f: 'read', value: null })
-  const histories = interleavings({ call, answer: () => null, most: 16 })
+  const histories = interleavings({ call, answer: () => null, maxEvents: 16 })
   fc.assert(
     fc.property(histories, fc.array(fc.nat(40), { maxLength: 16 }), (history, gapsMs) => {
       let time = 0
@@ -175,7 +175,7 @@ test('on random histories, the longest gap matches the reference implementation'
         }
       })
       const timed = History.from(events)
-      expect(availability(timed, unlimited).stats!['gapMs.before']).toBe(longestGap(timed))
+      expect(availabilityChecker(timed, unlimited).stats!['gapMs.before']).toBe(longestGap(timed))
     }),
     { numRuns, seed },
   )

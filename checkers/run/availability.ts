@@ -29,7 +29,7 @@ import {
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
 
-export const availability: Checker = defineChecker('availability', (history, meter) => {
+export const availabilityChecker: Checker = defineChecker('availability', (history, meter) => {
   const windows = findFaultWindows(history)
   const tallies = countAnswered(history, windows, meter)
   const gapsMs = history.timed ? findLongestGaps(history, windows, meter) : {}
@@ -43,7 +43,7 @@ export const availability: Checker = defineChecker('availability', (history, met
 })
 
 /** Whether the operation invoked at `position` was answered: it completed ok, or it failed without an error. */
-export const isAnswer = (history: History, position: number): boolean => {
+export const isAnswered = (history: History, position: number): boolean => {
   const { type, partner } = history.columns
   const completion = partner[position]!
   if (completion === NONE) return false
@@ -72,7 +72,7 @@ const countAnswered = (
     window = findWindowAt(windows, time[position]!, window)
     const tally = tallies[f[position]!]![windows[window]!.phase]
     tally.all++
-    if (isAnswer(history, position)) tally.answered++
+    if (isAnswered(history, position)) tally.answered++
   }
   return tallies
 }
@@ -137,7 +137,7 @@ const findLongestGaps = (
       continue
     }
     pending--
-    if (isAnswer(history, partner[position]!)) {
+    if (isAnswered(history, partner[position]!)) {
       if (gapStart !== undefined) recordGap(gapStart, resumedAt === undefined ? now : idleSince)
       if (resumedAt !== undefined) recordGap(resumedAt, now)
       gapStart = pending > 0 ? now : undefined
@@ -153,5 +153,5 @@ const findLongestGaps = (
 
 export default {
   summary: 'share of answered operations and longest outage, before, during and after faults',
-  check: availability,
+  check: availabilityChecker,
 } satisfies CheckerPlugin

@@ -6,9 +6,9 @@ import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswer } from './availability.ts'
+import { isAnswered } from './availability.ts'
 
-export const completion: Checker = (history) => {
+export const completionChecker: Checker = (history) => {
   const phase = findObservations(history, 'phase').at(-1)?.phase
   if (phase !== 'end') {
     const where = phase === undefined ? 'before its clients started' : `in the ${phase} phase`
@@ -47,7 +47,7 @@ const countFinalReads = (history: History) => {
       counts.attempts++
       counts.readsKeys ||= key[position] !== NONE
       asked.add(history.nodeName(position))
-      if (!isAnswer(history, position)) continue
+      if (!isAnswered(history, position)) continue
       counts.answers++
       answering.add(history.nodeName(position))
       read.add(key[position]!)

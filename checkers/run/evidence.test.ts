@@ -1,14 +1,22 @@
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, type UnknownCode, unlimited } from '../core/checker.ts'
-import { type Events, episode, historyOf, observed, phase, read } from '../testing/run-histories.ts'
-import { completion } from './completion.ts'
-import { faultsTookEffect } from './faults.ts'
-import { forScript } from './script.ts'
-import { withinTolerance } from './tolerance.ts'
+import {
+  buildRunHistory,
+  type Events,
+  episode,
+  observationEvents,
+  phase,
+  read,
+} from '../testing/run-histories.ts'
+import { completionChecker } from './completion.ts'
+import { createFaultEffectChecker } from './faults.ts'
+import { relaxForScript } from './script.ts'
+import { excuseForcedDataLoss } from './tolerance.ts'
 
 describe('the verdict of the completion check', () => {
   const main = [phase(0, 'main'), read(1, { key: 1 }), read(2, { key: 2 }), phase(5, 'final')]
-  const judge = (...parts: readonly Events[]) => completion(historyOf(...main, ...parts), unlimited)
+  const judge = (...parts: readonly Events[]) =>
+    completionChecker(buildRunHistory(...main, ...parts), unlimited)
   const error = 'refused'
 
   test('is unknown if the run never reached the end phase', () => {
@@ -52,17 +60,17 @@ describe('planned faults', () => {
     'if %s, the strict and the lenient check give the expected verdicts',
     (_, planned, parts, strict, lenient) => {
       const judge = (isLenient: boolean) =>
-        faultsTookEffect({ planned, isLenient })(historyOf(...parts), unlimited).valid
+        createFaultEffectChecker({ planned, isLenient })(buildRunHistory(...parts), unlimited).valid
       expect([judge(false), judge(true)]).toEqual([strict, lenient])
     },
   )
 
   test('the verdict is unknown if the system could not have noticed any episode of a fault', () => {
     const unnoticed = (number: number) =>
-      observed(5, { kind: 'warning', message: 'no traffic', unnoticedEpisode: number })
-    const check = faultsTookEffect({ planned: 2, isLenient: false, mustBeNoticed: true })
+      observationEvents(5, { kind: 'warning', message: 'no traffic', unnoticedEpisode: number })
+    const check = createFaultEffectChecker({ planned: 2, isLenient: false, mustBeNoticed: true })
     const judge = (...warnings: Events[]) =>
-      check(historyOf(good, episode(3, 4, { episode: 1 }), ...warnings), unlimited)
+      check(buildRunHistory(good, episode(3, 4, { episode: 1 }), ...warnings), unlimited)
     expect(judge(unnoticed(0)).valid).toBe(true)
     expect(judge(unnoticed(0), unnoticed(1))).toMatchObject({
       valid: 'unknown',
@@ -76,8 +84,8 @@ describe('in a run with a fault that harms data, an anomaly', () => {
   /** The reads at 1 s and at 9 s have the indexes 0 and 6. */
   const judge = (ops: readonly number[], fault: Events) => {
     const anomaly: Anomaly = { type: 'lost', summary: 'it is gone', ops }
-    const check = withinTolerance(() => ({ valid: false, anomalies: [anomaly] }))
-    return check(historyOf(read(1), fault, read(9)), unlimited)
+    const check = excuseForcedDataLoss(() => ({ valid: false, anomalies: [anomaly] }))
+    return check(buildRunHistory(read(1), fault, read(9)), unlimited)
   }
 
   test('is unknown after a forced loss of data', () => {
@@ -108,17 +116,17 @@ test.each<[UnknownCode, string | undefined, unknown]>([
 ])(
   'in a scripted run, an unknown verdict with the code %s and the read error %s becomes %s',
   (code, error, valid) => {
-    const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
-    expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
+    const check = relaxForScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
+    expect(check(buildRunHistory(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
   },
 )
 
 test('a script whose writes all fail is valid only if a fault can explain that', () => {
-  const check = forScript(
+  const check = relaxForScript(
     () => ({ valid: 'unknown', reason: '', code: 'too-few-operations' }),
     ['read'],
   )
   const refused = read(2, { error: 'refused' }).map((event) => ({ ...event, f: 'write' }))
-  expect(check(historyOf(read(1), refused), unlimited).valid).toBe('unknown')
-  expect(check(historyOf(read(1), refused, episode(1.5, 3)), unlimited).valid).toBe(true)
+  expect(check(buildRunHistory(read(1), refused), unlimited).valid).toBe('unknown')
+  expect(check(buildRunHistory(read(1), refused, episode(1.5, 3)), unlimited).valid).toBe(true)
 })

@@ -19,7 +19,7 @@ export interface PlannedFaults {
   readonly mustBeNoticed?: boolean
 }
 
-export const faultsTookEffect =
+export const createFaultEffectChecker =
   ({ planned, isLenient, mustBeNoticed }: PlannedFaults): Checker =>
   (history) => {
     const episodes = readEpisodes(history)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { lines } from '../testing/histories.ts'
-import { latency } from './latency.ts'
+import { latencyChecker } from './latency.ts'
 
 const operation = (
   ms: number,
@@ -31,7 +31,7 @@ describe('latencies', () => {
       fault(530, 'healed', 'ok'),
       ...operation(1990, 10, 'ok'),
     ])
-    expect(latency(history, unlimited)).toEqual({
+    expect(latencyChecker(history, unlimited)).toEqual({
       valid: true,
       stats: {
         'perSecond.ok': 1.5,
@@ -55,7 +55,7 @@ describe('latencies', () => {
   })
 
   test('are unknown if the history has no times', () => {
-    expect(latency(lines('0 invoke read', '0 ok read 1'), unlimited)).toMatchObject({
+    expect(latencyChecker(lines('0 invoke read', '0 ok read 1'), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'latencies need times, and the events have none',
     })

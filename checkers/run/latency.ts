@@ -12,7 +12,7 @@ import { faultPhases, findFaultWindows, findWindowAt } from '../shared/fault-win
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 
-export const latency: Checker = defineChecker('latency', (history, meter) => {
+export const latencyChecker: Checker = defineChecker('latency', (history, meter) => {
   if (!history.timed)
     return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
   const samples = collectLatencies(history, meter)
@@ -82,5 +82,5 @@ const measureRates = (history: History): Stats => {
 
 export default {
   summary: 'latencies and rates by operation and outcome, before, during and after faults',
-  check: latency,
+  check: latencyChecker,
 } satisfies CheckerPlugin

@@ -1,19 +1,26 @@
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
-import { type Events, historyOf, observed, phase, read } from '../testing/run-histories.ts'
-import { exceptOutages } from './outage.ts'
-import { processes } from './processes.ts'
-import { progressWithin } from './progress.ts'
+import {
+  buildRunHistory,
+  type Events,
+  observationEvents,
+  phase,
+  read,
+} from '../testing/run-histories.ts'
+import { excuseOutages } from './outage.ts'
+import { crashChecker } from './processes.ts'
+import { createProgressChecker } from './progress.ts'
 
 const judge = (check: Checker, ...parts: readonly Events[]) => {
-  const verdict = check(historyOf(phase(0, 'main'), ...parts), unlimited)
+  const verdict = check(buildRunHistory(phase(0, 'main'), ...parts), unlimited)
   return verdict.valid === 'unknown' ? verdict.code : verdict.valid
 }
-const outage = (at: number, forS: number) => observed(at, { kind: 'outage', forMs: forS * 1000 })
-const loss = (at: number) => observed(at, { kind: 'outage', forMs: 0, isFinal: true })
+const outage = (at: number, forS: number) =>
+  observationEvents(at, { kind: 'outage', forMs: forS * 1000 })
+const loss = (at: number) => observationEvents(at, { kind: 'outage', forMs: 0, isFinal: true })
 
 test('a lack of answers is not a violation if contact with the containers was lost', () => {
-  const check = exceptOutages('liveness', progressWithin({ withinMs: 1000 }))
+  const check = excuseOutages('liveness', createProgressChecker({ withinMs: 1000 }))
   const silence = [read(1), ...[2, 4, 6].map((at) => read(at, { error: 'timeout' }))]
   expect(judge(check, ...silence)).toBe(false)
   expect(judge(check, ...silence, outage(7, 6))).toBe('lost-contact')
@@ -21,15 +28,15 @@ test('a lack of answers is not a violation if contact with the containers was lo
 })
 
 test('an exit is not a crash if Docker was shutting down', () => {
-  const check = exceptOutages('exits', processes)
-  const exit = observed(10, { kind: 'exit', node: 'n1', exitCode: 0 })
+  const check = excuseOutages('exits', crashChecker)
+  const exit = observationEvents(10, { kind: 'exit', node: 'n1', exitCode: 0 })
   expect(judge(check, read(1), exit, loss(25))).toBe('lost-contact')
   expect(judge(check, read(1), exit, loss(40))).toBe(false)
   expect(judge(check, read(1), exit, outage(12, 3))).toBe(false)
 })
 
 test('a wrong answer stays a violation, unless contact with the containers was lost during the final reads', () => {
-  const blameLastRead = exceptOutages('final reads', (history) => {
+  const blameLastRead = excuseOutages('final reads', (history) => {
     const last = [...history.operations()].findLast(({ invoke }) => invoke.f === 'read')!
     return { valid: false, anomalies: [{ type: 'lost', summary: '', ops: [last.invoke.index] }] }
   })

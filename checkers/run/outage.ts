@@ -7,8 +7,8 @@ import type { Anomaly, Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
 import { formatTime } from '../shared/format.ts'
-import { findPhase } from './phases.ts'
-import { completedBefore } from './tolerance.ts'
+import { findPhaseStart } from './phases.ts'
+import { isCompletedBefore } from './tolerance.ts'
 
 type Outage = TimedObservation<'outage'>
 
@@ -30,15 +30,17 @@ const rules = {
     outage.isFinal === true && time >= getOutageStart(outage) - SHUTDOWN_NS,
   /** An outage may explain an anomaly in the final reads, because it uses up the limited time that replicas get to converge. */
   'final reads': (outage, anomaly, history) => {
-    const finalAt = findPhase(history, 'final')
+    const finalAt = findPhaseStart(history, 'final')
     return (
-      finalAt !== undefined && outage.time > finalAt && !completedBefore(anomaly, finalAt, history)
+      finalAt !== undefined &&
+      outage.time > finalAt &&
+      !isCompletedBefore(anomaly, finalAt, history)
     )
   },
 } satisfies Record<string, MayCause>
 
 /** Wraps a checker to drop the anomalies that an outage may have caused. If no anomaly remains, the verdict is unknown. */
-export const exceptOutages = (evidence: keyof typeof rules, check: Checker): Checker =>
+export const excuseOutages = (evidence: keyof typeof rules, check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false) return verdict

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
-import { type Goals, performanceWithin } from './performance.ts'
+import { createPerformanceChecker, type PerformanceGoals } from './performance.ts'
 
 const operation = (
   ms: number,
@@ -25,7 +25,11 @@ const history = History.from([
   ...operation(500, 99),
   observe(600, { kind: 'messages', all: 60, betweenServers: 50 }),
 ])
-const met: Goals = { latencyMs: { p50: 20, max: 30 }, messagesPerOp: 10, availability: 0.75 }
+const met: PerformanceGoals = {
+  latencyMs: { p50: 20, max: 30 },
+  messagesPerOp: 10,
+  availability: 0.75,
+}
 
 test.each([
   [{}, []],
@@ -33,7 +37,7 @@ test.each([
   [{ messagesPerOp: 9.9 }, ['too-many-messages']],
   [{ availability: 0.76 }, ['unavailable']],
 ])('if goals that are just met are tightened to %j, the anomalies are %j', (goals, expected) => {
-  const verdict = performanceWithin({ ...met, ...goals })(history, unlimited)
+  const verdict = createPerformanceChecker({ ...met, ...goals })(history, unlimited)
   expect(verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []).toEqual(expected)
 })
 
@@ -41,7 +45,7 @@ test.each([
  * Checks a run of 100 operations in one second, on a host that delivers messages `late`. Each operation takes 410 ms and
  * costs 30 messages between servers.
  */
-const judgeOnHost = (late: object, goals: Partial<Goals>, rate = 100) => {
+const judgeOnHost = (late: object, goals: Partial<PerformanceGoals>, rate = 100) => {
   const operations = Array.from({ length: 100 }, (_, nth) => operation(nth, 410)).flat()
   const events = [
     ...operations.toSorted((a, b) => a.time! - b.time!),
@@ -50,7 +54,7 @@ const judgeOnHost = (late: object, goals: Partial<Goals>, rate = 100) => {
   ]
   const requested = { rate, timeLimitS: 1, concurrency: 50, latencyMs: 100, timeoutMs: 5000 }
   const all = { latencyMs: {}, messagesPerOp: undefined, availability: undefined, ...goals }
-  return performanceWithin({ ...all, requested })(History.from(events), unlimited)
+  return createPerformanceChecker({ ...all, requested })(History.from(events), unlimited)
 }
 
 test.each([
@@ -79,5 +83,7 @@ test('a valid verdict has a note that explains a lower rate or a higher latency 
 })
 
 test('the verdict is unknown if a goal could not be measured', () => {
-  expect(performanceWithin(met)(History.from(operation(0, 1)), unlimited).valid).toBe('unknown')
+  expect(createPerformanceChecker(met)(History.from(operation(0, 1)), unlimited).valid).toBe(
+    'unknown',
+  )
 })

@@ -9,11 +9,11 @@ import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { makeAnomaly } from '../shared/format.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
-import { isAnswer } from './availability.ts'
-import { findPhase } from './phases.ts'
-import { HostSpeed, type Requested } from './slow-host.ts'
+import { isAnswered } from './availability.ts'
+import { findPhaseStart } from './phases.ts'
+import { HostSpeed, type RequestedLoad } from './slow-host.ts'
 
-export interface Goals {
+export interface PerformanceGoals {
   /** The highest allowed latency in ms for each quantile (`p50`, `p99`, `max`). */
   readonly latencyMs: Readonly<Record<string, number>>
   /** The limit on messages between servers, per operation. */
@@ -24,7 +24,7 @@ export interface Goals {
    * The requested load and latency. Set only if schism routes the messages itself, because only then can it detect a slow
    * host.
    */
-  readonly requested?: Requested | undefined
+  readonly requested?: RequestedLoad | undefined
 }
 
 /** A goal that the run has missed. */
@@ -49,8 +49,8 @@ type NumericStats = Readonly<Record<string, number>>
  * @param convergence a checker that measures `stableMs`, the time until an update is visible everywhere. If it is given, the
  * latency goals apply to that time instead of the latency of operations.
  */
-export const performanceWithin =
-  (goals: Goals, convergence?: Checker): Checker =>
+export const createPerformanceChecker =
+  (goals: PerformanceGoals, convergence?: Checker): Checker =>
   (history, limits) =>
     defineChecker('performance', () => {
       const main = measureMainPhase(history)
@@ -95,7 +95,11 @@ const conclude = (
   return { ...makeVerdict(anomalies, reasons, stats, undefined), notes: host?.listNotes() ?? [] }
 }
 
-const listLimits = (goals: Goals, stats: NumericStats, isStable: boolean): readonly Limit[] => {
+const listLimits = (
+  goals: PerformanceGoals,
+  stats: NumericStats,
+  isStable: boolean,
+): readonly Limit[] => {
   const [name, latency] = isStable ? ['stableMs', 'stable latency'] : ['latencyMs', 'latency']
   const limits = Object.entries(goals.latencyMs).map(
     ([quantile, max]): Limit => ({
@@ -131,7 +135,7 @@ const findMiss = (limit: Limit, host: HostSpeed | undefined): MissedGoal | undef
 const findUnavailable = (
   history: History,
   { count, unanswered }: ReturnType<typeof measureMainPhase>,
-  { availability = 0, requested }: Goals,
+  { availability = 0, requested }: PerformanceGoals,
   host: HostSpeed | undefined,
 ): readonly MissedGoal[] => {
   const isTooMany = (failures: number): boolean => (count - failures) / count < availability
@@ -157,14 +161,14 @@ const listInvocations = (history: History, end: number): readonly number[] => {
 }
 
 const measureMainPhase = (history: History) => {
-  const end = findPhase(history, 'recovery')
+  const end = findPhaseStart(history, 'recovery')
   const latencies: number[] = []
   const unanswered: number[] = []
   let busyMs = 0
   for (const position of listInvocations(history, end ?? Number.POSITIVE_INFINITY)) {
     const durationMs = measureMs(history, position)
     busyMs += durationMs
-    if (isAnswer(history, position)) latencies.push(durationMs)
+    if (isAnswered(history, position)) latencies.push(durationMs)
     // In an interrupted run, unanswered operations may simply have been cut off, so they do not count.
     else if (end !== undefined) unanswered.push(position)
   }

@@ -1,14 +1,20 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { Exit } from '../shared/fault-events.ts'
-import { type Events, episode, historyOf, observed, read } from '../testing/run-histories.ts'
-import { processes } from './processes.ts'
+import {
+  buildRunHistory,
+  type Events,
+  episode,
+  observationEvents,
+  read,
+} from '../testing/run-histories.ts'
+import { crashChecker } from './processes.ts'
 
 /** An event in which the process of n1 exits at second `at`. Unless `upMs` is given, it has run since the start. */
 const exit = (at: number, fields: Partial<Exit> = {}) =>
-  observed(at, { kind: 'exit', node: 'n1', exitCode: 1, upMs: at * 1000, ...fields })
+  observationEvents(at, { kind: 'exit', node: 'n1', exitCode: 1, upMs: at * 1000, ...fields })
 
-const judge = (...parts: readonly Events[]) => processes(historyOf(...parts), unlimited)
+const judge = (...parts: readonly Events[]) => crashChecker(buildRunHistory(...parts), unlimited)
 
 const diskError = episode(10, 20, { harm: 'may-end-targets' })
 const partition = episode(10, 20)

@@ -20,8 +20,8 @@ import {
   type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswer } from './availability.ts'
-import { findTearing, harmsData } from './tolerance.ts'
+import { isAnswered } from './availability.ts'
+import { findTearingFault, isHarmfulToData } from './tolerance.ts'
 
 type Exit = TimedObservation<'exit'>
 
@@ -31,7 +31,7 @@ const EXIT_GRACE_NS = 30e9
 /** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
 
-export const processes: Checker = (history) => {
+export const crashChecker: Checker = (history) => {
   const exits = findObservations(history, 'exit')
   if (exits.length === 0) return { valid: true }
   const episodes = readEpisodes(history)
@@ -80,7 +80,7 @@ const findExcuse = (
   if (harmful !== undefined) return `a server may stop after the fault ${nameEpisode(harmful)}`
   if (exit.killedBy !== undefined) return undefined
   const isOrderly = exit.hasFatalError !== true && !FATAL_SIGNALS.includes(exit.signal)
-  const tearing = findTearing(episodes, exit)
+  const tearing = findTearingFault(episodes, exit)
   if (tearing !== undefined && isOrderly && hasFailedToStart(exit, tearing, history))
     return `a server may refuse a file that the fault ${nameEpisode(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
@@ -98,7 +98,9 @@ const mayHaveCausedExit = (episode: Episode, exit: Exit): boolean => {
   if (harm === undefined) return false
   // An injection that failed halfway records no targets, so assume that it may have hit any node.
   const isHit = harm === 'may-end-any-node' || targets.length === 0 || targets.includes(exit.node)
-  return isHit && (harmsData(episode) ? requestedAt <= exit.time : wasExposedTo(exit, episode))
+  return (
+    isHit && (isHarmfulToData(episode) ? requestedAt <= exit.time : wasExposedTo(exit, episode))
+  )
 }
 
 const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => time - upMs * 1e6
@@ -115,7 +117,7 @@ const hasFailedToStart = (exit: Exit, { requestedAt }: Episode, history: History
   for (let position = 0; position < history.length && time[position]! <= exit.time; position++) {
     if (time[position]! < startedAt || type[position] !== INVOKE) continue
     if (process[position] === NEMESIS || history.nodeName(position) !== exit.node) continue
-    if (isAnswer(history, position)) return false
+    if (isAnswered(history, position)) return false
   }
   return true
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { interleavings } from '../testing/interleavings.ts'
-import plugIn, { ATTEMPTS, progressWithin } from './progress.ts'
+import plugIn, { createProgressChecker, MIN_FAILED_ATTEMPTS } from './progress.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
@@ -57,7 +57,7 @@ const at = (...events: readonly (Row | readonly EventInput[] | EventInput)[]): H
   )
 
 const within = (withinMs: number, history: History): Verdict =>
-  progressWithin({ withinMs })(history, unlimited)
+  createProgressChecker({ withinMs })(history, unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -262,7 +262,7 @@ const findLongestStall = (history: History, healedAt: number): number => {
     const unanswered = overlapping.filter(
       (one) => (one.to !== to || !one.isAnswered) && (isWaiting || one.to < to),
     )
-    if (unanswered.length < ATTEMPTS) return []
+    if (unanswered.length < MIN_FAILED_ATTEMPTS) return []
     const begun = time(Math.max(from, Math.min(...overlapping.map((one) => one.from))))
     const isAnyWaiting = isWaiting && overlapping.some((one) => one.to >= to)
     const over = time(isAnyWaiting ? to : Math.max(...unanswered.map((one) => one.to)))
@@ -273,7 +273,7 @@ const findLongestStall = (history: History, healedAt: number): number => {
 
 test('on random histories, the longest time without an answer matches the reference implementation', () => {
   const call = fc.constant({ f: 'write', value: null })
-  const histories = interleavings({ call, answer: () => null, most: 30, threads: 5 })
+  const histories = interleavings({ call, answer: () => null, maxEvents: 30, threads: 5 })
   const scenarios = fc.record({
     history: histories,
     gapsMs: fc.array(fc.nat(40), { maxLength: 30 }),
@@ -315,7 +315,7 @@ test('on random histories, the longest time without an answer matches the refere
 
 test('the operations of a no-progress proof are a violation by themselves', () => {
   const call = fc.constant({ f: 'write', value: null })
-  const histories = interleavings({ call, answer: () => null, most: 40, threads: 5 })
+  const histories = interleavings({ call, answer: () => null, maxEvents: 40, threads: 5 })
   fc.assert(
     fc.property(histories, fc.integer({ min: 1, max: 10 }), (history, withinMs) => {
       const refusedAll = History.from(

@@ -23,7 +23,7 @@ import { nameEpisode, readEpisodes, readObservations } from '../shared/fault-eve
 import { makeAnomaly, pluralize } from '../shared/format.ts'
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
-import { isAnswer } from './availability.ts'
+import { isAnswered } from './availability.ts'
 
 export interface ProgressOptions {
   /** The longest allowed time without an answer, in ms. */
@@ -35,9 +35,9 @@ export interface ProgressOptions {
 /** The default for `withinMs`. It equals the time that a run waits for the system to recover. */
 const DEFAULT_WITHIN_MS = 60_000
 /** At least this many operations must go unanswered before a lack of progress is reported, because one may fail by chance. */
-export const ATTEMPTS = 3
+export const MIN_FAILED_ATTEMPTS = 3
 
-export const progressWithin = (options: ProgressOptions): Checker =>
+export const createProgressChecker = (options: ProgressOptions): Checker =>
   defineChecker('progress', (history, meter) => checkProgress(history, meter, options))
 
 /** An interval in which no operation was answered. */
@@ -106,7 +106,7 @@ const isBadLuck = (history: History, { stalls, isNeededBy }: Part): boolean => {
     if (type[position] !== INVOKE || process[position] === NEMESIS || isNeededBy(position)) continue
     const name = `${history.nodeName(position)} ${key[position]}`
     const { failed = 0, all = 0 } = others.get(name) ?? {}
-    others.set(name, { failed: failed + (isAnswer(history, position) ? 0 : 1), all: all + 1 })
+    others.set(name, { failed: failed + (isAnswered(history, position) ? 0 : 1), all: all + 1 })
   }
   const alive = [...others.values()].filter(({ failed, all }) => failed < all)
   const sum = (field: 'failed' | 'all') => alive.reduce((total, one) => total + one[field], 0)
@@ -138,7 +138,7 @@ const findHealedPosition = (history: History): number => {
 class StallTracker {
   attempts = 0
   answered = 0
-  /** The longest interval in which at least `ATTEMPTS` operations went unanswered. */
+  /** The longest interval in which at least `MIN_FAILED_ATTEMPTS` operations went unanswered. */
   longest: Stall | undefined
   private pending = 0
   /** The time since which at least one operation has been pending continuously. */
@@ -170,7 +170,7 @@ class StallTracker {
     const start = partner[position]!
     // An operation invoked before the heal is not counted as an attempt, but its answer still ends the stall.
     const counts = start >= this.healedFrom
-    if (!isAnswer(this.history, start)) {
+    if (!isAnswered(this.history, start)) {
       if (!counts) return
       this.pending--
       this.failed++
@@ -199,7 +199,7 @@ class StallTracker {
     // Operations invoked after an idle period do not prove that the system was unresponsive during that period.
     const isWaiting = this.pending > 0 && (this.failed === 0 || this.busySince <= this.to)
     const tried = this.failed + (isWaiting ? this.pending - answers : 0)
-    if (tried < ATTEMPTS) return
+    if (tried < MIN_FAILED_ATTEMPTS) return
     const found = { from, to: isWaiting ? last : this.to, after, before }
     if (this.longest === undefined || lengthMs(found) > lengthMs(this.longest)) this.longest = found
   }
@@ -272,7 +272,11 @@ const formatNoProgress = (
   const ended = tried.filter((position) => findEnd(history, position) < stall.before)
   const shown = [...new Set([tried[0]!, ...lastToEnd(tried), ...lastToEnd(ended), ...tried])]
   const next = stall.before < history.length ? [history.columns.partner[stall.before]!] : []
-  const proof = [...(last === undefined ? [] : [last]), ...shown.slice(0, ATTEMPTS), ...next]
+  const proof = [
+    ...(last === undefined ? [] : [last]),
+    ...shown.slice(0, MIN_FAILED_ATTEMPTS),
+    ...next,
+  ]
   const summary =
     `nothing ${name === '' ? '' : `on ${name} `}was answered for ${formatSeconds(lengthMs(stall))} ${formatLastHeal(history)}, from ` +
     `${formatSeconds(stall.from / 1e6)} to ${formatSeconds(stall.to / 1e6)}, while ${pluralize(tried.length, 'operation')} ` +
@@ -287,7 +291,7 @@ const listAttempts = (history: History, { after, before, to }: Stall): readonly 
   for (let position = findHealedPosition(history); position < before; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS || time[position]! > to) continue
     const end = findEnd(history, position)
-    const isItsAnswer = end === before && isAnswer(history, position)
+    const isItsAnswer = end === before && isAnswered(history, position)
     if (end > after && !isItsAnswer) tried.push(position)
   }
   return tried
@@ -306,7 +310,7 @@ const findLastAnswer = (
   const { type, process, partner } = history.columns
   for (let at = position; at >= 0; at--) {
     if (process[at] === NEMESIS || type[at] === INVOKE) continue
-    if (isNeededBy(partner[at]!) && isAnswer(history, partner[at]!)) return partner[at]!
+    if (isNeededBy(partner[at]!) && isAnswered(history, partner[at]!)) return partner[at]!
   }
   return undefined
 }
@@ -346,7 +350,7 @@ const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`
 
 export default {
   summary: 'does the system answer again after the last fault?',
-  check: progressWithin({ withinMs: DEFAULT_WITHIN_MS }),
+  check: createProgressChecker({ withinMs: DEFAULT_WITHIN_MS }),
   configurable: defineOptions(
     {
       'within-ms': {
@@ -358,6 +362,6 @@ export default {
         default: DEFAULT_WITHIN_MS,
       },
     },
-    ({ 'within-ms': withinMs }) => progressWithin({ withinMs }),
+    ({ 'within-ms': withinMs }) => createProgressChecker({ withinMs }),
   ),
 } satisfies CheckerPlugin

@@ -1,18 +1,25 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { LivenessProbe } from '../shared/fault-events.ts'
-import { type Events, episode, historyOf, observed, phase, read } from '../testing/run-histories.ts'
-import { recovery } from './recovery.ts'
+import {
+  buildRunHistory,
+  type Events,
+  episode,
+  observationEvents,
+  phase,
+  read,
+} from '../testing/run-histories.ts'
+import { recoveryChecker } from './recovery.ts'
 
 const judge = (...parts: readonly Events[]) =>
-  recovery(historyOf(phase(0, 'main'), phase(10, 'recovery'), ...parts), unlimited)
+  recoveryChecker(buildRunHistory(phase(0, 'main'), phase(10, 'recovery'), ...parts), unlimited)
 
 const [silent, serving] = [
   { attempts: 9, answers: 0 },
   { attempts: 9, answers: 1 },
 ]
 const probe = (fields: Partial<LivenessProbe> = {}) =>
-  observed(70, {
+  observationEvents(70, {
     kind: 'probe',
     nodes: { n1: silent },
     lacksWrite: true,
@@ -21,7 +28,7 @@ const probe = (fields: Partial<LivenessProbe> = {}) =>
     ...fields,
   })
 const host = (lateShare: number, loadPerCore: number) =>
-  observed(71, { kind: 'host', lateShare, loadPerCore })
+  observationEvents(71, { kind: 'host', lateShare, loadPerCore })
 const noProgress = { valid: false, anomalies: [{ type: 'no-progress' }] }
 
 test('a system has recovered if it answers the probing operations at the end of the run', () => {
@@ -72,12 +79,13 @@ describe('a system that does not answer at the end', () => {
 })
 
 describe('a system that is not ready at the end', () => {
-  const unready = (afterMs: number) => observed(69, { kind: 'unrecovered', afterMs, reason: '503' })
+  const unready = (afterMs: number) =>
+    observationEvents(69, { kind: 'unrecovered', afterMs, reason: '503' })
   const oneSilent = probe({ nodes: { n1: serving, n2: silent } })
 
   test('is reported as no-progress if one node also answers no client, and the summary quotes the log of that node', () => {
     const errors = ['n1', 'n2'].map((node) =>
-      observed(71, { kind: 'logged-error', node, logLine: `OSError on ${node}` }),
+      observationEvents(71, { kind: 'logged-error', node, logLine: `OSError on ${node}` }),
     )
     const verdict = judge(read(1), unready(60_000), oneSilent, ...errors)
     expect(verdict).toMatchObject(noProgress)
@@ -87,7 +95,7 @@ describe('a system that is not ready at the end', () => {
   })
 
   test('is unknown (faults-beyond-tolerance) if a node exits after a fault that tears files', () => {
-    const exit = observed(11, { kind: 'exit', node: 'n1', exitCode: 1 })
+    const exit = observationEvents(11, { kind: 'exit', node: 'n1', exitCode: 1 })
     const verdict = judge(read(1), episode(2, 3, { harm: 'tears-data' }), exit, unready(500))
     expect(verdict).toMatchObject({ valid: 'unknown', code: 'faults-beyond-tolerance' })
   })

@@ -17,10 +17,15 @@ import {
   type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswer } from './availability.ts'
-import { findPhase } from './phases.ts'
-import { ATTEMPTS } from './progress.ts'
-import { beyondTolerance, findTearing, harmsData, isForced } from './tolerance.ts'
+import { isAnswered } from './availability.ts'
+import { findPhaseStart } from './phases.ts'
+import { MIN_FAILED_ATTEMPTS } from './progress.ts'
+import {
+  findTearingFault,
+  isForced,
+  isHarmfulToData,
+  makeBeyondToleranceVerdict,
+} from './tolerance.ts'
 
 type Probe = TimedObservation<'probe'>
 
@@ -30,8 +35,8 @@ type Probe = TimedObservation<'probe'>
  */
 const STARVED = { lateShare: 0.25, loadPerCore: 16 }
 
-export const recovery: Checker = (history) => {
-  const begunAt = findPhase(history, 'recovery')
+export const recoveryChecker: Checker = (history) => {
+  const begunAt = findPhaseStart(history, 'recovery')
   if (begunAt === undefined)
     return { valid: 'unknown', code: 'incomplete-run', reason: 'the run ended before the recovery' }
   const probe = findObservations(history, 'probe').find(hasCounts)
@@ -69,7 +74,7 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
   if (last === undefined)
     return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' }
   const failure = `the system answered no client for ${formatTime(probe.silentMs * 1e6)}${error}`
-  const isCertain = probe.silentMs >= probe.timeoutMs && attempts >= ATTEMPTS
+  const isCertain = probe.silentMs >= probe.timeoutMs && attempts >= MIN_FAILED_ATTEMPTS
   return isCertain
     ? judgeFailure(history, failure, Object.keys(probe.nodes))
     : notRecovered(failure)
@@ -91,14 +96,14 @@ const judgeUnready = (
 ): Verdict => {
   const unready = `the system was not ready after ${formatTime(afterMs * 1e6)} (${reason})`
   const silent = Object.entries(probe?.nodes ?? {}).flatMap(([name, { attempts, answers }]) =>
-    attempts >= ATTEMPTS && answers === 0 ? [name] : [],
+    attempts >= MIN_FAILED_ATTEMPTS && answers === 0 ? [name] : [],
   )
   const hasWaited = probe !== undefined && afterMs >= probe.timeoutMs
   if (hasWaited && silent.length > 0 && findLastAnswer(history) !== undefined)
     return judgeFailure(history, `${silent.join(', ')} answered no client`, silent, unready)
   const lastExit = findObservations(history, 'exit').at(-1)
-  const tearing = lastExit && findTearing(readEpisodes(history), lastExit)
-  if (tearing !== undefined) return beyondTolerance(tearing, unready)
+  const tearing = lastExit && findTearingFault(readEpisodes(history), lastExit)
+  if (tearing !== undefined) return makeBeyondToleranceVerdict(tearing, unready)
   return findExcuse(history, unready) ?? notRecovered(`${unready}${quoteLog(history, silent)}`)
 }
 
@@ -130,8 +135,8 @@ const judgeFailure = (
 /** Returns an unknown verdict if even a correct system might fail to recover in this run; otherwise undefined. */
 const findExcuse = (history: History, failure: string): Verdict | undefined => {
   const episodes = readEpisodes(history)
-  const harmful = episodes.find((episode) => harmsData(episode) || isForced(episode))
-  if (harmful !== undefined) return beyondTolerance(harmful, failure)
+  const harmful = episodes.find((episode) => isHarmfulToData(episode) || isForced(episode))
+  if (harmful !== undefined) return makeBeyondToleranceVerdict(harmful, failure)
   const open = episodes.find(({ healedAt }) => healedAt === undefined)
   if (open !== undefined)
     return notRecovered(`the fault ${nameEpisode(open)} was not healed, and ${failure}`)
@@ -159,7 +164,7 @@ const isCallAt = (history: History, position: number, nodes?: readonly string[])
 /** The position of the last invocation that was answered. */
 const findLastAnswer = (history: History, nodes?: readonly string[]): number | undefined => {
   for (let position = history.length - 1; position >= 0; position--)
-    if (isCallAt(history, position, nodes) && isAnswer(history, position)) return position
+    if (isCallAt(history, position, nodes) && isAnswered(history, position)) return position
   return undefined
 }
 

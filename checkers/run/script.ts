@@ -6,13 +6,13 @@
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import { readEpisodes } from '../shared/fault-events.ts'
-import { isAnswer } from './availability.ts'
+import { isAnswered } from './availability.ts'
 
 /**
  * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.
  * @param reads the operations without side effects
  */
-export const forScript = (check: Checker, reads: readonly string[]): Checker =>
+export const relaxForScript = (check: Checker, reads: readonly string[]): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== 'unknown') return verdict
@@ -29,7 +29,7 @@ const refusesWrites = (history: History, reads: readonly string[]): boolean => {
   for (let position = 0; position < history.length; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS) continue
     if (reads.includes(history.fs[f[position]!]!)) continue
-    if (isAnswer(history, position)) return false
+    if (isAnswered(history, position)) return false
     hasTried = true
   }
   return hasTried && readEpisodes(history).length === 0

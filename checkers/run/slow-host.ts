@@ -7,7 +7,7 @@ import type { History } from '../core/history/history.ts'
 import { type DeliveryDelay, findObservations } from '../shared/fault-events.ts'
 
 /** The load and timing that the user requested. */
-export interface Requested {
+export interface RequestedLoad {
   /** Operations per second. */
   readonly rate: number
   readonly timeLimitS: number
@@ -53,7 +53,7 @@ export class HostSpeed {
    */
   constructor(
     history: History,
-    private readonly requested: Requested,
+    private readonly requested: RequestedLoad,
     private readonly operations: number,
     private readonly busyMs: number,
   ) {

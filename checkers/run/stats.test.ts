@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { lines } from '../testing/histories.ts'
-import plugin, { stats } from './stats.ts'
+import plugin, { createStatsChecker } from './stats.ts'
 
 const ok = ['0 invoke read', '0 ok read 1', '1 invoke write 2', '1 info write 2 !timeout']
 const phase = (name: string): EventInput => ({
@@ -23,7 +23,7 @@ test('counts outcomes and latencies by operation', () => {
     { process: 0, type: 'invoke', f: 'write', value: null, time: 2e6 },
     { process: 0, type: 'fail', f: 'write', value: null, time: 500e6, error: 'refused' },
   ] as const
-  const verdict = stats({ needs: ['read'] })(History.from(events), unlimited)
+  const verdict = createStatsChecker({ needs: ['read'] })(History.from(events), unlimited)
   expect(verdict).toMatchObject({
     valid: true,
     stats: {
@@ -38,32 +38,34 @@ test('counts outcomes and latencies by operation', () => {
 
 describe('a run has too few operations to judge when', () => {
   test('a required operation never succeeded', () => {
-    expect(stats({ needs: ['read', 'write'] })(lines(...ok), unlimited)).toMatchObject({
-      valid: 'unknown',
-      reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
-    })
+    expect(createStatsChecker({ needs: ['read', 'write'] })(lines(...ok), unlimited)).toMatchObject(
+      {
+        valid: 'unknown',
+        reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
+      },
+    )
     expect(plugin.check(lines(...ok), unlimited).valid).toBe('unknown')
-    expect(stats({ needs: ['read'] })(lines(...ok), unlimited).valid).toBe(true)
+    expect(createStatsChecker({ needs: ['read'] })(lines(...ok), unlimited).valid).toBe(true)
   })
 
   test('a required operation was never invoked', () => {
-    expect(stats({ needs: ['cas'] })(lines(...ok), unlimited)).toMatchObject({
+    expect(createStatsChecker({ needs: ['cas'] })(lines(...ok), unlimited)).toMatchObject({
       reason: '0 ok operations of cas (none invoked), at least 1 needed',
     })
   })
 
   test('the history is empty', () => {
-    expect(stats()(lines(), unlimited)).toMatchObject({
+    expect(createStatsChecker()(lines(), unlimited)).toMatchObject({
       reason: 'the history has no client operations',
     })
   })
 
   test('no operation succeeded in the main phase', () => {
     const late = [phase('main'), phase('recovery'), phase('final'), ...operation, phase('end')]
-    expect(stats()(History.from(late), unlimited)).toMatchObject({
+    expect(createStatsChecker()(History.from(late), unlimited)).toMatchObject({
       reason: 'no ok operation in the main phase',
     })
     const early = [phase('main'), ...operation, phase('recovery')]
-    expect(stats()(History.from(early), unlimited).valid).toBe(true)
+    expect(createStatsChecker()(History.from(early), unlimited).valid).toBe(true)
   })
 })

@@ -13,7 +13,7 @@ export interface StatsOptions {
 }
 
 /** Reports statistics; the verdict is unknown if the run has too few successful operations. */
-export const stats =
+export const createStatsChecker =
   ({ needs }: StatsOptions = {}): Checker =>
   (history) => {
     const counts = countOperations(history)
@@ -114,5 +114,5 @@ const makeStats = (history: History, counts: Counts): Stats => {
 
 export default {
   summary: 'counts, latencies and rates; unknown if the run has too few operations to judge',
-  check: stats(),
+  check: createStatsChecker(),
 } satisfies CheckerPlugin

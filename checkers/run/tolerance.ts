@@ -8,11 +8,11 @@ import {
   type TimedObservation,
 } from '../shared/fault-events.ts'
 
-export const harmsData = ({ harm }: Episode): boolean =>
+export const isHarmfulToData = ({ harm }: Episode): boolean =>
   harm === 'damages-data' || harm === 'deletes-data'
 
 /** Finds the last fault before a node's exit that may have left partly written (torn) files on that node. */
-export const findTearing = (
+export const findTearingFault = (
   episodes: readonly Episode[],
   { node, time }: TimedObservation<'exit'>,
 ): Episode | undefined =>
@@ -29,7 +29,7 @@ export const isForced = ({ planned }: Pick<Episode, 'planned'>): boolean =>
  * Returns the unknown verdict for a failure after a fault that the system does not claim to survive.
  * @param failure what went wrong, as a sentence
  */
-export const beyondTolerance = (episode: Episode, failure: string): Verdict => ({
+export const makeBeyondToleranceVerdict = (episode: Episode, failure: string): Verdict => ({
   valid: 'unknown',
   code: 'faults-beyond-tolerance',
   reason: `the system does not claim to survive the fault ${nameEpisode(episode)}; after it, ${failure}`,
@@ -40,22 +40,22 @@ export const beyondTolerance = (episode: Episode, failure: string): Verdict => (
  * copies are deleted. If no anomaly remains, the verdict is unknown. Corrupted data is no excuse, because a checksum would
  * detect it.
  */
-export const withinTolerance = (check: Checker): Checker =>
+export const excuseForcedDataLoss = (check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false) return verdict
     const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && isForced(one))
     if (loss === undefined) return verdict
     const [first, ...rest] = verdict.anomalies.filter((one) =>
-      completedBefore(one, loss.requestedAt, history),
+      isCompletedBefore(one, loss.requestedAt, history),
     )
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const { type, summary } = verdict.anomalies[0]
-    return beyondTolerance(loss, `the history shows ${type}: ${summary}`)
+    return makeBeyondToleranceVerdict(loss, `the history shows ${type}: ${summary}`)
   }, check)
 
 /** Whether all operations in an anomaly's proof completed before the time `limit` (ns). O(events). */
-export const completedBefore = (
+export const isCompletedBefore = (
   { ops, time }: Anomaly,
   limit: number,
   history: History,

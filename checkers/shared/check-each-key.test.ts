@@ -8,12 +8,12 @@ import {
   type Verdict,
 } from '../core/checker.ts'
 import { type EventInput, History, type Key } from '../core/history/history.ts'
-import { counter } from '../data-types/counter/index.ts'
-import { set, setWith } from '../data-types/set/index.ts'
-import { totalQueue } from '../data-types/total-queue/index.ts'
-import { uniqueIds } from '../data-types/unique-ids.ts'
+import { counterChecker } from '../data-types/counter/index.ts'
+import { createSetChecker, setChecker } from '../data-types/set/index.ts'
+import { totalQueueChecker } from '../data-types/total-queue/index.ts'
+import { uniqueIdsChecker } from '../data-types/unique-ids.ts'
 import { lines } from '../testing/histories.ts'
-import { type Interleaving, interleavings } from '../testing/interleavings.ts'
+import { type InterleavingOptions, interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { strongEventual } from '../weak-consistency/strong-eventual/index.ts'
 import { splitByKey } from './split-by-key.ts'
@@ -23,7 +23,9 @@ const keys: readonly Key[] = ['x', 'y', 7]
 const elements = fc.constantFrom<unknown>(0, 1, { a: 1, b: [2] }, [1, 'a'])
 const pickElement = (pick: number): unknown => [0, 1, { a: 1, b: [2] }, [1, 'a']][pick % 4]
 
-const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'most'>]>> = {
+const subjects: Readonly<
+  Record<string, readonly [Checker, Omit<InterleavingOptions, 'maxEvents'>]>
+> = {
   'strong-eventual': [
     strongEventual,
     {
@@ -36,11 +38,11 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
     },
   ],
   'unique-ids': [
-    uniqueIds,
+    uniqueIdsChecker,
     { call: fc.constant({ f: 'generate', value: null }), answer: (_, pick) => pickElement(pick) },
   ],
   counter: [
-    counter,
+    counterChecker,
     {
       call: fc.oneof(
         fc.constant({ f: 'read', value: null }),
@@ -50,7 +52,7 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
     },
   ],
   'total-queue': [
-    totalQueue,
+    totalQueueChecker,
     {
       call: fc.oneof(
         fc.record({ f: fc.constant('enqueue'), value: elements }),
@@ -68,7 +70,7 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
     },
   ],
   set: [
-    setWith({ linearizable: true }),
+    createSetChecker({ linearizable: true }),
     {
       call: fc.oneof(
         fc.record({ f: fc.constant('add'), value: elements }),
@@ -98,7 +100,7 @@ describe.each(Object.entries(subjects))(
 
     test('gives the same results as checking each key separately', () => {
       fc.assert(
-        fc.property(interleavings({ call: keyed, answer, most: 40 }), (history) => {
+        fc.property(interleavings({ call: keyed, answer, maxEvents: 40 }), (history) => {
           const verdict = check(history, unlimited)
           const each = keys
             .filter((key) => history.keys.includes(key))
@@ -139,8 +141,8 @@ describe('a history with keys', () => {
   test('treats operations without a key as one more object if they use the same functions as the keyed operations', () => {
     const without = (text: readonly string[]) => text.map((line) => line.replace('@x', ''))
     const both = [...add('x', 1), ...without(add('x', 2)), ...read('x', '[1]')]
-    expect(set(lines(...both, ...without(read('x', '[2]'))), unlimited).valid).toBe(true)
-    expect(set(lines(...both, ...without(read('x', '[]'))), unlimited)).toMatchObject({
+    expect(setChecker(lines(...both, ...without(read('x', '[2]'))), unlimited).valid).toBe(true)
+    expect(setChecker(lines(...both, ...without(read('x', '[]'))), unlimited)).toMatchObject({
       anomalies: [
         { type: 'lost', summary: expect.stringMatching(/^without a key: /), ops: [2, 6] },
       ],
@@ -149,7 +151,7 @@ describe('a history with keys', () => {
 
   test('is rejected if only some kinds of operations have a key', () => {
     const text = [...add('x', 1), ...add('y', 2), '1 invoke read', '1 ok read [1,2]']
-    expect(set(lines(...text), unlimited)).toEqual({
+    expect(setChecker(lines(...text), unlimited)).toEqual({
       valid: 'unknown',
       reason:
         'set cannot read this history: operation 4: read without a key, and other operations have one: expected a key ' +
@@ -159,11 +161,11 @@ describe('a history with keys', () => {
 
   test('is valid if one key is never read, and unknown if no key is read', () => {
     const text = [...add('x', 1), ...add('y', 2)]
-    expect(set(lines(...text, ...read('x', '[1]')), unlimited)).toMatchObject({
+    expect(setChecker(lines(...text, ...read('x', '[1]')), unlimited)).toMatchObject({
       valid: true,
       stats: { keys: 2, unjudgedKeys: 1 },
     })
-    expect(set(lines(...text), unlimited)).toMatchObject({
+    expect(setChecker(lines(...text), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'key x: the set was never read; key y: the set was never read',
     })
@@ -172,7 +174,7 @@ describe('a history with keys', () => {
   test('reports no quantiles, because they cannot be summed over keys', () => {
     const events = [...add('x', 1), ...read('x', '[1]'), ...add('y', 1), ...read('y', '[1]')]
     const timed = [...lines(...events)].map((event, at) => ({ ...event, time: at * 1e6 }))
-    const { stats } = set(History.from(timed), unlimited)
+    const { stats } = setChecker(History.from(timed), unlimited)
     expect(stats).toMatchObject({ keys: 2, stable: 2 })
     expect(Object.keys(stats!).filter((name) => name.includes('.'))).toEqual([])
   })
@@ -181,7 +183,7 @@ describe('a history with keys', () => {
     const history = lines(...add('x', 1), ...read('x', '[]'), ...add('y', 1), ...read('y', '[1]'))
     const ended = (after: number): Verdict => {
       let polls = 0
-      return set(history, { exceeded: () => (polls++ < after ? undefined : 'out of time') })
+      return setChecker(history, { exceeded: () => (polls++ < after ? undefined : 'out of time') })
     }
     const violation = { valid: false, anomalies: [{ type: 'lost', ops: [0, 2] }] }
     const all = Array.from({ length: 30 }, (_, after) => ended(after))
@@ -229,7 +231,7 @@ test('100,000 keys are checked without scanning the history once per key', () =>
   for (let key = 0; key < 100_000; key++)
     for (const type of ['invoke', 'ok'] as const)
       events.push({ process: 0, type, f: 'generate', key, value: 1 })
-  expect(uniqueIds(History.from(events), unlimited)).toMatchObject({
+  expect(uniqueIdsChecker(History.from(events), unlimited)).toMatchObject({
     valid: true,
     stats: { keys: 100_000, acknowledged: 100_000 },
   })

@@ -36,7 +36,7 @@ const call: fc.Arbitrary<Call> = fc.oneof(
  * Random histories of a correct bank, with one bank per key. Each operation takes effect at its invocation or its
  * completion. Some operations fail or are indeterminate.
  */
-export const banks: fc.Arbitrary<readonly EventInput[]> = fc
+export const bankHistories: fc.Arbitrary<readonly EventInput[]> = fc
   .array(
     fc.record({
       thread: fc.nat(2),
@@ -77,7 +77,7 @@ const perform = (state: Map<string, number>, { f, value }: Call): unknown => {
 }
 
 /** Adds `by` to the balance of account `b` in the `nth` successful read of `key`. */
-export const falsified = (
+export const corruptBalance = (
   events: readonly EventInput[],
   { key, nth, by }: { readonly key: string; readonly nth: number; readonly by: number },
 ): readonly EventInput[] => {

@@ -5,7 +5,7 @@ const operations = (history: History): readonly Operation[] => [...history.opera
 const isOk = ({ outcome }: Operation): boolean => outcome === 'ok'
 
 /** The IDs that were returned more than once. */
-export const duplicateIds = (history: History): readonly unknown[] => {
+export const findDuplicateIds = (history: History): readonly unknown[] => {
   const ids = operations(history)
     .filter(isOk)
     .map(({ completion }) => completion!.value)
@@ -16,7 +16,7 @@ export const duplicateIds = (history: History): readonly unknown[] => {
  * Counts the counter reads that lie below or above every possible sum. A sum includes each add that was acknowledged before
  * the read began, and any subset of the concurrent and indeterminate adds.
  */
-export const readsOutOfBounds = (
+export const countReadsOutOfBounds = (
   history: History,
   initial = 0,
 ): { readonly tooLow: number; readonly tooHigh: number } => {
@@ -71,7 +71,7 @@ const minimizeUnmatched = (
   return Math.min(skipped, ...choices)
 }
 
-export interface QueueFates {
+export interface QueueOutcomes {
   readonly lost: number
   readonly waiting: number
   readonly unexpected: readonly unknown[]
@@ -79,7 +79,7 @@ export interface QueueFates {
 }
 
 /** Classifies the elements of a queue. A drain, a failed dequeue and a dequeue of null all show that the queue was empty. */
-export const queueFates = (history: History): QueueFates => {
+export const classifyQueueElements = (history: History): QueueOutcomes => {
   const all = operations(history)
   const enqueues = all.filter(({ invoke, outcome }) => invoke.f === 'enqueue' && outcome !== 'fail')
   const listDequeues = (element: unknown): readonly Operation[] =>
@@ -135,7 +135,7 @@ export const queueFates = (history: History): QueueFates => {
 }
 
 /** Whether two processes ever hold the same lock at once. A lease starts when the acquire is invoked. */
-export const heldByTwo = (history: History, leaseMs = Number.POSITIVE_INFINITY): boolean => {
+export const hasTwoHolders = (history: History, leaseMs = Number.POSITIVE_INFINITY): boolean => {
   const all = operations(history)
   return [...history].some((event) =>
     history.keys.concat([undefined as never]).some((key) => {

@@ -7,7 +7,7 @@ const end = ({ completion }: Operation): number => completion!.index
 const getMessage = ({ invoke }: Operation): number => invoke.value as number
 
 /** Returns the types of all violations. Assumes no keys or times, numeric messages, and that every operation completes. */
-export const broadcastViolations = (
+export const findBroadcastViolations = (
   history: History,
   promise: BroadcastPromise,
 ): ReadonlySet<string> => {

@@ -17,7 +17,7 @@ import { type Primitive, primitive } from '../core/model.ts'
 import casRegister from '../models/cas-register.ts'
 import { toModelOperation } from './histories.ts'
 
-export interface Op {
+export interface RegisterAccess {
   readonly process: number
   readonly key: unknown
   readonly observed?: Primitive
@@ -29,13 +29,13 @@ export interface Op {
  * Lists every possible set of operations that took effect. Each set has the completed operations and some subset of the
  * indeterminate ones, in invocation order.
  */
-export const choices = (history: History): Op[][] => {
-  let all: Op[][] = [[]]
+export const listAppliedSubsets = (history: History): RegisterAccess[][] => {
+  let all: RegisterAccess[][] = [[]]
   for (const operation of history.operations()) {
     const { invoke, outcome } = operation
     const op = toModelOperation(casRegister, operation)
     if (op === undefined) continue
-    const one: Op = {
+    const one: RegisterAccess = {
       process: invoke.process as number,
       key: invoke.key,
       ...(op.f === 'read' ? { observed: op.value } : {}),
@@ -51,10 +51,10 @@ export const choices = (history: History): Op[][] => {
 
 const nothing = primitive(null)
 /** Whether the result of an operation is consistent with the register holding `value`. */
-export const observes = ({ observed, differs }: Op, value: Primitive): boolean =>
+export const canObserve = ({ observed, differs }: RegisterAccess, value: Primitive): boolean =>
   (observed === undefined || observed === value) && (differs === undefined || differs !== value)
 
-const isInProgramOrder = (ops: readonly Op[], a: number, b: number): boolean =>
+const isInProgramOrder = (ops: readonly RegisterAccess[], a: number, b: number): boolean =>
   a < b && ops[a]!.process === ops[b]!.process
 
 /**
@@ -62,7 +62,7 @@ const isInProgramOrder = (ops: readonly Op[], a: number, b: number): boolean =>
  * selected by `isChecked` must observe the last write to its key.
  */
 const hasLegalOrder = (
-  ops: readonly Op[],
+  ops: readonly RegisterAccess[],
   set: number,
   precedes: (a: number, b: number) => boolean,
   isChecked: (op: number) => boolean,
@@ -72,7 +72,7 @@ const hasLegalOrder = (
     return ops.some((op, at) => {
       if ((left & (1 << at)) === 0) return false
       if (ops.some((_, other) => (left & (1 << other)) !== 0 && precedes(other, at))) return false
-      if (isChecked(at) && !observes(op, state.get(op.key) ?? nothing)) return false
+      if (isChecked(at) && !canObserve(op, state.get(op.key) ?? nothing)) return false
       const after = op.installed === undefined ? state : new Map(state).set(op.key, op.installed)
       return search(left & ~(1 << at), after)
     })
@@ -85,7 +85,7 @@ const hasLegalOrder = (
  * operation as a bit set. `order` lists the operations that the search has ordered so far.
  */
 type ResultCheck = (
-  ops: readonly Op[],
+  ops: readonly RegisterAccess[],
   op: number,
   past: readonly number[],
   order: readonly number[],
@@ -95,7 +95,7 @@ type ResultCheck = (
  * Whether some causal order (a strict partial order that contains program order) explains every operation. Places the
  * operations one by one, and tries each transitively closed set of placed operations as the causal past of the next.
  */
-const hasCausalOrder = (ops: readonly Op[], isLegal: ResultCheck): boolean => {
+const hasCausalOrder = (ops: readonly RegisterAccess[], isLegal: ResultCheck): boolean => {
   const extendOrder = (
     order: readonly number[],
     past: readonly number[],
@@ -154,24 +154,24 @@ const isLegalUnderCCv: ResultCheck = (ops, op, past, order) => {
     const { key, installed } = ops[at]!
     if (inPast(past)(at, op) && key === ops[op]!.key && installed !== undefined) value = installed
   }
-  return observes(ops[op]!, value)
+  return canObserve(ops[op]!, value)
 }
 
 const createOracle =
   (isLegal: ResultCheck) =>
   (history: History): boolean =>
-    choices(history).some((ops) => hasCausalOrder(ops, isLegal))
+    listAppliedSubsets(history).some((ops) => hasCausalOrder(ops, isLegal))
 
-export const causal = createOracle(isLegalUnderCC)
-export const causalMemory = createOracle(isLegalUnderCM)
-export const causalConvergence = createOracle(isLegalUnderCCv)
+export const isCausallyConsistent = createOracle(isLegalUnderCC)
+export const isCausalMemory = createOracle(isLegalUnderCM)
+export const isCausallyConvergent = createOracle(isLegalUnderCCv)
 
 /**
  * Whether a history satisfies PRAM. Each session must be able to order all writes and its own reads so that program order is
  * respected and its reads return the latest write.
  */
-export const pram = (history: History): boolean =>
-  choices(history).some((ops) =>
+export const isPram = (history: History): boolean =>
+  listAppliedSubsets(history).some((ops) =>
     ops.every(({ process }) => {
       const own = (at: number): boolean => ops[at]!.process === process
       const set = ops.reduce(
@@ -187,22 +187,22 @@ export const pram = (history: History): boolean =>
  * which each compare-and-set observes the preceding value. Each read must observe a prefix of that order, and a session's
  * prefixes must never shrink.
  */
-export const consistentPrefix = (history: History): boolean =>
-  choices(history).some((ops) => {
+export const isConsistentPrefix = (history: History): boolean =>
+  listAppliedSubsets(history).some((ops) => {
     const writes = ops.flatMap(({ installed }, at) => (installed === undefined ? [] : [at]))
-    return permutations(writes).some((order) => {
+    return listPermutations(writes).some((order) => {
       if (order.some((b, at) => order.slice(at).some((a) => isInProgramOrder(ops, a, b))))
         return false
       const value = (key: unknown, length: number): Primitive => {
         const last = order.slice(0, length).findLast((at) => ops[at]!.key === key)
         return last === undefined ? nothing : ops[last]!.installed!
       }
-      if (order.some((op, at) => !observes(ops[op]!, value(ops[op]!.key, at)))) return false
+      if (order.some((op, at) => !canObserve(ops[op]!, value(ops[op]!.key, at)))) return false
       const minPrefix = new Map<number, number>()
       return ops.every((op) => {
         if (op.installed !== undefined) return true
         let length = minPrefix.get(op.process) ?? 0
-        while (length <= order.length && !observes(op, value(op.key, length))) length++
+        while (length <= order.length && !canObserve(op, value(op.key, length))) length++
         minPrefix.set(op.process, length)
         return length <= order.length
       })
@@ -210,9 +210,9 @@ export const consistentPrefix = (history: History): boolean =>
   })
 
 /** All permutations of a list. */
-export const permutations = (all: readonly number[]): number[][] =>
+export const listPermutations = (all: readonly number[]): number[][] =>
   all.length === 0
     ? [[]]
     : all.flatMap((one) =>
-        permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
+        listPermutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
       )

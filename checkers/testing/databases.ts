@@ -2,9 +2,9 @@
 import type { EventInput } from '../core/history/history.ts'
 import { seededRandom } from './stores.ts'
 
-export type Step = readonly [f: string, key: unknown, value: unknown]
+export type TransactionStep = readonly [f: string, key: unknown, value: unknown]
 
-export interface Database {
+export interface DatabaseOptions {
   readonly seed: number
   readonly transactions: number
   readonly keys: number
@@ -28,11 +28,11 @@ export interface Database {
   /** The percentage of transactions that fail. The same percentage is indeterminate. */
   readonly faults?: number
   /** Extra transactions that run concurrently in the middle of the history. */
-  readonly planted?: readonly (readonly Step[])[]
+  readonly planted?: readonly (readonly TransactionStep[])[]
 }
 
 /** Eight transactions that are not serializable: each of the four combinations of version orders for x and y creates a cycle. */
-export const FOUR_CASES: readonly (readonly Step[])[] = [
+export const CYCLE_IN_EVERY_VERSION_ORDER: readonly (readonly TransactionStep[])[] = [
   [
     ['w', 'x', 1],
     ['w', 'a', 1],
@@ -72,10 +72,10 @@ export const FOUR_CASES: readonly (readonly Step[])[] = [
 ]
 
 /** Simulates the database and passes each event to `emit`. The same seed gives the same history. */
-export const runDatabase = (database: Database, emit: (event: EventInput) => void): void =>
+export const runDatabase = (database: DatabaseOptions, emit: (event: EventInput) => void): void =>
   new Simulation(database, emit).run()
 
-export const eventsOf = (database: Database): readonly EventInput[] => {
+export const generateDatabaseEvents = (database: DatabaseOptions): readonly EventInput[] => {
   const events: EventInput[] = []
   runDatabase(database, (event) => events.push(event))
   return events
@@ -85,7 +85,7 @@ interface Client {
   process: number
   /** The number of commits that the client has seen. */
   seen: number
-  running?: { readonly steps: readonly Step[]; readonly snapshot: number } | undefined
+  running?: { readonly steps: readonly TransactionStep[]; readonly snapshot: number } | undefined
   result?: Pick<EventInput, 'type' | 'value'> | undefined
 }
 
@@ -102,7 +102,7 @@ class Simulation {
   private written = 0
 
   constructor(
-    private readonly database: Database,
+    private readonly database: DatabaseOptions,
     private readonly emit: (event: EventInput) => void,
   ) {
     const { seed, keys, staleReads = 0, transactions } = database
@@ -140,7 +140,7 @@ class Simulation {
         this.emit({ type, process: 1e8 + at, f: 'txn', value })
   }
 
-  private generateStep(): Step {
+  private generateStep(): TransactionStep {
     const { keys, values, scans } = this.database
     if (this.randomBelow(2) === 0)
       return [
@@ -164,7 +164,7 @@ class Simulation {
       return { type: isUnknown ? 'info' : 'fail', value: steps }
     const own = new Map<number, number | null>()
     const get = (key: number) => (own.has(key) ? own.get(key)! : this.read(key, seen))
-    const value = steps.map(([f, key, given]): Step => {
+    const value = steps.map(([f, key, given]): TransactionStep => {
       if (f === 'r') return [f, key, get(key as number)]
       if (f === 'w') own.set(key as number, given as number | null)
       if (f === 'w') return [f, key, given]

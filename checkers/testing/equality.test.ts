@@ -8,9 +8,9 @@ import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { primitive } from '../core/model.ts'
-import { set } from '../data-types/set/index.ts'
-import { totalQueue } from '../data-types/total-queue/index.ts'
-import { uniqueIds } from '../data-types/unique-ids.ts'
+import { setChecker } from '../data-types/set/index.ts'
+import { totalQueueChecker } from '../data-types/total-queue/index.ts'
+import { uniqueIdsChecker } from '../data-types/unique-ids.ts'
 import casRegister from '../models/cas-register.ts'
 import queue from '../models/queue.ts'
 import setModel from '../models/set.ts'
@@ -19,7 +19,7 @@ import { listAppend } from '../transactions/list-append.ts'
 import { rwRegister } from '../transactions/rw-register.ts'
 import { transactionalHistories } from './isolation-histories.ts'
 import { propertyRuns } from './runs.ts'
-import { uniqueHistories } from './unique.ts'
+import { uniqueWriteHistories } from './unique.ts'
 
 const runs = { seed: 20261218, numRuns: propertyRuns(300) }
 
@@ -70,14 +70,14 @@ const subjects: readonly (readonly [
   [
     'cas-register',
     linearizable(casRegister),
-    uniqueHistories(6, { unknown: 20, wrong: 30, tells: true }),
+    uniqueWriteHistories(6, { unknown: 20, wrong: 30, reportsFoundValue: true }),
     numbersToMaps,
   ],
   ['queue', linearizable(queue), sequentialHistories('enqueue', 'dequeue'), numbersToMaps],
   ['set, linearizable', linearizable(setModel), sequentialHistories('add', 'read'), numbersToMaps],
-  ['set', set, sequentialHistories('add', 'read'), numbersToMaps],
-  ['total-queue', totalQueue, sequentialHistories('enqueue', 'dequeue'), numbersToMaps],
-  ['unique-ids', uniqueIds, sequentialHistories('generate'), numbersToMaps],
+  ['set', setChecker, sequentialHistories('add', 'read'), numbersToMaps],
+  ['total-queue', totalQueueChecker, sequentialHistories('enqueue', 'dequeue'), numbersToMaps],
+  ['unique-ids', uniqueIdsChecker, sequentialHistories('generate'), numbersToMaps],
   [
     'list-append',
     listAppend('strict-serializable'),

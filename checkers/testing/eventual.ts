@@ -8,7 +8,7 @@ import type { Order } from '../weak-consistency/eventual/cells.ts'
 import { interleave } from './interleavings.ts'
 
 /** Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable cases. */
-export const eventualAnomalies = (
+export const findEventualAnomalies = (
   history: History,
   order: Order = 'realtime',
 ): readonly string[] => {

@@ -58,7 +58,7 @@ export const toModelOperation = <S, O>(
  * respects real time, until the model accepts one. For example, if a write of 1 completes before a read begins, there is
  * only one order, so the read must return 1. Tries up to n! orders, which is practical up to about 8 operations.
  */
-export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean => {
+export const bruteForceLinearizable = <S, O>(history: History, model: Model<S, O>): boolean => {
   const byKey = new Map<unknown, Operation[]>()
   for (const operation of history.operations())
     byKey.set(operation.invoke.key, [...(byKey.get(operation.invoke.key) ?? []), operation])
@@ -69,7 +69,7 @@ export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean 
       return op === undefined ? [] : [{ op, start: invoke.index, end }]
     })
     const object = getObjectModel(model, key as Key | undefined)
-    return someOrder(object.init, todo, object.step)
+    return hasLinearization(object.init, todo, object.step)
   })
 }
 
@@ -77,7 +77,7 @@ export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean 
  * Searches for an order of the operations that `step` accepts and that respects their start and end times. An operation with
  * an infinite end is indeterminate, and may be left out.
  */
-export const someOrder = <S, O>(
+export const hasLinearization = <S, O>(
   state: S,
   todo: readonly { readonly op: O; readonly start: number; readonly end: number }[],
   step: (state: S, op: O) => S | undefined,
@@ -88,16 +88,16 @@ export const someOrder = <S, O>(
     if (next.start > firstEnd) return false
     const after = step(state, next.op)
     const rest = todo.filter((other) => other !== next)
-    return after !== undefined && someOrder(after, rest, step)
+    return after !== undefined && hasLinearization(after, rest, step)
   })
 }
 
 /** A data type under test: a generator of operations, and a correct implementation. */
-export interface Subject<S> {
+export interface TestedDataType<S> {
   readonly model: Model
   readonly initial: S
   /** An alternative initial state, in two forms: for the implementation, and for the model's `ModelSettings.initial`. */
-  readonly begun?: readonly [state: S, initial: unknown]
+  readonly otherInitial?: readonly [state: S, initial: unknown]
   readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the state after the call, and the call's completion. */
   readonly perform: (
@@ -109,10 +109,12 @@ export interface Subject<S> {
 }
 
 /** Generates either the subject itself, or a variant in which key x starts in the alternative initial state. */
-export const withInitialStates = <S>(subject: Subject<S>): fc.Arbitrary<Subject<S>> => {
-  const { model, begun } = subject
-  if (begun === undefined) return fc.constant(subject)
-  const initials = { x: begun[1] }
+export const withInitialStates = <S>(
+  subject: TestedDataType<S>,
+): fc.Arbitrary<TestedDataType<S>> => {
+  const { model, otherInitial } = subject
+  if (otherInitial === undefined) return fc.constant(subject)
+  const initials = { x: otherInitial[1] }
   return fc.constantFrom(subject, { ...subject, model: configureModel(model, { initials }) })
 }
 
@@ -122,7 +124,7 @@ export const withInitialStates = <S>(subject: Subject<S>): fc.Arbitrary<Subject<
  * operations become indeterminate.
  */
 export const randomHistories = <S>(
-  subject: Subject<S>,
+  subject: TestedDataType<S>,
   maxOperations: number,
 ): fc.Arbitrary<History> =>
   fc
@@ -138,12 +140,12 @@ export const randomHistories = <S>(
       { minLength: 1, maxLength: maxOperations * 2 },
     )
     .map((steps) => {
-      const { initial, begun, model, perform, wrong } = subject
+      const { initial, otherInitial, model, perform, wrong } = subject
       const states = new Map<string, S>()
-      if (begun !== undefined && model.ofKey !== undefined) states.set('x', begun[0])
+      if (otherInitial !== undefined && model.ofKey !== undefined) states.set('x', otherInitial[0])
       const events = interleave(steps, {
         threads: 3,
-        most: maxOperations,
+        maxOperations,
         invoke: ({ key, call }) => ({ ...call, key: key === 0 ? 'y' : 'x' }),
         perform: (call) => {
           const result = perform(states.get(call.key) ?? initial, call)

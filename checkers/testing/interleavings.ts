@@ -20,7 +20,7 @@ interface Pending<C, E> {
 interface Clients<S, C extends GeneratedCall, E> {
   readonly threads: number
   /** The maximum number of operations to invoke. */
-  readonly most?: number
+  readonly maxOperations?: number
   /** If true, operations that are still pending after the last step are completed too, using that step's random values. */
   readonly completes?: boolean
   readonly invoke: (step: S) => C
@@ -34,7 +34,7 @@ interface Clients<S, C extends GeneratedCall, E> {
 /** Turns steps into events. Each step completes the pending operation of its thread, or else invokes a new one. */
 export const interleave = <S extends { readonly thread: number }, C extends GeneratedCall, E>(
   steps: readonly (S & { readonly early?: boolean })[],
-  { threads, most = steps.length, completes, invoke, perform, complete }: Clients<S, C, E>,
+  { threads, maxOperations = steps.length, completes, invoke, perform, complete }: Clients<S, C, E>,
 ): EventInput[] => {
   const processes = Array.from({ length: threads }, (_, thread) => thread)
   const open = new Map<number, Pending<C, E>>()
@@ -49,7 +49,7 @@ export const interleave = <S extends { readonly thread: number }, C extends Gene
       if (completion.type === 'info') processes[thread]! += threads
       return [{ ...pending.call, process, ...completion }]
     }
-    if (invoked++ >= most) return []
+    if (invoked++ >= maxOperations) return []
     const call = invoke(step)
     let done: { readonly effect: E } | undefined
     const effect = (): E => {
@@ -66,12 +66,12 @@ export const interleave = <S extends { readonly thread: number }, C extends Gene
   return events
 }
 
-export interface Interleaving {
+export interface InterleavingOptions {
   readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the result of a successful call. `pick` is a random integer from 0 to 99. */
   readonly answer: (call: GeneratedCall, pick: number) => unknown
   /** The maximum number of events. */
-  readonly most: number
+  readonly maxEvents: number
   /** The number of concurrent threads. Default: 3. */
   readonly threads?: number
 }
@@ -83,13 +83,13 @@ export interface Interleaving {
 export const interleavings = ({
   call,
   answer,
-  most,
+  maxEvents,
   threads = 3,
-}: Interleaving): fc.Arbitrary<History> =>
+}: InterleavingOptions): fc.Arbitrary<History> =>
   fc
     .array(fc.record({ thread: fc.nat(threads - 1), call, fate: fc.nat(9), pick: fc.nat(99) }), {
       minLength: 1,
-      maxLength: most,
+      maxLength: maxEvents,
     })
     .map((steps) => {
       const events = interleave(steps, {

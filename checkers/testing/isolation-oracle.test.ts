@@ -1,10 +1,15 @@
 import { expect, test } from 'vitest'
 import type { History } from '../core/history/history.ts'
-import { type Kind, kinds, type RequiredOrder, satisfiesLevel } from './isolation-oracle.ts'
-import { by, fail, historiesOf, info } from './transactions.ts'
+import {
+  type IsolationKind,
+  isolationKinds,
+  type RequiredOrder,
+  satisfiesLevel,
+} from './isolation-oracle.ts'
+import { by, createHistoryBuilders, fail, info } from './transactions.ts'
 
-const registers = historiesOf('rw-register').oneByOne
-const lists = historiesOf('list-append').oneByOne
+const registers = createHistoryBuilders('rw-register').oneByOne
+const lists = createHistoryBuilders('list-append').oneByOne
 
 const init = 'wx1wy1'
 
@@ -12,7 +17,12 @@ const init = 'wx1wy1'
  * Anomalies from the literature, each with the strongest level that allows it (Cerone et al. 2015, figure 3; Berenson et al.
  * 1995).
  */
-const known: readonly (readonly [name: string, History, RequiredOrder, Kind | undefined])[] = [
+const known: readonly (readonly [
+  name: string,
+  History,
+  RequiredOrder,
+  IsolationKind | undefined,
+])[] = [
   ['a serial history', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
   ['a write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
   [
@@ -61,7 +71,7 @@ const known: readonly (readonly [name: string, History, RequiredOrder, Kind | un
 ]
 
 /** The levels that each level directly implies. A level that is not listed implies only itself. */
-const implied: Readonly<Partial<Record<Kind, readonly Kind[]>>> = {
+const implied: Readonly<Partial<Record<IsolationKind, readonly IsolationKind[]>>> = {
   serializable: ['snapshot-isolation'],
   'snapshot-isolation': ['parallel-snapshot-isolation', 'prefix'],
   'parallel-snapshot-isolation': ['causal'],
@@ -71,13 +81,13 @@ const implied: Readonly<Partial<Record<Kind, readonly Kind[]>>> = {
   'monotonic-atomic-view': ['read-committed'],
 }
 
-const weaker = (kind: Kind): ReadonlySet<Kind> =>
+const weaker = (kind: IsolationKind): ReadonlySet<IsolationKind> =>
   new Set([kind, ...(implied[kind] ?? []).flatMap((next) => [...weaker(next)])])
 
 test.each(known)(
   'for %s, the oracle accepts exactly the levels that the literature allows',
   (_, one, given, strongest) => {
-    const kept = kinds.filter((kind) => satisfiesLevel(one, { kind, given }))
+    const kept = isolationKinds.filter((kind) => satisfiesLevel(one, { kind, given }))
     expect(new Set(kept)).toEqual(strongest === undefined ? new Set() : weaker(strongest))
   },
 )

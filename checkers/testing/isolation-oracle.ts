@@ -29,7 +29,7 @@ interface Txn {
   readonly steps: readonly Step[]
 }
 
-export const kinds = [
+export const isolationKinds = [
   'read-committed',
   'monotonic-atomic-view',
   'read-atomic',
@@ -39,21 +39,25 @@ export const kinds = [
   'snapshot-isolation',
   'serializable',
 ] as const
-export type Kind = (typeof kinds)[number]
+export type IsolationKind = (typeof isolationKinds)[number]
 
 /** The order that transactions must respect in addition to their data dependencies: none, session order, or real time. */
 export type RequiredOrder = 'nothing' | 'session' | 'realtime'
 
-export interface Level {
-  readonly kind: Kind
+export interface OracleLevel {
+  readonly kind: IsolationKind
   readonly given: RequiredOrder
 }
 
 /** The state before the first transaction. A missing key starts as null. */
-export type Initial = Readonly<Record<Key, unknown>>
+export type InitialState = Readonly<Record<Key, unknown>>
 
 /** Whether a history of lists or registers satisfies an isolation level. */
-export const satisfiesLevel = (history: History, level: Level, initial: Initial = {}): boolean =>
+export const satisfiesLevel = (
+  history: History,
+  level: OracleLevel,
+  initial: InitialState = {},
+): boolean =>
   listCommittedSets(history).some((txns) =>
     new CommitOrderSearch(level, initial).canCommit(txns, []),
   )
@@ -88,8 +92,8 @@ interface Committed {
 
 class CommitOrderSearch {
   constructor(
-    private readonly level: Level,
-    private readonly initial: Initial,
+    private readonly level: OracleLevel,
+    private readonly initial: InitialState,
   ) {}
 
   /** Whether the transactions in `left` can commit in some order after those in `order`. */

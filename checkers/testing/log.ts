@@ -148,7 +148,7 @@ const indexHistory = (history: History) => {
 type HistoryIndex = ReturnType<typeof indexHistory>
 
 /** Maps each anomaly type to the messages involved, sorted. A cycle is reported as message 0. */
-export const logAnomalies = (history: History): Readonly<Record<string, readonly number[]>> => {
+export const findLogAnomalies = (history: History): Readonly<Record<string, readonly number[]>> => {
   const index = indexHistory(history)
   for (const judge of [
     judgeContents,
@@ -317,7 +317,7 @@ const hasCycle = (operations: readonly number[], before: Set<string>): boolean =
 }
 
 /** Histories of a correct log. Offsets have gaps, indeterminate sends may take effect, and an error ends a client's assignment. */
-export const correctLogs: fc.Arbitrary<History> = fc
+export const correctLogHistories: fc.Arbitrary<History> = fc
   .array(
     fc.record({
       thread: fc.nat(2),

@@ -8,10 +8,10 @@ import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History, type HistoryEvent } from '../core/history/history.ts'
 import { levels } from '../weak-consistency/spectrum/levels.ts'
 import { propertyRuns } from './runs.ts'
-import { uniqueHistories } from './unique.ts'
+import { uniqueWriteHistories } from './unique.ts'
 
 const runs = { seed: 20261121, numRuns: propertyRuns(150) }
-const histories = uniqueHistories(9, { unknown: 20, wrong: 15, tells: true })
+const histories = uniqueWriteHistories(9, { unknown: 20, wrong: 15, reportsFoundValue: true })
 const judge = (level: (typeof levels)[number], history: History): Verdict['valid'] =>
   level.plugin.check(history, unlimited).valid
 

@@ -55,7 +55,7 @@ export const oddValues: readonly unknown[] = [
 ]
 
 /** One edit of JSON data. `place` selects the nested value to edit: it is an index into all of them, modulo their number. */
-export interface Edit {
+export interface JsonEdit {
   /** `replace-equal` also replaces all other fields with the same key and value, so that references between them still match. */
   readonly kind: 'replace' | 'replace-equal' | 'remove' | 'rename' | 'add'
   readonly place: number
@@ -67,7 +67,7 @@ export interface Edit {
  * Generates lists of one to three random edits.
  * @param more additional unusual values, specific to the format under test
  */
-export const oddEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly Edit[]> => {
+export const oddEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly JsonEdit[]> => {
   const value = fc.oneof(
     { weight: 5, arbitrary: fc.constantFrom(...oddValues, ...more) },
     { weight: 1, arbitrary: fc.constant(unprintable) },
@@ -111,7 +111,7 @@ const remove = ({ parent, key }: Part): void => {
   else delete parent[key]
 }
 
-const applyEdit = (parts: readonly Part[], { kind, place, name, value }: Edit): void => {
+const applyEdit = (parts: readonly Part[], { kind, place, name, value }: JsonEdit): void => {
   const part = parts[place % parts.length]
   if (part === undefined) return
   const { parent, key } = part
@@ -134,7 +134,7 @@ const applyEdit = (parts: readonly Part[], { kind, place, name, value }: Edit): 
  */
 export const withEdits = (
   data: unknown,
-  edits: readonly Edit[],
+  edits: readonly JsonEdit[],
   isFixed: (key: string) => boolean = () => false,
 ): unknown => {
   const copy: unknown = JSON.parse(JSON.stringify(data))

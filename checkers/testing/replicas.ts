@@ -106,7 +106,7 @@ interface Replicated {
 }
 
 /** Random histories of three replicas that accept updates, serve reads, and sometimes receive all updates of another replica. */
-export const replicated = (name: string): fc.Arbitrary<Replicated> =>
+export const crdtHistories = (name: string): fc.Arbitrary<Replicated> =>
   fc
     .array(
       fc.record({
@@ -151,7 +151,7 @@ const simulate = (crdt: Crdt, steps: readonly Step[]): Replicated => {
     else if (kind > 2) {
       const right = crdt.show(local.state as never)
       const state = fate < 4 ? crdt.wrong[fate % crdt.wrong.length] : right
-      if (canonicalState(state) !== canonicalState(right)) wrong.add(events.length)
+      if (toCanonicalState(state) !== toCanonicalState(right)) wrong.add(events.length)
       const updates = local.known.map((one) => one.id).toReversed()
       events.push({ ...at, type: 'invoke', f: 'read', value: null })
       events.push({ ...at, type: 'ok', f: 'read', value: { updates, state } })
@@ -177,7 +177,7 @@ const simulate = (crdt: Crdt, steps: readonly Step[]): Replicated => {
 }
 
 /** A canonical string for comparing states. Lists are treated as sets. */
-export const canonicalState = (state: unknown): string => {
+export const toCanonicalState = (state: unknown): string => {
   if (Array.isArray(state)) return JSON.stringify([...new Set(state as number[])].toSorted())
   if (typeof state !== 'object' || state === null) return String(state)
   return JSON.stringify(Object.entries(state).toSorted())

@@ -4,15 +4,15 @@ import type { Evidence, FaultHarm, Json, Observation } from '../shared/fault-eve
 
 export type Events = readonly EventInput[]
 
-export const historyOf = (...parts: readonly Events[]): History =>
+export const buildRunHistory = (...parts: readonly Events[]): History =>
   History.from(parts.flat().toSorted((a, b) => a.time! - b.time!))
 
-export const observed = (at: number, value: Observation): Events => [
+export const observationEvents = (at: number, value: Observation): Events => [
   { time: at * 1e9, process: 'nemesis', type: 'info', f: 'observe', value },
 ]
 
 export const phase = (at: number, name: 'main' | 'recovery' | 'final' | 'end'): Events =>
-  observed(at, { kind: 'phase', phase: name })
+  observationEvents(at, { kind: 'phase', phase: name })
 
 interface ReadSettings {
   readonly node?: string

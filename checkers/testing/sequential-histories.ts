@@ -6,7 +6,7 @@ import { type EventInput, History } from '../core/history/history.ts'
  * Builds a history from one string per process. `wx=1` writes key x, `rx=1` reads it, and `cx=1>2` is a compare-and-set. A
  * trailing `?` makes the operation indeterminate. The processes run one after another.
  */
-export const programs = (...texts: readonly string[]): History =>
+export const parsePrograms = (...texts: readonly string[]): History =>
   History.from(
     texts.flatMap((text, process) =>
       text.split(' ').flatMap((one) => parseOperation(process, one)),
@@ -44,6 +44,6 @@ export const randomImplications = (keys: number, maxRules: number): fc.Arbitrary
             `rk${effect.key}=${effect.first} rk${cause.key}=${cause.first}`,
             `rk${cause.key}=${3 - cause.first} rk${effect.key}=${3 - effect.first}`,
           )
-      return programs(...texts)
+      return parsePrograms(...texts)
     })
 }

@@ -9,14 +9,19 @@
  */
 import type { History } from '../core/history/history.ts'
 import type { Primitive } from '../core/model.ts'
-import { choices, type Op, observes, permutations } from './causal-oracle.ts'
+import {
+  canObserve,
+  listAppliedSubsets,
+  listPermutations,
+  type RegisterAccess,
+} from './causal-oracle.ts'
 
 /**
  * The operations, with a guess at which write each one read from. `source` holds the index of that write for each operation:
  * -1 if it read the initial value, and undefined if it reads nothing.
  */
 interface ReadsFrom {
-  readonly ops: readonly Op[]
+  readonly ops: readonly RegisterAccess[]
   readonly source: readonly (number | undefined)[]
 }
 
@@ -30,10 +35,10 @@ interface Guarantee {
   readonly paired: (readsFrom: ReadsFrom, a: number, b: number, session: number) => boolean
 }
 
-const sameSession = (ops: readonly Op[], a: number, b: number): boolean =>
+const sameSession = (ops: readonly RegisterAccess[], a: number, b: number): boolean =>
   ops[a]!.process === ops[b]!.process
 
-const writes = ({ installed }: Op): boolean => installed !== undefined
+const writes = ({ installed }: RegisterAccess): boolean => installed !== undefined
 
 /** Whether a session read write `a` and then wrote `b`, possibly in one compare-and-set. */
 const readThenWrote = ({ ops, source }: ReadsFrom, a: number, b: number): boolean =>
@@ -57,10 +62,10 @@ const guarantees = {
 } satisfies Record<string, Guarantee>
 
 /** Returns an oracle that decides whether a register history satisfies the named session guarantee. */
-export const guaranteed =
+export const createSessionOracle =
   (name: keyof typeof guarantees) =>
   (history: History): boolean =>
-    choices(history).some((ops) =>
+    listAppliedSubsets(history).some((ops) =>
       listReadSources(ops).some((source) => {
         const processes = [...new Set(ops.map(({ process }) => process))]
         return processes.every((session) =>
@@ -69,18 +74,18 @@ export const guaranteed =
       }),
     )
 
-const listReadSources = (ops: readonly Op[]): (number | undefined)[][] =>
+const listReadSources = (ops: readonly RegisterAccess[]): (number | undefined)[][] =>
   ops.reduce<(number | undefined)[][]>(
     (all, op, at) => {
       if (op.observed === undefined && op.differs === undefined)
         return all.map((one) => [...one, undefined])
       const from = ops.flatMap(({ key, installed }, other) =>
-        other !== at && key === op.key && installed !== undefined && observes(op, installed)
+        other !== at && key === op.key && installed !== undefined && canObserve(op, installed)
           ? [other]
           : [],
       )
       const initial: Primitive = null
-      if (observes(op, initial)) from.push(-1)
+      if (canObserve(op, initial)) from.push(-1)
       return all.flatMap((one) => from.map((source) => [...one, source]))
     },
     [[]],
@@ -93,7 +98,7 @@ const satisfiesGuarantee = (
 ): boolean => {
   const { ops } = readsFrom
   const all = ops.flatMap((op, at) => (writes(op) ? [at] : []))
-  return permutations(all).some((order) => {
+  return listPermutations(all).some((order) => {
     const pairs = all.flatMap((a) =>
       all.flatMap((b) => (guarantee.paired(readsFrom, a, b, session) ? [[a, b] as const] : [])),
     )

@@ -1,6 +1,6 @@
 /** A brute-force test oracle for k-atomicity and Δ-atomicity of one register, which tries every order of the operations. */
 import type { History } from '../core/history/history.ts'
-import { someOrder } from './histories.ts'
+import { hasLinearization } from './histories.ts'
 
 interface Op {
   readonly write: boolean
@@ -22,7 +22,7 @@ export const bruteForceKAtomic = (history: History, k: number, deltaNs?: number)
     const start = at(invoke) - (write ? 0 : (deltaNs ?? 0))
     return [{ op: { write, value: write ? invoke.value : completion!.value }, start, end }]
   })
-  return someOrder<readonly unknown[], Op>([null], ops, (last, { write, value }) => {
+  return hasLinearization<readonly unknown[], Op>([null], ops, (last, { write, value }) => {
     if (write) return [value, ...last].slice(0, k)
     return last.includes(value) ? last : undefined
   })

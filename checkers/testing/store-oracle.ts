@@ -12,7 +12,7 @@
  * and `["rp", ["mod", 2, remainder], rows]` is a predicate read.
  */
 import type { History } from '../core/history/history.ts'
-import type { Step } from './databases.ts'
+import type { TransactionStep } from './databases.ts'
 
 type State = Readonly<Record<string, unknown>>
 
@@ -28,7 +28,7 @@ export type StoreLevel = keyof typeof storeLevels
 
 const [WAITING, RUNNING, COMMITTED] = [0, 1, 2]
 
-const hasMatchingReads = (steps: readonly Step[], snapshot: State): boolean => {
+const hasMatchingReads = (steps: readonly TransactionStep[], snapshot: State): boolean => {
   const state = { ...snapshot }
   return steps.every(([f, key, value]) => {
     if (f === 'w') state[String(key)] = value
@@ -46,7 +46,7 @@ export const hasValidExecution = (history: History, level: StoreLevel): boolean 
     .filter(({ outcome }) => outcome !== 'fail')
     .map(({ invoke, completion, outcome }) => {
       const isOk = outcome === 'ok'
-      const steps = (isOk ? completion! : invoke).value as readonly Step[]
+      const steps = (isOk ? completion! : invoke).value as readonly TransactionStep[]
       const writes = steps.filter(([f]) => f === 'w').map(([, key, value]) => [key, value])
       const end = isOk ? completion!.index : Number.POSITIVE_INFINITY
       return { invoke, isOk, steps, end, writes: Object.fromEntries(writes) as State }

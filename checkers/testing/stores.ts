@@ -14,7 +14,7 @@ import { type EventInput, History } from '../core/history/history.ts'
  * - `causal-convergence`: the same, but the write with the largest timestamp wins;
  * - `pram`: one replica per process; the writes of each process arrive in program order (Lipton and Sandberg 1988).
  */
-export const stores = [
+export const storeKinds = [
   'atomic',
   'sequential',
   'prefix',
@@ -22,16 +22,16 @@ export const stores = [
   'causal-convergence',
   'pram',
 ] as const
-export type StoreKind = (typeof stores)[number]
+export type StoreKind = (typeof storeKinds)[number]
 
-export interface Size {
+export interface HistorySize {
   readonly operations: number
   readonly processes: number
   readonly keys: number
 }
 
 /** Generates a history of one store. The same seed gives the same history, and all written values are unique. */
-export const storeHistory = (kind: StoreKind, seed: number, size: Size): History => {
+export const generateStoreHistory = (kind: StoreKind, seed: number, size: HistorySize): History => {
   const randomBelow = seededRandom(seed)
   const store = createStore(kind, size, randomBelow)
   const events: EventInput[] = []
@@ -58,8 +58,11 @@ export const storeHistory = (kind: StoreKind, seed: number, size: Size): History
 }
 
 /** A linearizable history of one register. */
-export const longHistory = (seed: number, operations: number, processes = 5): History =>
-  storeHistory('atomic', seed, { operations, processes, keys: 1 })
+export const generateLinearizableHistory = (
+  seed: number,
+  operations: number,
+  processes = 5,
+): History => generateStoreHistory('atomic', seed, { operations, processes, keys: 1 })
 
 interface PendingOperation {
   readonly f: string
@@ -77,7 +80,7 @@ interface Answer {
 type Store = (process: number, write: number | undefined, key: number) => Answer
 type RandomBelow = (below: number) => number
 
-const createStore = (kind: StoreKind, size: Size, randomBelow: RandomBelow): Store => {
+const createStore = (kind: StoreKind, size: HistorySize, randomBelow: RandomBelow): Store => {
   if (kind === 'atomic' || kind === 'sequential' || kind === 'prefix')
     return logStore(kind, size, randomBelow)
   return replicatedStore(kind, size, randomBelow)
@@ -85,7 +88,7 @@ const createStore = (kind: StoreKind, size: Size, randomBelow: RandomBelow): Sto
 
 const logStore = (
   kind: 'atomic' | 'sequential' | 'prefix',
-  { processes }: Size,
+  { processes }: HistorySize,
   randomBelow: RandomBelow,
 ): Store => {
   const log: { readonly key: number; readonly value: number }[] = []
@@ -113,7 +116,7 @@ interface Write {
 
 const replicatedStore = (
   kind: 'causal-memory' | 'causal-convergence' | 'pram',
-  { processes }: Size,
+  { processes }: HistorySize,
   randomBelow: RandomBelow,
 ): Store => {
   const writes = Array.from({ length: processes }, (): Write[] => [])

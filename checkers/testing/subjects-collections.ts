@@ -12,7 +12,7 @@ import priorityQueue from '../models/priority-queue.ts'
 import queue from '../models/queue.ts'
 import set from '../models/set.ts'
 import stack from '../models/stack.ts'
-import type { Subject } from './histories.ts'
+import type { TestedDataType } from './histories.ts'
 
 const value = fc.nat(2)
 type Items = readonly number[]
@@ -36,11 +36,11 @@ export const collectionKinds: readonly CollectionKind[] = [
   },
 ]
 
-const collections: readonly Subject<Items>[] = collectionKinds.map(
+const collections: readonly TestedDataType<Items>[] = collectionKinds.map(
   ({ model, insert, remove, next }) => ({
     model,
     initial: [],
-    begun: [
+    otherInitial: [
       [1, 0],
       [1, 0],
     ],
@@ -62,10 +62,10 @@ const collections: readonly Subject<Items>[] = collectionKinds.map(
  * A set. `add` and `remove` return whether they changed it; for element 0 they return null, to cover clients that do not
  * say.
  */
-const setSubject: Subject<Items> = {
+const setSubject: TestedDataType<Items> = {
   model: set,
   initial: [],
-  begun: [
+  otherInitial: [
     [1, 0],
     [1, 0],
   ],
@@ -94,10 +94,10 @@ const setSubject: Subject<Items> = {
   wrong: ({ f }, pick) => (f === 'read' ? [[], [0], [1], [0, 2]][pick % 4] : pick % 2 === 0),
 }
 
-const counterSubject: Subject<number> = {
+const counterSubject: TestedDataType<number> = {
   model: counter,
   initial: 0,
-  begun: [2, 2],
+  otherInitial: [2, 2],
   call: fc.oneof(
     fc.record({ f: fc.constantFrom('increment', 'decrement', 'read'), value: fc.constant(null) }),
     fc.record({ f: fc.constantFrom('add', 'add-and-get'), value }),
@@ -113,10 +113,10 @@ const counterSubject: Subject<number> = {
 }
 
 /** A mutex that any process may release. A call with the value 5 always succeeds, which simulates a broken mutex. */
-const mutexSubject: Subject<boolean> = {
+const mutexSubject: TestedDataType<boolean> = {
   model: mutex,
   initial: false,
-  begun: [true, true],
+  otherInitial: [true, true],
   call: fc.record({ f: fc.constantFrom('acquire', 'release'), value: fc.nat(5) }),
   perform: (held, { f, value: given }) => ({
     state: f === 'acquire',
@@ -127,10 +127,10 @@ const mutexSubject: Subject<boolean> = {
 }
 
 /** A lock with fencing tokens. Any process may release it, because `perform` does not know the caller. */
-const lockSubject: Subject<{ readonly held: boolean; readonly token: number }> = {
+const lockSubject: TestedDataType<{ readonly held: boolean; readonly token: number }> = {
   model: lock,
   initial: { held: false, token: 0 },
-  begun: [
+  otherInitial: [
     { held: true, token: 2 },
     { holder: 0, token: 2 },
   ],
@@ -147,10 +147,10 @@ const lockSubject: Subject<{ readonly held: boolean; readonly token: number }> =
 type Registers = Readonly<Record<string, number>>
 type Accesses = readonly (readonly ['r' | 'w', string, number | null])[]
 
-const multiRegisterSubject: Subject<Registers> = {
+const multiRegisterSubject: TestedDataType<Registers> = {
   model: multiRegister,
   initial: {},
-  begun: [{ a: 1 }, { a: 1 }],
+  otherInitial: [{ a: 1 }, { a: 1 }],
   call: fc.record({
     f: fc.constant('txn'),
     value: fc.array(
@@ -178,11 +178,11 @@ const multiRegisterSubject: Subject<Registers> = {
 }
 
 /** The generator and the correct implementation of each data type in this file. */
-export const collectionSubjects: readonly Subject<unknown>[] = [
+export const collectionSubjects: readonly TestedDataType<unknown>[] = [
   ...collections,
   setSubject,
   counterSubject,
   mutexSubject,
   lockSubject,
   multiRegisterSubject,
-] as readonly Subject<unknown>[]
+] as readonly TestedDataType<unknown>[]

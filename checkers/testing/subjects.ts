@@ -3,12 +3,12 @@ import fc from 'fast-check'
 import casRegister from '../models/cas-register.ts'
 import kv from '../models/kv.ts'
 import register from '../models/register.ts'
-import type { Subject } from './histories.ts'
+import type { TestedDataType } from './histories.ts'
 
 type Value = number | null
 const value = fc.nat(2)
 /** A compare-and-set register. A failed compare-and-set may report the value that it found. */
-export const casSubject: Subject<Value> = {
+export const casSubject: TestedDataType<Value> = {
   model: casRegister,
   initial: null,
   call: fc.oneof(
@@ -32,14 +32,14 @@ export const casSubject: Subject<Value> = {
 }
 
 /** A register without compare-and-set. */
-export const registerSubject: Subject<Value> = {
+export const registerSubject: TestedDataType<Value> = {
   ...casSubject,
   model: register,
   call: casSubject.call.filter(({ f }) => f !== 'cas'),
 }
 
 /** A key-value store with append. */
-export const kvSubject: Subject<string> = {
+export const kvSubject: TestedDataType<string> = {
   model: kv,
   initial: '',
   call: fc.record({

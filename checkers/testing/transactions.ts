@@ -15,7 +15,7 @@ export interface Txn {
 }
 
 /** Parses the compact notation. */
-export const microOperations = (type: DataType, text: string): readonly MicroOperation[] =>
+export const parseMicroOperations = (type: DataType, text: string): readonly MicroOperation[] =>
   [...text.matchAll(/([arw])([a-z])(\d*)/g)].map(([, f, key, digits]) => {
     if (f === 'a') return ['append', key!, Number(digits)]
     if (f === 'w') return ['w', key!, Number(digits)]
@@ -24,14 +24,14 @@ export const microOperations = (type: DataType, text: string): readonly MicroOpe
   })
 
 /** Returns a transaction as it appears in its invocation, with the results of all reads set to null. */
-export const invocationValue = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
+export const toInvocationValue = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
   value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
 
 /** Returns history builders for one data type. */
-export const historiesOf = (type: DataType) => {
+export const createHistoryBuilders = (type: DataType) => {
   const event = ({ text, process }: Txn, at: number, kind: EventInput['type']): EventInput => {
-    const value = microOperations(type, text)
-    const recorded = kind === 'ok' ? value : invocationValue(value)
+    const value = parseMicroOperations(type, text)
+    const recorded = kind === 'ok' ? value : toInvocationValue(value)
     return { type: kind, process: process ?? at, f: 'txn', value: recorded }
   }
   const completionEvents = (txn: Txn, at: number): EventInput[] =>

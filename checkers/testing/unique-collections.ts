@@ -19,7 +19,7 @@ interface Faults {
 const element = (n: number): number => (n * 7) % 17
 
 /** Histories of up to `maxOperations` operations of four threads on one collection. */
-export const uniqueHistories = (
+export const uniqueElementHistories = (
   { insert, remove, next }: CollectionKind,
   maxOperations: number,
   { wrong, unknown, peeks = 0 }: Faults,
@@ -40,7 +40,7 @@ export const uniqueHistories = (
       let inserted = 0
       const events = interleave(steps, {
         threads: 4,
-        most: maxOperations,
+        maxOperations,
         completes: unknown === 0,
         invoke: ({ inserts, pick }) =>
           inserts

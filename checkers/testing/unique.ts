@@ -8,17 +8,17 @@ import { interleave } from './interleavings.ts'
 import { casSubject } from './subjects.ts'
 
 /** `unknown` and `wrong` are the percentages of indeterminate operations and of wrong results. */
-export interface Odds {
+export interface ErrorRates {
   readonly unknown: number
   readonly wrong: number
   /** Whether a failed compare-and-set reports the value that it found. */
-  readonly tells: boolean
+  readonly reportsFoundValue: boolean
 }
 
 /** Histories of up to `maxOperations` operations of four threads on one or two keys. */
-export const uniqueHistories = (
+export const uniqueWriteHistories = (
   maxOperations: number,
-  { unknown, wrong, tells }: Odds,
+  { unknown, wrong, reportsFoundValue }: ErrorRates,
 ): fc.Arbitrary<History> =>
   fc
     .array(
@@ -39,7 +39,7 @@ export const uniqueHistories = (
       let installed = 0
       const events = interleave(steps, {
         threads: 4,
-        most: maxOperations,
+        maxOperations,
         invoke: ({ f, key: keyChoice, expects, pick }) => {
           const key = keyChoice === 0 ? 'y' : 'x'
           if (f === 'read') return { f, key, value: null }
@@ -62,7 +62,7 @@ export const uniqueHistories = (
           if (isWrong && call.f === 'read') return { type, value: pick % (installed + 1) || null }
           if (isWrong && call.f === 'cas')
             return { type: type === 'ok' ? 'fail' : 'ok', value: call.value }
-          return { type, value: type === 'fail' && !tells ? call.value : value }
+          return { type, value: type === 'fail' && !reportsFoundValue ? call.value : value }
         },
       })
       return History.from(events)

@@ -1,16 +1,16 @@
 /** A brute-force test oracle for the watch checker, written straight from etcd's guarantees (etcd.io, learning/api_guarantees). */
 import type { History, Operation } from '../core/history/history.ts'
-import type { Change } from '../data-types/watch/events.ts'
+import type { KeyChange } from '../data-types/watch/events.ts'
 
 interface Call {
   readonly operation: Operation
   readonly from: number
   readonly start: number
   readonly opens: boolean
-  readonly notices: readonly (readonly [revision: number, changes?: readonly Change[]])[]
+  readonly notices: readonly (readonly [revision: number, changes?: readonly KeyChange[]])[]
 }
 
-const isSame = ([key, value]: Change, other: Change): boolean =>
+const isSame = ([key, value]: KeyChange, other: KeyChange): boolean =>
   key === other[0] && value === other[1]
 
 const getResult = <T>({ completion }: Operation): T => completion!.value as T
@@ -27,14 +27,14 @@ const findLastRevision = ({ from, notices }: Call): number =>
  * Returns the types of all violations. Assumes a history without faults, and gives a watch no grace period for the last
  * changes.
  */
-export const watchViolations = (history: History): ReadonlySet<string> => {
+export const findWatchViolations = (history: History): ReadonlySet<string> => {
   const all = [...history.operations()]
   const successful = all.filter(({ outcome }) => outcome === 'ok')
   const writes = successful
     .filter(({ invoke }) => invoke.f === 'write')
     .map((operation) => ({
       operation,
-      ...getResult<{ revision: number; changes: readonly Change[] }>(operation),
+      ...getResult<{ revision: number; changes: readonly KeyChange[] }>(operation),
     }))
   const calls = successful
     .filter(({ invoke }) => invoke.f === 'watch')
@@ -55,7 +55,7 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
       find('nonmonotonic-progress', changes === undefined && reached.some((one) => one > revision))
       reached.push(revision)
     }
-    const has = (revision: number, change: Change): boolean =>
+    const has = (revision: number, change: KeyChange): boolean =>
       listReports(call).some(
         (one) => one.revision === revision && one.changes.some((other) => isSame(other, change)),
       )
@@ -66,13 +66,13 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
           from <= revision && revision <= findLastRevision(call) && !has(revision, change),
       ),
     )
-    const isWritten = (change: Change): boolean =>
+    const isWritten = (change: KeyChange): boolean =>
       all.some(
         ({ invoke, outcome }) =>
           invoke.f === 'write' &&
           outcome !== 'fail' &&
           invoke.index < operation.completion!.index &&
-          (invoke.value as { changes: readonly Change[] }).changes.some((one) =>
+          (invoke.value as { changes: readonly KeyChange[] }).changes.some((one) =>
             isSame(one, change),
           ),
       )
@@ -105,12 +105,14 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
 const isAltered = (
   call: Call,
   all: readonly Operation[],
-  has: (revision: number, change: Change) => boolean,
+  has: (revision: number, change: KeyChange) => boolean,
 ): boolean => {
   const writes = all.filter(({ invoke, outcome }) => invoke.f === 'write' && outcome !== 'fail')
   const listPuts = ({ invoke }: Operation) =>
-    (invoke.value as { changes: readonly Change[] }).changes.filter(([, value]) => value !== null)
-  const isUnique = (put: Change) =>
+    (invoke.value as { changes: readonly KeyChange[] }).changes.filter(
+      ([, value]) => value !== null,
+    )
+  const isUnique = (put: KeyChange) =>
     writes.flatMap(listPuts).filter((one) => isSame(one, put)).length === 1
   return writes.some((write) =>
     call.notices.some(

@@ -1,7 +1,7 @@
 /** Generates test histories of random transactions on three registers. Each register is written at most once. */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
-import { invocationValue, microOperations } from './transactions.ts'
+import { parseMicroOperations, toInvocationValue } from './transactions.ts'
 
 /** Random histories in which each read returns 1 or nil. Some transactions fail, and some stay open until the end. */
 export const writtenOnceHistories: fc.Arbitrary<History> = fc
@@ -29,8 +29,8 @@ export const writtenOnceHistories: fc.Arbitrary<History> = fc
         ...reads.map((key, at) => `r${key}${seen[at] ? 1 : ''}`),
         ...fresh.map((key) => `w${key}1`),
       ]
-      const value = microOperations('rw-register', text.join(' '))
-      all.push({ process, type: 'invoke', f: 'txn', value: invocationValue(value) })
+      const value = parseMicroOperations('rw-register', text.join(' '))
+      all.push({ process, type: 'invoke', f: 'txn', value: toInvocationValue(value) })
       const completion: EventInput = { process, type, f: 'txn', value }
       if (overlaps) open.add(process)
       if (overlaps) late.push(completion)

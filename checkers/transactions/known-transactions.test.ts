@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { by, fail, historiesOf, info } from '../testing/transactions.ts'
+import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { writtenOnceHistories } from '../testing/written-once.ts'
 import { causalReverse } from './causal-reverse.ts'
@@ -12,8 +12,8 @@ import { longFork } from './long-fork.ts'
 import { monotonic } from './monotonic/index.ts'
 import { writeSkew } from './write-skew.ts'
 
-const { oneByOne: history, concurrent: concurrently } = historiesOf('rw-register')
-const lists = historiesOf('list-append').oneByOne
+const { oneByOne: history, concurrent: concurrently } = createHistoryBuilders('rw-register')
+const lists = createHistoryBuilders('list-append').oneByOne
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 2000)
 

@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { by, fail, historiesOf, info } from '../testing/transactions.ts'
+import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
 import { listAppend } from './list-append.ts'
 
-const { concurrent, oneByOne } = historiesOf('list-append')
+const { concurrent, oneByOne } = createHistoryBuilders('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
   summarizeVerdict(listAppend(level)(history, unlimited))

@@ -4,11 +4,11 @@ import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { transactionalHistories } from '../testing/isolation-histories.ts'
-import { fail, historiesOf, type Txn } from '../testing/transactions.ts'
+import { createHistoryBuilders, fail, type Txn } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
 import { listAppend } from './list-append.ts'
 
-const { concurrent, oneByOne } = historiesOf('list-append')
+const { concurrent, oneByOne } = createHistoryBuilders('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
   summarizeVerdict(listAppend(level)(history, unlimited))

@@ -3,12 +3,12 @@ import { unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
 import multiRegister from '../models/multi-register.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { by, fail, historiesOf } from '../testing/transactions.ts'
+import { by, createHistoryBuilders, fail } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
 import type { Source } from './isolation/register/order.ts'
 import { rwRegister } from './rw-register.ts'
 
-const { concurrent, oneByOne } = historiesOf('rw-register')
+const { concurrent, oneByOne } = createHistoryBuilders('rw-register')
 
 const judge = (history: History, sources: readonly Source[] = []) =>
   summarizeVerdict(rwRegister('strict-serializable', sources)(history, unlimited))

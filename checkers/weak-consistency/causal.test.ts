@@ -3,15 +3,19 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
 import casRegister from '../models/cas-register.ts'
-import { bruteForce, randomHistories, restrictToOperations } from '../testing/histories.ts'
-import { type Level, type LevelName, levels } from '../testing/levels.ts'
+import {
+  bruteForceLinearizable,
+  randomHistories,
+  restrictToOperations,
+} from '../testing/histories.ts'
+import { type CheckerWithOracle, type LevelName, weakLevels } from '../testing/levels.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { casSubject } from '../testing/subjects.ts'
 import { weakHistories } from '../testing/weak-histories.ts'
 
 const seed = 20261121
 const runs = propertyRuns(400)
-const names = Object.keys(levels) as LevelName[]
+const names = Object.keys(weakLevels) as LevelName[]
 
 const shapes = {
   'determinate histories': { operations: 6, unique: true, indeterminate: 0 },
@@ -22,7 +26,7 @@ describe('with unique values, each level matches its definition and gives minima
   for (const name of names)
     for (const [kind, shape] of Object.entries(shapes))
       test(`${name}, on ${kind}`, () => {
-        const { plugin, holds }: Level = levels[name]
+        const { plugin, holds }: CheckerWithOracle = weakLevels[name]
         const seen = { true: 0, false: 0 }
         fc.assert(
           fc.property(weakHistories(shape), (history) => {
@@ -105,7 +109,7 @@ const convertOrphanCasToWrites = (history: History): History => {
 describe('with repeated values, each level matches its definition or returns unknown', () => {
   for (const name of names)
     test(name, () => {
-      const { plugin, holds }: Level = levels[name]
+      const { plugin, holds }: CheckerWithOracle = weakLevels[name]
       const seen = { true: 0, false: 0, unknown: 0 }
       fc.assert(
         fc.property(
@@ -135,7 +139,7 @@ const implied: Partial<Record<LevelName, readonly LevelName[]>> = {
 
 describe('implications between levels', () => {
   const judge = (name: LevelName, history: History) =>
-    levels[name].plugin.check(history, unlimited).valid
+    weakLevels[name].plugin.check(history, unlimited).valid
 
   for (const [name, weaker] of Object.entries(implied))
     test(`${name} implies ${weaker.join(', ')}`, () => {
@@ -159,7 +163,7 @@ describe('implications between levels', () => {
     let linearizable = 0
     fc.assert(
       fc.property(randomHistories(casSubject, 6), (history) => {
-        if (!bruteForce(history, casRegister)) return
+        if (!bruteForceLinearizable(history, casRegister)) return
         linearizable++
         for (const name of names) expect(judge(name, history)).not.toBe(false)
       }),

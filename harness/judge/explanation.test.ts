@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { set } from '../../checkers/data-types/set/index.ts'
+import { setChecker } from '../../checkers/data-types/set/index.ts'
 import register from '../../checkers/models/register.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { explainViolation } from './explanation.ts'
@@ -35,7 +35,7 @@ describe('a violation', () => {
   })
 
   test('from a checker without a model gets no explanation', async () => {
-    const verdict = await explain(set, [
+    const verdict = await explain(setChecker, [
       ...operation(0, 'add', 1),
       ...operation(0, 'read', null, []),
     ])

@@ -4,14 +4,14 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
-import { answers } from '../../checkers/run/answers.ts'
-import { processes } from '../../checkers/run/processes.ts'
-import { recovery } from '../../checkers/run/recovery.ts'
+import { answersChecker } from '../../checkers/run/answers.ts'
+import { crashChecker } from '../../checkers/run/processes.ts'
+import { recoveryChecker } from '../../checkers/run/recovery.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
 import { lines } from '../../checkers/testing/histories.ts'
 import {
-  type Edit,
   inheritedNames,
+  type JsonEdit,
   oddEdits,
   withEdits,
 } from '../../checkers/testing/odd-values.ts'
@@ -53,7 +53,7 @@ const isStructural = (key: string): boolean => ['index', 'time', 'type', 'proces
 /** Does what `schism check` and `schism convert` do. @returns whether the edited history was well-formed */
 const judge = (
   events: readonly unknown[],
-  edits: readonly Edit[],
+  edits: readonly JsonEdit[],
   chosen: readonly (readonly [string, Checker])[],
 ): boolean => {
   const history = unlessRefused(() => read(withEdits(events, edits, isStructural)))
@@ -87,7 +87,14 @@ test('a history with malformed nemesis records still gets a verdict', () => {
   const own = ['stats', 'progress', 'election-safety'].map(
     (name) => [name, checkers.get(name)!] as const,
   )
-  const chosen = [...own, ...Object.entries({ answers, processes, recovery })]
+  const chosen = [
+    ...own,
+    ...Object.entries({
+      answers: answersChecker,
+      processes: crashChecker,
+      recovery: recoveryChecker,
+    }),
+  ]
   fc.assert(
     fc.property(oddEdits(), (edits) => void judge(troubledRun, edits, chosen)),
     { numRuns: propertyRuns(100) },
@@ -105,7 +112,7 @@ const withFields = (name: string, fields: object): History =>
   )
 
 test.each([null, { n1: null }])('a probe of the nodes %j does not prove a recovery', (nodes) => {
-  const verdict = recovery(withFields('probe', { nodes }), fewSteps())
+  const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
   expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
 })
 

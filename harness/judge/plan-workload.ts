@@ -1,17 +1,17 @@
 /** Derives the generators and checkers of a run from its record. */
 
 import type { Checker } from '../../checkers/core/checker.ts'
-import { answers } from '../../checkers/run/answers.ts'
-import { completion } from '../../checkers/run/completion.ts'
-import { faultsTookEffect } from '../../checkers/run/faults.ts'
-import { exceptOutages } from '../../checkers/run/outage.ts'
-import { performanceWithin } from '../../checkers/run/performance.ts'
-import { processes } from '../../checkers/run/processes.ts'
-import { progressWithin } from '../../checkers/run/progress.ts'
-import { recovery } from '../../checkers/run/recovery.ts'
-import { forScript } from '../../checkers/run/script.ts'
-import type { Requested } from '../../checkers/run/slow-host.ts'
-import { withinTolerance } from '../../checkers/run/tolerance.ts'
+import { answersChecker } from '../../checkers/run/answers.ts'
+import { completionChecker } from '../../checkers/run/completion.ts'
+import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
+import { excuseOutages } from '../../checkers/run/outage.ts'
+import { createPerformanceChecker } from '../../checkers/run/performance.ts'
+import { crashChecker } from '../../checkers/run/processes.ts'
+import { createProgressChecker } from '../../checkers/run/progress.ts'
+import { recoveryChecker } from '../../checkers/run/recovery.ts'
+import { relaxForScript } from '../../checkers/run/script.ts'
+import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
+import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
@@ -56,7 +56,7 @@ const withoutClients: Checker = () => ({
   reason: "--rate 0 makes no operations to judge; the nodes' logs are in the run's logs/",
 })
 
-const describeRequested = (run: RunRecord): Requested => ({
+const describeRequested = (run: RunRecord): RequestedLoad => ({
   // Scripted calls have no target rate.
   rate: run.schedule.calls === undefined ? run.rate : 0,
   timeLimitS: run.timeLimitS,
@@ -70,7 +70,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = planForPromise(run, workload, findJudgedPromise(run.claim))
   const progress =
     run.progress &&
-    progressWithin({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })
+    createProgressChecker({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })
   const {
     expectLatency,
     expectMessagesPerOp: messagesPerOp,
@@ -85,16 +85,16 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   }
   const isMeasured = isProgram || (expectLatency ?? messagesPerOp ?? availability) !== undefined
   const performance = isMeasured
-    ? performanceWithin(goals, isProgram ? plan.checkers.set : undefined)
+    ? createPerformanceChecker(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
   const stats = run.rate === 0 ? withoutClients : undefined
   const checkers = { ...plan.checkers, ...defined({ progress, performance, stats }) }
   const isScripted = run.schedule.calls !== undefined
   const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
     name,
-    exceptOutages(
+    excuseOutages(
       check === progress || check === performance ? 'liveness' : 'final reads',
-      withinTolerance(isScripted ? forScript(check, workload.safe) : check),
+      excuseForcedDataLoss(isScripted ? relaxForScript(check, workload.safe) : check),
     ),
   ])
   return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
@@ -109,13 +109,13 @@ export const withRunCheckers = (
   own: Checkers,
 ): Checkers => {
   const first = {
-    'run-processes': exceptOutages('exits', withinTolerance(processes)),
-    'run-answers': answers,
+    'run-processes': excuseOutages('exits', excuseForcedDataLoss(crashChecker)),
+    'run-answers': answersChecker,
   }
   const last = {
-    'run-recovery': exceptOutages('liveness', recovery),
-    'run-completion': completion,
-    'run-faults': faultsTookEffect({
+    'run-recovery': excuseOutages('liveness', recoveryChecker),
+    'run-completion': completionChecker,
+    'run-faults': createFaultEffectChecker({
       planned: schedule.episodes.length,
       isLenient: lenientFaults,
       mustBeNoticed: cluster === 'docker' || cluster === 'vm',

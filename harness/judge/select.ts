@@ -6,8 +6,8 @@
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
-import { availability } from '../../checkers/run/availability.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { availabilityChecker } from '../../checkers/run/availability.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { ALL, applyModelSettings, chooseCheckers, notAModelError, OptionError } from './choose.ts'
@@ -59,7 +59,7 @@ export const selectCheckers = async (
       builtIn !== undefined && (run.checkers ?? input.ownFiles) === undefined
         ? builtIn
         : await (await import('./own-plug-ins.ts')).findOwnWorkload(run, input, builtIn)
-    return { ...planCheckersWithNotes(run, workload), availability }
+    return { ...planCheckersWithNotes(run, workload), availability: availabilityChecker }
   }
   if (choice?.model === undefined) return {}
   const chosen = await chooseWithFile({ ...choice, model: choice.model })
@@ -83,7 +83,8 @@ const chooseWithFile = async (
   if (!isModelFile(name)) return chooseCheckers(choice)
   const { model, checkers } = await loadModelFile(name)
   // We cannot tell which operations of a user's model are reads, so `stats` requires a success of each kind.
-  if (model !== undefined) return { ...(await chooseCheckers(choice, model)), stats: stats() }
+  if (model !== undefined)
+    return { ...(await chooseCheckers(choice, model)), stats: createStatsChecker() }
   if (Object.keys(settings).length > 0)
     throw new OptionError(`--model ${name}: your own checkers take no levels or other settings`)
   return Object.fromEntries([...checkers].map(([own, { check }]) => [own, check]))

@@ -3,7 +3,7 @@
  * requests. This file only records what happens; `checkers/run/` judges it.
  */
 import type { Call, Key } from '../../checkers/core/history/history.ts'
-import { ATTEMPTS } from '../../checkers/run/progress.ts'
+import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds, sleep } from '../clock.ts'
@@ -170,7 +170,7 @@ export class Ending {
     const { run, environment } = this.context
     // If the system promises progress, failing its own readiness check is evidence enough.
     if (run.progress !== undefined) return false
-    const enoughMs = ATTEMPTS * run.operationTimeoutMs + BRIEF_MS
+    const enoughMs = MIN_FAILED_ATTEMPTS * run.operationTimeoutMs + BRIEF_MS
     await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs))
     return false
   }

@@ -4,7 +4,7 @@
  * records only its counts, not its operations.
  */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
-import { ATTEMPTS } from '../../checkers/run/progress.ts'
+import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { LivenessProbe } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../clock.ts'
@@ -86,7 +86,7 @@ class Tally {
     if (isAnswered(event)) node.answers++
     this.hasWritten ||= event.type === 'ok' && !this.request.safe.has(event.f)
     this.error = event.error ?? this.error
-    const isLate = event.time >= this.request.deadline && this.attempts >= ATTEMPTS
+    const isLate = event.time >= this.request.deadline && this.attempts >= MIN_FAILED_ATTEMPTS
     this.hasSucceeded ||= this.isDone()
     if (this.hasSucceeded || (isLate && this.hasTriedEnough())) this.over.abort()
     return event
@@ -98,7 +98,9 @@ class Tally {
 
   /** A single failure may be bad luck, so the probe goes beyond its deadline to try each suspect several times. */
   private hasTriedEnough(): boolean {
-    return !this.hasReachedGoal() || this.countSuspects(ATTEMPTS) === this.countSuspects()
+    return (
+      !this.hasReachedGoal() || this.countSuspects(MIN_FAILED_ATTEMPTS) === this.countSuspects()
+    )
   }
 
   private countSuspects(leastCalls = this.attempts < ENOUGH_CALLS ? 0 : 1): number {

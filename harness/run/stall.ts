@@ -1,6 +1,6 @@
 /** Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { ATTEMPTS } from '../../checkers/run/progress.ts'
+import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds } from '../clock.ts'
 import { isAnswered } from './answers.ts'
@@ -23,7 +23,7 @@ export class StallDetector {
     } else if (type === 'invoke') this.since ??= time
     // Each client may have had one older operation in flight, so that many extra failures are needed.
     else if (
-      ++this.failures >= ATTEMPTS + concurrency &&
+      ++this.failures >= MIN_FAILED_ATTEMPTS + concurrency &&
       time - (this.since ?? time) > milliseconds(progress.withinMs)
     )
       this.listener()

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { set } from '../../checkers/data-types/set/index.ts'
+import { setChecker } from '../../checkers/data-types/set/index.ts'
 import type { VerdictRecord } from '../run.ts'
 import { FATES, type FatePlot, fatePlot } from './fates.ts'
 
@@ -116,7 +116,7 @@ describe('in a set workload', () => {
           return call(100, 'read', null, 'ok', seen)
         })
         const whole = timed([...events, ...reads])
-        const { stats } = set(whole, unlimited)
+        const { stats } = setChecker(whole, unlimited)
         const { totals } = fatePlot(whole, ofSet)!
         expect([totals.lost, totals.recovered]).toEqual([stats!.lost, stats!.recovered])
         expect(totals.kept + totals.late).toBe(Number(stats!.acknowledged) - Number(stats!.lost))

@@ -15,7 +15,7 @@ import {
 import { NotInModel, type Primitive, primitive, show } from '../../checkers/core/model.ts'
 import {
   NEVER,
-  type ElementFates as SetFates,
+  type ElementTimelines as SetFates,
   traceElements,
 } from '../../checkers/data-types/set/element-fates.ts'
 import { findFinalGaps } from '../../checkers/data-types/set/final-gaps.ts'

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
-import { fileContentsWith } from '../../checkers/data-types/file-contents.ts'
+import { createFileContentsChecker } from '../../checkers/data-types/file-contents.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
 import readYourWrites from '../../checkers/weak-consistency/read-your-writes.ts'
 import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
@@ -46,7 +46,7 @@ test('a lock release wakes many waiters with the herd recipe, but about one with
 })
 
 test('retried appends leave permitted duplicates in the paper’s GFS, and none in the strict variant', async () => {
-  const exactlyOnce = fileContentsWith({ appends: 'exactly-once', staleMs: 500 })
+  const exactlyOnce = createFileContentsChecker({ appends: 'exactly-once', staleMs: 500 })
   const stall = { at: 0.3, for: 1, fault: 'disk-stall', plan: { targets: ['n2'] } }
   for (const [variant, anomalies] of Object.entries({ paper: ['duplicated'], strict: [] })) {
     const { outcome, simulated } = await play('gfs', 'files', { variant }, stall)

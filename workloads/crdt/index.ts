@@ -7,7 +7,7 @@
  */
 
 import { appendTo } from '../../checkers/core/maps.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { crdts } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
 import { strongEventualWith } from '../../checkers/weak-consistency/strong-eventual/index.ts'
 import {
@@ -88,7 +88,7 @@ export default defineWorkload({
           withinNs: settleNs,
         }),
       ),
-      checkers: { ...Object.fromEntries(checkers), stats: stats({ needs: ['read'] }) },
+      checkers: { ...Object.fromEntries(checkers), stats: createStatsChecker({ needs: ['read'] }) },
     }
   },
 })

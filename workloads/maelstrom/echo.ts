@@ -1,6 +1,6 @@
 /** Maelstrom's echo workload: a node must reply with the payload of the request. */
 import { z } from 'zod'
-import { stats } from '../../checkers/run/stats.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
@@ -28,7 +28,7 @@ export default defineProgramWorkload({
   options: {},
   plan: () => ({
     generator: iterate(0, (nth) => [{ f: 'echo', value: `Please echo ${nth}` }, nth + 1]),
-    checkers: { echo, stats: stats() },
+    checkers: { echo, stats: createStatsChecker() },
   }),
   open: defineProgramClient(
     () =>

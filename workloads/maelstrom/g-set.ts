@@ -1,6 +1,6 @@
 /** An eventually consistent grow-only set. Half of the operations are reads, which measure when an element reaches all nodes. */
 import { z } from 'zod'
-import { stats } from '../../checkers/run/stats.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import {
   iterateRandomly,
   later,
@@ -60,7 +60,7 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
       ),
       checkers: {
         set: unknownUnlessSettled(checkSet(level)),
-        stats: stats({ needs: ['add', 'read'] }),
+        stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }
   },

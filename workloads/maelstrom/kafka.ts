@@ -4,9 +4,9 @@
  */
 import { z } from 'zod'
 import type { Operation } from '../../checkers/core/history/history.ts'
-import { log } from '../../checkers/data-types/log/index.ts'
-import { findPhase } from '../../checkers/run/phases.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { logChecker } from '../../checkers/data-types/log/index.ts'
+import { findPhaseStart } from '../../checkers/run/phases.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import {
   eachThread,
   later,
@@ -58,7 +58,7 @@ const poll = async (offsets: Record<string, number>, ask: SendRequest) => {
  * all.
  */
 const findUnseen: Checker = (history) => {
-  const finalAt = findPhase(history, 'final') ?? Number.POSITIVE_INFINITY
+  const finalAt = findPhaseStart(history, 'final') ?? Number.POSITIVE_INFINITY
   const sends = new Map<string, Operation>()
   const seen = new Set<string>()
   const assignments = new Map<unknown, readonly (readonly [number, number])[]>()
@@ -92,7 +92,7 @@ const findUnseen: Checker = (history) => {
 
 /** Maelstrom says "key" for Kafka's partition, and "partition" only for the fault. */
 const checkLogs: Checker = (history, limits) => {
-  const verdict = log(history, limits)
+  const verdict = logChecker(history, limits)
   const reword = (text: string): string => text.replaceAll(/\bpartition/g, 'key')
   if (verdict.valid === true) return verdict
   if (verdict.valid === 'unknown') return { ...verdict, reason: reword(verdict.reason) }
@@ -156,7 +156,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
         ),
       checkers: {
         log: checkLogs,
-        stats: stats({ needs: ['send', 'poll'] }),
+        stats: createStatsChecker({ needs: ['send', 'poll'] }),
         delivery: unknownUnlessSettled(findUnseen),
       },
     }

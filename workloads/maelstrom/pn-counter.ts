@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
-import { counterWith } from '../../checkers/data-types/counter/index.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { createCounterChecker } from '../../checkers/data-types/counter/index.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import {
   iterateRandomly,
@@ -35,7 +35,7 @@ const options = { 'settle-ms': settleOptions['settle-ms'] }
  * the reader to unrelated faults.
  */
 const checkCounter = (reads: 'all' | 'final'): Checker => {
-  const check = counterWith({ reads })
+  const check = createCounterChecker({ reads })
   return (history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false || reads === 'all') return verdict
@@ -84,7 +84,7 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
             unknownUnlessSettled(checkCounter(level === 'linearizable' ? 'all' : 'final')),
             mentionStaleRead,
           ),
-          stats: stats({ needs: ['add', 'read'] }),
+          stats: createStatsChecker({ needs: ['add', 'read'] }),
         },
       }
     },

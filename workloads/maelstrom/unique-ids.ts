@@ -1,7 +1,7 @@
 /** Nodes generate ids of any type. */
 import { z } from 'zod'
-import { uniqueIds } from '../../checkers/data-types/unique-ids.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { uniqueIdsChecker } from '../../checkers/data-types/unique-ids.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { repeat } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
@@ -16,7 +16,7 @@ export default defineProgramWorkload({
   options: {},
   plan: () => ({
     generator: repeat({ f: 'generate', value: null }),
-    checkers: { 'unique-ids': uniqueIds, stats: stats() },
+    checkers: { 'unique-ids': uniqueIdsChecker, stats: createStatsChecker() },
   }),
   open: defineProgramClient(() => async (_, ask) => (await ask({ type: 'generate' }, answer)).id),
 })

@@ -1,5 +1,5 @@
 /** The checker and final reads of the grow-only set workloads, for each level of `promiseTable.set`. */
-import { setWith } from '../../checkers/data-types/set/index.ts'
+import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
 import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
@@ -27,7 +27,7 @@ const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
 }
 
 export const checkSet = (level: SetLevel): Checker =>
-  setWith({ linearizable: level === 'linearizable', order: orders[level] })
+  createSetChecker({ linearizable: level === 'linearizable', order: orders[level] })
 
 /** Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed. */
 export const planFinalReads = (

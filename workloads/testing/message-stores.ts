@@ -1,5 +1,5 @@
 /** For tests: queues, outboxes, files and watches that deliver late, twice or not at all. */
-import type { Mutation } from '../../checkers/data-types/file-contents.ts'
+import type { FileMutation } from '../../checkers/data-types/file-contents.ts'
 import { DefiniteError } from '../../harness/index.ts'
 import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
 import { type WatchBug, WatchServer } from './watch-server.ts'
@@ -54,7 +54,8 @@ export const outboxStores = defineStores((behaviour) => {
 })
 
 export const fileStores = defineStores((behaviour) => {
-  const mutations: (Required<Mutation> & { readonly key: unknown; readonly dueMs: number })[] = []
+  const mutations: (Required<FileMutation> & { readonly key: unknown; readonly dueMs: number })[] =
+    []
   const read = (key: unknown, nowMs: number): readonly (number | null)[] => {
     const cells: number[] = []
     for (const { record, size, offset, ...one } of mutations)
@@ -64,7 +65,7 @@ export const fileStores = defineStores((behaviour) => {
   }
   return toStore(({ f, key, value }, _, nowMs) => {
     if (f === 'read') return read(key, nowMs)
-    const asked = value as Mutation
+    const asked = value as FileMutation
     const place = () => asked.offset ?? read(key, Number.POSITIVE_INFINITY).length
     const offset = place()
     for (const one of copy(asked, asked.record, behaviour))

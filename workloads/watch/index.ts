@@ -8,8 +8,8 @@
  * every change that a watch has already reported.
  */
 
-import { type WatchPromise, watchWith } from '../../checkers/data-types/watch/index.ts'
-import { stats } from '../../checkers/run/stats.ts'
+import { createWatchChecker, type WatchPromise } from '../../checkers/data-types/watch/index.ts'
+import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { milliseconds, reserve, stream } from '../../harness/generators/index.ts'
 import { defineWorkload } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
@@ -101,8 +101,8 @@ export default defineWorkload({
       // The final writes may start a fifth of the way into this time, and more than the grace period must remain after them.
       final: CatchUp.start({ ...habits, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
-        watch: watchWith({ promise: checked[level], graceMs }),
-        stats: stats({ needs: ['write', 'watch'] }),
+        watch: createWatchChecker({ promise: checked[level], graceMs }),
+        stats: createStatsChecker({ needs: ['write', 'watch'] }),
       },
     }
   },

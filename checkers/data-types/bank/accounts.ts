@@ -9,7 +9,7 @@ import type { Meter } from '../../shared/limits.ts'
 /** Balances by account; null if the read returned no balance for the account. */
 export type Balances = ReadonlyMap<string, number | null>
 
-export interface Read {
+export interface BalanceRead {
   /** The history positions of the read's invocation (`position`) and completion (`end`). */
   readonly position: number
   readonly end: number
@@ -31,7 +31,7 @@ export interface Accounts {
   readonly opened: ReadonlyMap<string, Account>
   /** Maps each recipient of a transfer to the position of the first transfer to that account, ignoring failed transfers. */
   readonly credited: ReadonlyMap<string, number>
-  readonly reads: readonly Read[]
+  readonly reads: readonly BalanceRead[]
 }
 
 /**
@@ -42,7 +42,7 @@ export const readAccounts = (history: History, meter: Meter): Accounts => {
   const { type, process, partner, f } = history.columns
   const opened = new Map<string, Account>()
   const credited = new Map<string, number>()
-  const reads: Read[] = []
+  const reads: BalanceRead[] = []
   for (let position = 0; position < history.length; position++) {
     if (type[position] !== INVOKE || process[position] === NEMESIS) continue
     meter.step()
@@ -59,7 +59,7 @@ export const readAccounts = (history: History, meter: Meter): Accounts => {
         if (!credited.has(to)) credited.set(to, position)
     } else if (outcome === OK) {
       const balances = readBalances(history, end)
-      reads.push({ position, end, balances, total: sum(balances.values()) })
+      reads.push({ position, end, balances, total: sumBalances(balances.values()) })
     }
   }
   for (const { balances, end } of reads)
@@ -111,7 +111,7 @@ const listReceivers = (value: unknown): readonly string[] => {
   return typeof to === 'string' || typeof to === 'number' ? listFieldNames(to) : []
 }
 
-export const sum = (balances: Iterable<number | null>): number => {
+export const sumBalances = (balances: Iterable<number | null>): number => {
   let total = 0
   for (const balance of balances) total += balance ?? 0
   return total

@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
-import { banks, falsified } from '../../testing/banks.ts'
+import { bankHistories, corruptBalance } from '../../testing/banks.ts'
 import { lines } from '../../testing/histories.ts'
 import { typesOf } from '../../testing/verdicts.ts'
-import { bank, bankWith } from './index.ts'
+import { bankChecker, createBankChecker } from './index.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
 
@@ -15,7 +15,7 @@ const historyWithReads = (...values: readonly string[]) =>
 
 describe('the bank checker', () => {
   test('accepts reads that all show the same total', () => {
-    const verdict = bank(historyWithReads('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
+    const verdict = bankChecker(historyWithReads('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
     expect(verdict).toEqual({ valid: true, stats: { reads: 2, total: 20 } })
   })
 
@@ -23,11 +23,11 @@ describe('the bank checker', () => {
     ['wrong-total', '{"a":4,"b":10}'],
     ['negative-value', '{"a":-1,"b":21}'],
   ])('reports %s for a read of %s', (type, value) => {
-    expect(typesOf(bank(historyWithReads(value), unlimited))).toEqual([type])
+    expect(typesOf(bankChecker(historyWithReads(value), unlimited))).toEqual([type])
   })
 
   test('with staleReads, accepts a read without accounts only if a later read shows them', () => {
-    const check = bankWith({}, { staleReads: true })
+    const check = createBankChecker({}, { staleReads: true })
     expect(check(historyWithReads('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
     expect(typesOf(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain(
       'missing-account',
@@ -36,18 +36,20 @@ describe('the bank checker', () => {
 
   test('accepts a negative balance with the option negative: allowed', () => {
     const history = historyWithReads('{"a":-1,"b":21}')
-    expect(bankWith({ negative: 'allowed' })(history, unlimited).valid).toBe(true)
+    expect(createBankChecker({ negative: 'allowed' })(history, unlimited).valid).toBe(true)
   })
 
   test('reports an account without a balance, and an account that was never opened', () => {
-    expect(typesOf(bank(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
-    expect(typesOf(bank(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited))).toEqual([
+    expect(typesOf(bankChecker(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual([
+      'nil-balance',
+    ])
+    expect(typesOf(bankChecker(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited))).toEqual([
       'unexpected-key',
     ])
   })
 
   test('reports the worst read and the number of wrong reads', () => {
-    const verdict = bank(
+    const verdict = bankChecker(
       historyWithReads('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'),
       unlimited,
     )
@@ -71,7 +73,7 @@ describe('the bank checker', () => {
       ...read('{"0":4,"1":6}'),
       ...read('{"0":5,"1":5}'),
     )
-    expect(bank(history, unlimited)).toMatchObject({
+    expect(bankChecker(history, unlimited)).toMatchObject({
       anomalies: [{ type: 'wrong-total', ops: [0] }],
       stats: { total: 10 },
     })
@@ -84,20 +86,20 @@ describe('the bank checker', () => {
       '1 invoke read',
       '1 ok read {"a":5}',
     )
-    expect(bank(history, unlimited)).toMatchObject({ valid: true, stats: { total: 5 } })
+    expect(bankChecker(history, unlimited)).toMatchObject({ valid: true, stats: { total: 5 } })
   })
 
   test('reports the first of several reads that are equally wrong', () => {
-    const verdict = bank(historyWithReads('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
+    const verdict = bankChecker(historyWithReads('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
     expect(verdict).toMatchObject({ anomalies: [{ ops: [2] }] })
   })
 
   test('explains why it cannot check a history without reads, or with unknown operations or values', () => {
-    expect(bank(lines(...opened), unlimited)).toMatchObject({ reason: 'no read completed' })
-    expect(bank(lines('0 invoke push'), unlimited)).toMatchObject({
+    expect(bankChecker(lines(...opened), unlimited)).toMatchObject({ reason: 'no read completed' })
+    expect(bankChecker(lines('0 invoke push'), unlimited)).toMatchObject({
       reason: expect.stringContaining('f "push": expected "read", "transfer" or "open"'),
     })
-    expect(bank(lines('0 invoke read', '0 ok read "rich"'), unlimited)).toMatchObject({
+    expect(bankChecker(lines('0 invoke read', '0 ok read "rich"'), unlimited)).toMatchObject({
       reason: expect.stringContaining('value "rich": expected balances by account'),
     })
   })
@@ -105,10 +107,10 @@ describe('the bank checker', () => {
   test('accepts balances as a list, and tolerates floating-point error', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
     expect(
-      bank(lines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
+      bankChecker(lines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
     ).toMatchObject({ anomalies: [{ type: 'wrong-total', ops: [2] }] })
     const fractions = lines(...read('{"a":0.3,"b":0.3}'), ...read('{"a":0.1,"b":0.2,"c":0.3}'))
-    expect(bank(fractions, unlimited).valid).toBe(true)
+    expect(bankChecker(fractions, unlimited).valid).toBe(true)
   })
 
   describe('if the history opens the accounts', () => {
@@ -119,7 +121,7 @@ describe('the bank checker', () => {
       'a read may return %s while the open is pending',
       (value) => {
         const before = lines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
-        expect(bank(before, unlimited).valid).toBe(true)
+        expect(bankChecker(before, unlimited).valid).toBe(true)
       },
     )
 
@@ -128,10 +130,10 @@ describe('the bank checker', () => {
       ['{"b":10}', ['missing-account']],
       ['{"a":null,"b":10}', ['nil-balance']],
     ])('a read must not return %s once the open was acknowledged or observed', (value, types) => {
-      const after = bank(lines(open, '0 ok open', ...read(value)), unlimited)
+      const after = bankChecker(lines(open, '0 ok open', ...read(value)), unlimited)
       expect(typesOf(after)).toEqual(types)
       const seen = lines(open, ...read('{"a":5,"b":5}'), ...read(value))
-      expect(typesOf(bank(seen, unlimited))).toEqual(types)
+      expect(typesOf(bankChecker(seen, unlimited))).toEqual(types)
     })
 
     test('transfers and later opens may create more accounts', () => {
@@ -139,12 +141,12 @@ describe('the bank checker', () => {
       const more = ['2 invoke open {"d":4}', '2 ok open']
       const history = (...text: readonly string[]) => lines(open, '0 ok open', ...text)
       const shown = read('{"a":3,"b":5,"c":2}')
-      expect(bank(history(transfer('invoke'), ...shown), unlimited).valid).toBe(true)
-      expect(typesOf(bank(history(...shown, transfer('invoke')), unlimited))).toEqual([
+      expect(bankChecker(history(transfer('invoke'), ...shown), unlimited).valid).toBe(true)
+      expect(typesOf(bankChecker(history(...shown, transfer('invoke')), unlimited))).toEqual([
         'unexpected-key',
       ])
       const both = history(...read('{"a":5,"b":5}'), ...more, ...read('{"a":5,"b":5,"d":4}'))
-      expect(bank(both, unlimited).valid).toBe(true)
+      expect(bankChecker(both, unlimited).valid).toBe(true)
     })
   })
 
@@ -155,15 +157,15 @@ describe('the bank checker', () => {
       by: fc.constantFrom(-2, -1, 1, 2),
     })
     fc.assert(
-      fc.property(banks, change, (events, change) => {
-        expect(bank(History.from(events), unlimited).valid).not.toBe(false)
-        const changed = falsified(events, change)
+      fc.property(bankHistories, change, (events, change) => {
+        expect(bankChecker(History.from(events), unlimited).valid).not.toBe(false)
+        const changed = corruptBalance(events, change)
         const isOpened = events.some(
           ({ f, type, key }) => f === 'open' && type === 'ok' && key === change.key,
         )
         const isChanged = changed.some((event, at) => event !== events[at])
         if (!isOpened || !isChanged) return
-        const verdict = bank(History.from(changed), unlimited)
+        const verdict = bankChecker(History.from(changed), unlimited)
         expect(verdict.valid === false && verdict.anomalies[0].summary).toMatch(
           `key ${change.key}: the read`,
         )

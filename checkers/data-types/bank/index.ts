@@ -19,7 +19,7 @@ import { defineOptions, type PartialOptions } from '../../shared/checker-options
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
 import { isCutOff } from '../../shared/quiescence.ts'
-import { type Accounts, type Read, readAccounts, sum } from './accounts.ts'
+import { type Accounts, type BalanceRead, readAccounts, sumBalances } from './accounts.ts'
 
 const options = {
   negative: {
@@ -39,16 +39,16 @@ const options = {
 } as const
 
 /** The anomalies that the bank checker tolerates because the system promises only a weak isolation level. */
-export interface Allowed {
+export interface AllowedAnomalies {
   /** If true, a stale read may lack the accounts, provided that a later read returns them. */
   readonly staleReads?: boolean
   /** If true, totals and negative balances are not checked, because lost updates and read skew are allowed. */
   readonly wrongTotals?: boolean
 }
 
-export const bankWith = (
+export const createBankChecker = (
   { negative, total }: PartialOptions<typeof options>,
-  allowed: Allowed = {},
+  allowed: AllowedAnomalies = {},
 ): Checker =>
   definePerKeyChecker('bank', (history, meter) => {
     const accounts = readAccounts(history, meter)
@@ -59,9 +59,10 @@ export const bankWith = (
     const summed = allowed.wrongTotals ? [] : reads
     const isOpened = opened.size > 0
     const all = isOpened
-      ? sum([...opened.values()].map(({ balance }) => balance))
+      ? sumBalances([...opened.values()].map(({ balance }) => balance))
       : (total ?? findMostFrequentTotal(reads))
-    const expected = (read: Read): number => (isOpened ? sumOpeningBalances(accounts, read) : all!)
+    const expected = (read: BalanceRead): number =>
+      isOpened ? sumOpeningBalances(accounts, read) : all!
     const wrong = {
       'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
       'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
@@ -81,17 +82,17 @@ export const bankWith = (
     return makeVerdict(anomalies, [], stats, reads.length === 0 ? 'no read completed' : undefined)
   })
 
-export const bank: Checker = bankWith({})
+export const bankChecker: Checker = createBankChecker({})
 
 export default {
   summary: 'transfers between accounts: every read must show the same total',
-  check: bank,
-  configurable: defineOptions(options, (chosen) => bankWith(chosen)),
+  check: bankChecker,
+  configurable: defineOptions(options, (chosen) => createBankChecker(chosen)),
 } satisfies CheckerPlugin
 
 /** An invalid read, with a description of the error and its size. */
 interface WrongRead {
-  readonly read: Read
+  readonly read: BalanceRead
   readonly description: string
   readonly errorSize: number
 }
@@ -103,18 +104,18 @@ interface WrongRead {
  */
 const dropReadsBeforeOpen = (
   { reads, opened }: Accounts,
-  { wrongTotals }: Allowed,
+  { wrongTotals }: AllowedAnomalies,
   isTruncated: boolean,
-): readonly Read[] => {
+): readonly BalanceRead[] => {
   const needed = wrongTotals ? opened.size : 1
-  const showsAccounts = ({ balances }: Read): boolean =>
+  const showsAccounts = ({ balances }: BalanceRead): boolean =>
     [...balances.values()].filter((balance) => balance !== null).length >= needed
   const last = isTruncated ? reads.length : reads.findLastIndex(showsAccounts)
   return reads.filter((read, at) => at > last || showsAccounts(read))
 }
 
 /** The most frequent total. On a tie, the total that was read first wins. */
-const findMostFrequentTotal = (reads: readonly Read[]): number | undefined => {
+const findMostFrequentTotal = (reads: readonly BalanceRead[]): number | undefined => {
   const shown = new Map<number, number>()
   for (const { total } of reads) shown.set(total, (shown.get(total) ?? 0) + 1)
   return [...shown].reduce<readonly [number, number] | undefined>(
@@ -124,7 +125,7 @@ const findMostFrequentTotal = (reads: readonly Read[]): number | undefined => {
 }
 
 /** The sum of the opening balances of the accounts that the read returned or had to return. */
-const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: Read): number => {
+const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: BalanceRead): number => {
   let total = 0
   for (const [name, { balance, known }] of opened)
     if (known < position || (balances.get(name) ?? null) !== null) total += balance
@@ -133,7 +134,7 @@ const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: Read):
 
 const findUnexpectedAccounts = (
   { opened, credited }: Accounts,
-  read: Read,
+  read: BalanceRead,
 ): readonly WrongRead[] => {
   if (opened.size === 0) return []
   const names = [...read.balances].flatMap(([name, balance]) => {
@@ -144,7 +145,7 @@ const findUnexpectedAccounts = (
   return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
-const findMissingAccounts = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
+const findMissingAccounts = ({ opened }: Accounts, read: BalanceRead): readonly WrongRead[] => {
   const names = [...opened].flatMap(([name, { known }]) =>
     known < read.position && !read.balances.has(name) ? [name] : [],
   )
@@ -152,7 +153,7 @@ const findMissingAccounts = ({ opened }: Accounts, read: Read): readonly WrongRe
   return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
-const findNilBalances = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
+const findNilBalances = ({ opened }: Accounts, read: BalanceRead): readonly WrongRead[] => {
   const names = [...read.balances].flatMap(([name, balance]) => {
     const mustExist = opened.size === 0 || (opened.get(name)?.known ?? read.end) < read.position
     return balance === null && mustExist ? [name] : []
@@ -161,16 +162,16 @@ const findNilBalances = ({ opened }: Accounts, read: Read): readonly WrongRead[]
   return names.length === 0 ? [] : [{ read, description, errorSize: names.length }]
 }
 
-const findWrongTotal = (read: Read, total: number): readonly WrongRead[] => {
+const findWrongTotal = (read: BalanceRead, total: number): readonly WrongRead[] => {
   const difference = Math.abs(read.total - total)
   // Allow for floating-point error: each addition is off by at most half a unit in the last place.
-  const largest = sum([...read.balances.values()].map((balance) => Math.abs(balance ?? 0)))
+  const largest = sumBalances([...read.balances.values()].map((balance) => Math.abs(balance ?? 0)))
   if (difference <= largest * read.balances.size * Number.EPSILON) return []
   const description = `shows a total of ${read.total} where it must be ${total}`
   return [{ read, description, errorSize: difference }]
 }
 
-const findNegativeBalances = (read: Read): readonly WrongRead[] => {
+const findNegativeBalances = (read: BalanceRead): readonly WrongRead[] => {
   const below = [...read.balances].filter(([, balance]) => balance !== null && balance < 0)
   const description = `shows ${below.map(([name, balance]) => `${balance} on ${name}`).join(', ')}`
   const errorSize = below.reduce((worst, [, balance]) => worst - balance!, 0)

@@ -8,7 +8,7 @@ import { explainMissingFinalReads, type UnknownReason } from '../../shared/defin
 import { abbreviateList } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { findFinalReads, listNodes, type ReplicaReads } from '../../shared/quiescence.ts'
-import type { Channel, Log } from './channel.ts'
+import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
 export interface Quiescence {
   /** The position after which the history is quiescent. */
@@ -17,23 +17,23 @@ export interface Quiescence {
 }
 
 /** A message that is absent from the final read of some node. */
-export interface Missing {
+export interface MissingMessage {
   readonly message: number
   /** The final read of a node that has not delivered the message. */
-  readonly lacking: Log
+  readonly lacking: DeliveryLog
   /** A final read of another node that has delivered the message, if any. */
-  readonly holding: Log | undefined
+  readonly holding: DeliveryLog | undefined
 }
 
 export const checkAgreement = (
-  channel: Channel,
+  channel: BroadcastChannel,
   quiescence: Quiescence,
   meter: Meter,
 ): {
   /** Acknowledged messages that are missing from the final reads of every node. */
-  readonly lost: readonly Missing[]
+  readonly lost: readonly MissingMessage[]
   /** Messages that are in the final reads of some nodes, but not of all. */
-  readonly differing: readonly Missing[]
+  readonly differing: readonly MissingMessage[]
   readonly reasons: readonly (UnknownReason | undefined)[]
 } => {
   const { history, reads, messages } = channel
@@ -42,8 +42,8 @@ export const checkAgreement = (
     ...findFinalReads(history, reads, ({ start }) => isFinal(start)).values(),
   ].flat()
   const finalReads = new FinalReadIndex(channel, replicas, isFinal, meter)
-  const lost: Missing[] = []
-  const differing: Missing[] = []
+  const lost: MissingMessage[] = []
+  const differing: MissingMessage[] = []
   const unresolved: number[] = []
   for (let message = 0; message < messages.length; message++) {
     meter.step()
@@ -70,10 +70,10 @@ export const checkAgreement = (
 
 /** Whether the read `lacking` began at least `graceMs` after the message was acknowledged or was read on another node. */
 const isOverdue = (
-  { acks, history }: Channel,
+  { acks, history }: BroadcastChannel,
   message: number,
-  holding: Log | undefined,
-  lacking: Log,
+  holding: DeliveryLog | undefined,
+  lacking: DeliveryLog,
   { graceMs }: Quiescence,
 ): boolean => {
   const { time } = history.columns
@@ -87,18 +87,21 @@ const isOverdue = (
 class FinalReadIndex {
   /** Indexed by message: how many nodes have delivered it (`count`), and the first final read that returned it (`earliest`). */
   private readonly count: Int32Array
-  private readonly earliest: (Log | undefined)[]
-  private readonly last: readonly { readonly has: ReadonlySet<number>; readonly read: Log }[]
+  private readonly earliest: (DeliveryLog | undefined)[]
+  private readonly last: readonly {
+    readonly has: ReadonlySet<number>
+    readonly read: DeliveryLog
+  }[]
 
   constructor(
-    channel: Channel,
+    channel: BroadcastChannel,
     replicas: readonly ReplicaReads[],
     isFinal: (start: number) => boolean,
     meter: Meter,
   ) {
     const { reads, messages } = channel
     this.count = new Int32Array(messages.length)
-    this.earliest = new Array<Log | undefined>(messages.length).fill(undefined)
+    this.earliest = new Array<DeliveryLog | undefined>(messages.length).fill(undefined)
     this.last = replicas.map(({ last }) => {
       const has = new Set(last.flatMap((at) => [...reads[at]!.messages]))
       meter.hold(has.size * 40)
@@ -116,11 +119,11 @@ class FinalReadIndex {
     }
   }
 
-  findReadWith(message: number): Log | undefined {
+  findReadWith(message: number): DeliveryLog | undefined {
     return this.earliest[message]
   }
 
-  findReadWithout(message: number): Log | undefined {
+  findReadWithout(message: number): DeliveryLog | undefined {
     if (this.count[message] === this.last.length) return undefined
     return this.last
       .filter(({ has }) => !has.has(message))
@@ -130,7 +133,7 @@ class FinalReadIndex {
 }
 
 const listUnreadNodes = (
-  { history, sent }: Channel,
+  { history, sent }: BroadcastChannel,
   replicas: readonly ReplicaReads[],
 ): readonly string[] => {
   if (sent === 0) return []

@@ -2,13 +2,13 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
-import type { Missing } from './agreement.ts'
-import type { Channel, Log } from './channel.ts'
-import type { OutOfOrder } from './order.ts'
+import type { MissingMessage } from './agreement.ts'
+import type { BroadcastChannel, DeliveryLog } from './channel.ts'
+import type { OrderViolation } from './order.ts'
 import type { MessageInRead } from './reads.ts'
 
 export class AnomalyFormatter {
-  constructor(private readonly channel: Channel) {}
+  constructor(private readonly channel: BroadcastChannel) {}
 
   formatDuplicated(found: readonly MessageInRead[]): Anomaly | undefined {
     const [example] = found
@@ -30,7 +30,7 @@ export class AnomalyFormatter {
     return this.anomaly('phantom', summary, found, [read.start])
   }
 
-  formatLost(found: readonly Missing[]): Anomaly | undefined {
+  formatLost(found: readonly MissingMessage[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { message, lacking } = example
@@ -42,7 +42,7 @@ export class AnomalyFormatter {
     return this.anomaly('lost', summary, found, [this.findBroadcast(message), lacking.start])
   }
 
-  formatDisagreement(found: readonly Missing[]): Anomaly | undefined {
+  formatDisagreement(found: readonly MissingMessage[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { message, lacking, holding } = example
@@ -53,7 +53,7 @@ export class AnomalyFormatter {
     return this.anomaly('disagreement', summary, found, ops)
   }
 
-  formatOutOfOrder(type: string, found: readonly OutOfOrder[]): Anomaly | undefined {
+  formatOutOfOrder(type: string, found: readonly OrderViolation[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { earlier, later, read, other } = example
@@ -68,7 +68,7 @@ export class AnomalyFormatter {
     return this.anomaly(type, summary, elements, ops)
   }
 
-  private explainOrder({ earlier, later, other }: OutOfOrder): string {
+  private explainOrder({ earlier, later, other }: OrderViolation): string {
     const { after, senders, history, acks, starts } = this.channel
     if (other !== undefined) return `and ${this.describeRead(other)} the other way round`
     const sender = senders[later]!
@@ -92,7 +92,7 @@ export class AnomalyFormatter {
     return this.channel.starts[message]!
   }
 
-  private describeRead({ start, end, site }: Log): string {
+  private describeRead({ start, end, site }: DeliveryLog): string {
     const { process } = this.channel.history.columns
     const who = `process ${process[start]}`
     const where = site === who ? '' : ` at ${site}`

@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { broadcastViolations } from '../../testing/broadcast-oracle.ts'
+import { findBroadcastViolations } from '../../testing/broadcast-oracle.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { type BroadcastPromise, broadcastWith, promises } from './index.ts'
+import { type BroadcastPromise, broadcastPromises, createBroadcastChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
 const seed = 20261121
@@ -32,7 +32,7 @@ const parseNodeHistory = (...text: readonly string[]): History =>
     }),
   )
 const judge = (promise: BroadcastPromise, ...text: readonly string[]): Verdict =>
-  broadcastWith({ promise })(parseNodeHistory(...text), unlimited)
+  createBroadcastChecker({ promise })(parseNodeHistory(...text), unlimited)
 
 describe('reliable broadcast', () => {
   const sent = ['a broadcast 1', 'b broadcast 2']
@@ -68,7 +68,7 @@ describe('reliable broadcast', () => {
   })
 
   test('reports duplicates and phantoms, and so do all other broadcast guarantees', () => {
-    for (const promise of promises) {
+    for (const promise of broadcastPromises) {
       expect(found(judge(promise, 'a broadcast 1', 'a read 1 1'))).toMatchObject([
         { type: 'duplicated', ops: [0, 2], elements: [1] },
       ])
@@ -106,7 +106,7 @@ describe('delivery order', () => {
       { process: 2, node: 'a', type: 'invoke', f: 'read', value: null },
       { process: 2, node: 'a', type: 'ok', f: 'read', value: [2, 1] },
     ]
-    const verdict = broadcastWith({ promise: 'fifo' })(History.from(events), unlimited)
+    const verdict = createBroadcastChecker({ promise: 'fifo' })(History.from(events), unlimited)
     expect(verdict.valid).toBe(true)
   })
 
@@ -162,7 +162,7 @@ describe('the broadcast checker', () => {
     ])
 
   test('once one node delivers an unacknowledged message, requires all nodes to deliver it within the grace period', () => {
-    const check = broadcastWith({ graceMs: 1000 })
+    const check = createBroadcastChecker({ graceMs: 1000 })
     expect(found(check(withReadDelay(1), unlimited))[0]?.type).toBe('disagreement')
     expect(check(withReadDelay(0.9), unlimited)).toMatchObject({
       reason: 'shown too late to be judged: 1',
@@ -180,22 +180,24 @@ describe('the broadcast checker', () => {
       { process, node: 'a', type: 'ok', f, key: 'x', value },
     ]
     const history = History.from([...call(0, 'broadcast', 1), ...call(0, 'read', [])])
-    expect(found(broadcastWith({ channel: 'x' })(history, unlimited))[0]?.summary).toContain(
-      'channel x: 1 of 1 acknowledged message lost',
-    )
-    expect(broadcastWith({ channel: 'y' })(history, unlimited).valid).toBe('unknown')
+    expect(
+      found(createBroadcastChecker({ channel: 'x' })(history, unlimited))[0]?.summary,
+    ).toContain('channel x: 1 of 1 acknowledged message lost')
+    expect(createBroadcastChecker({ channel: 'y' })(history, unlimited).valid).toBe('unknown')
   })
 
   test('returns unknown for other operations, for a message broadcast twice, and when it runs out of time', () => {
     const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
-    expect(broadcastWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
+    expect(createBroadcastChecker({})(History.from(other), unlimited)).toMatchObject({
+      valid: 'unknown',
+    })
     const twice = parseNodeHistory('a broadcast 1', 'b broadcast 1')
-    expect(broadcastWith({})(twice, unlimited)).toMatchObject({
+    expect(createBroadcastChecker({})(twice, unlimited)).toMatchObject({
       reason:
         'broadcast cannot read this history: operation 2: 1 is the message of operation 0 as well',
     })
     const exceeded = { exceeded: () => 'out of time' }
-    expect(broadcastWith({})(parseNodeHistory('a read'), exceeded)).toMatchObject({
+    expect(createBroadcastChecker({})(parseNodeHistory('a read'), exceeded)).toMatchObject({
       reason: 'out of time',
     })
   })
@@ -265,14 +267,14 @@ const buildHistory = ({
   return History.from(all.map(({ event }) => event))
 }
 
-describe.each(promises)('on random histories of %s broadcast', (promise) => {
+describe.each(broadcastPromises)('on random histories of %s broadcast', (promise) => {
   test('the checker agrees with the oracle, and every proof is minimal', () => {
-    const check = broadcastWith({ promise })
+    const check = createBroadcastChecker({ promise })
     fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = found(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
-        expect(types.toSorted()).toEqual([...broadcastViolations(history, promise)].toSorted())
+        expect(types.toSorted()).toEqual([...findBroadcastViolations(history, promise)].toSorted())
         expectMinimalProofs(history, check)
       }),
       { numRuns, seed },

@@ -15,15 +15,15 @@ import type { Meter } from '../../shared/limits.ts'
 import { type CompletedRead, findNodeName } from '../../shared/quiescence.ts'
 
 /** A successful read of one node: the messages that the node had delivered, in order. */
-export interface Log extends CompletedRead {
+export interface DeliveryLog extends CompletedRead {
   /** The name of the node that was read, or of the reading process if the history names no nodes. */
   readonly site: string
-  /** The delivered messages in order, as indexes into `Channel.messages`. */
+  /** The delivered messages in order, as indexes into `BroadcastChannel.messages`. */
   readonly messages: Int32Array
 }
 
-export class Channel {
-  readonly reads: Log[] = []
+export class BroadcastChannel {
+  readonly reads: DeliveryLog[] = []
   sent = 0
   acknowledged = 0
   /**
@@ -66,14 +66,14 @@ export class Channel {
 
 const MESSAGE_BYTES = 200
 
-export const readChannels = (history: History, meter: Meter): readonly Channel[] => {
+export const readChannels = (history: History, meter: Meter): readonly BroadcastChannel[] => {
   const { type, process, f, key, partner } = history.columns
-  const channels = new Map<number, Channel>()
+  const channels = new Map<number, BroadcastChannel>()
   for (let position = 0; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
     const at = key[position]!
-    const channel = channels.get(at) ?? new Channel(history, history.keys[at])
+    const channel = channels.get(at) ?? new BroadcastChannel(history, history.keys[at])
     channels.set(at, channel)
     const name = history.fs[f[position]!]
     if (name !== 'broadcast' && name !== 'read')
@@ -87,7 +87,7 @@ export const readChannels = (history: History, meter: Meter): readonly Channel[]
   return [...channels.values()]
 }
 
-const addBroadcast = (channel: Channel, start: number): void => {
+const addBroadcast = (channel: BroadcastChannel, start: number): void => {
   const { history } = channel
   const { value, partner, type, index } = history.columns
   const end = partner[start]!
@@ -107,7 +107,7 @@ const addBroadcast = (channel: Channel, start: number): void => {
   channel.after[message] = readCauses(value.at(end)).map((one) => channel.number(one))
 }
 
-const addRead = (channel: Channel, start: number, end: number): void => {
+const addRead = (channel: BroadcastChannel, start: number, end: number): void => {
   const { history } = channel
   const messages = Int32Array.from(readList(history, end), (one) => channel.number(one))
   const at = history.columns.key[start]!

@@ -30,13 +30,13 @@ import { summarizeQuantiles } from '../../shared/quantiles.ts'
 import { explainUnhealedFault, findQuiescence } from '../../shared/quiescence.ts'
 import { checkAgreement } from './agreement.ts'
 import { AnomalyFormatter } from './anomalies.ts'
-import { type Channel, readChannels } from './channel.ts'
+import { type BroadcastChannel, readChannels } from './channel.ts'
 import { findCausalViolations, findFifoViolations, findTotalOrderViolations } from './order.ts'
 import { findDuplicates, findLongestLogs, findPhantoms, measureStaleness } from './reads.ts'
 
 /** The broadcast guarantees that can be checked, from weakest to strongest. */
-export const promises = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
-export type BroadcastPromise = (typeof promises)[number]
+export const broadcastPromises = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
+export type BroadcastPromise = (typeof broadcastPromises)[number]
 
 export interface BroadcastOptions {
   /** The guarantee to check. Default: `reliable`. */
@@ -47,7 +47,7 @@ export interface BroadcastOptions {
   readonly graceMs?: number | undefined
 }
 
-export const broadcastWith = (options: BroadcastOptions): Checker =>
+export const createBroadcastChecker = (options: BroadcastOptions): Checker =>
   defineChecker('broadcast', (history, meter) => {
     const { promise = 'reliable', channel: only, graceMs = 0 } = options
     const rest = findQuiescence(history)
@@ -93,7 +93,7 @@ export const broadcastWith = (options: BroadcastOptions): Checker =>
     )
   })
 
-export const broadcast: Checker = broadcastWith({})
+export const broadcastChecker: Checker = createBroadcastChecker({})
 
 interface ChannelResult {
   readonly anomalies: readonly (Anomaly | undefined)[]
@@ -101,7 +101,7 @@ interface ChannelResult {
 }
 
 const findReadAnomalies = (
-  channel: Channel,
+  channel: BroadcastChannel,
   promise: BroadcastPromise,
   meter: Meter,
   tally: (name: string, number: number) => void,
@@ -138,13 +138,13 @@ const keepFirstOfEachType = (anomalies: readonly (Anomaly | undefined)[]): reado
 export default {
   summary:
     'broadcast: no message is lost, duplicated or invented; optionally FIFO, causal or total order',
-  check: broadcast,
+  check: broadcastChecker,
   configurable: defineOptions(
     {
       promise: {
         type: 'choice',
         summary: 'guarantee to check',
-        choices: promises,
+        choices: broadcastPromises,
         default: 'reliable',
       },
       'grace-ms': {
@@ -156,6 +156,6 @@ export default {
         default: 0,
       },
     },
-    ({ promise, 'grace-ms': graceMs }) => broadcastWith({ promise, graceMs }),
+    ({ promise, 'grace-ms': graceMs }) => createBroadcastChecker({ promise, graceMs }),
   ),
 } satisfies CheckerPlugin

@@ -4,15 +4,15 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
-import type { Channel, Log } from './channel.ts'
+import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
 /** An ordering violation: `read` contains the message `later`, but the message `earlier` is missing or comes after it. */
-export interface OutOfOrder {
+export interface OrderViolation {
   readonly earlier: number
   readonly later: number
-  readonly read: Log
+  readonly read: DeliveryLog
   /** For a violation of total order: a second read, which has the two messages in the opposite order. */
-  readonly other?: Log
+  readonly other?: DeliveryLog
 }
 
 const ABSENT = 0x7fffffff
@@ -28,10 +28,10 @@ const ABSENT = 0x7fffffff
  * O(messages) per log, after sorting.
  */
 export const findFifoViolations = (
-  channel: Channel,
-  logs: readonly Log[],
+  channel: BroadcastChannel,
+  logs: readonly DeliveryLog[],
   meter: Meter,
-): readonly OutOfOrder[] => {
+): readonly OrderViolation[] => {
   const { starts, acks, senders, messages } = channel
   const bySender = new Map<string, { byAck: number[]; byStart: number[] }>()
   for (let message = 0; message < messages.length; message++) {
@@ -46,7 +46,7 @@ export const findFifoViolations = (
     byStart.sort((a, b) => starts[a]! - starts[b]!)
   }
   return searchLogs(channel, logs, meter, (indexInLog, read) => {
-    const found: OutOfOrder[] = []
+    const found: OrderViolation[] = []
     for (const { byAck, byStart } of bySender.values()) {
       let next = 0
       // Among the messages acknowledged so far, `last` is the one that comes last in the log. A missing message counts as
@@ -70,12 +70,12 @@ export const findFifoViolations = (
  * message are the messages that its sender had already delivered. Reports at most one violation per message and log.
  */
 export const findCausalViolations = (
-  channel: Channel,
-  logs: readonly Log[],
+  channel: BroadcastChannel,
+  logs: readonly DeliveryLog[],
   meter: Meter,
-): readonly OutOfOrder[] =>
+): readonly OrderViolation[] =>
   searchLogs(channel, logs, meter, (indexInLog, read) => {
-    const found: OutOfOrder[] = []
+    const found: OrderViolation[] = []
     for (const later of read.messages) {
       const earlier = channel.after[later]!.find((one) => {
         meter.step()
@@ -88,10 +88,10 @@ export const findCausalViolations = (
 
 /** Finds messages that two logs have in opposite orders; at most one violation per pair of logs. */
 export const findTotalOrderViolations = (
-  channel: Channel,
-  logs: readonly Log[],
+  channel: BroadcastChannel,
+  logs: readonly DeliveryLog[],
   meter: Meter,
-): readonly OutOfOrder[] =>
+): readonly OrderViolation[] =>
   searchLogs(channel, logs, meter, (indexInLog, read, before) =>
     before.flatMap((other) => {
       // Walk the other log: the indexes of its messages in this log must increase.
@@ -112,11 +112,15 @@ export const findTotalOrderViolations = (
  * and all preceding logs.
  */
 const searchLogs = (
-  channel: Channel,
-  logs: readonly Log[],
+  channel: BroadcastChannel,
+  logs: readonly DeliveryLog[],
   meter: Meter,
-  findInLog: (indexInLog: Int32Array, read: Log, before: readonly Log[]) => readonly OutOfOrder[],
-): readonly OutOfOrder[] => {
+  findInLog: (
+    indexInLog: Int32Array,
+    read: DeliveryLog,
+    before: readonly DeliveryLog[],
+  ) => readonly OrderViolation[],
+): readonly OrderViolation[] => {
   const indexInLog = new Int32Array(channel.messages.length)
   return logs.flatMap((read, at) => {
     indexInLog.fill(ABSENT)

@@ -1,15 +1,15 @@
 /** Checks individual reads for duplicates, phantoms and staleness. */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
-import type { Channel, Log } from './channel.ts'
+import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
 export interface MessageInRead {
   readonly message: number
-  readonly read: Log
+  readonly read: DeliveryLog
 }
 
 /** Finds messages that occur more than once in a read. Returns each message with the first read that repeats it. */
-export const findDuplicates = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
+export const findDuplicates = (channel: BroadcastChannel, meter: Meter): readonly MessageInRead[] =>
   findMessages(
     channel,
     meter,
@@ -17,15 +17,15 @@ export const findDuplicates = (channel: Channel, meter: Meter): readonly Message
   )
 
 /** Finds messages that were read before they were broadcast. Returns each message with the first read that contains it. */
-export const findPhantoms = (channel: Channel, meter: Meter): readonly MessageInRead[] =>
+export const findPhantoms = (channel: BroadcastChannel, meter: Meter): readonly MessageInRead[] =>
   findMessages(channel, meter, (message, { end }) => !channel.isSentBy(message, end))
 
 const findMessages = (
-  channel: Channel,
+  channel: BroadcastChannel,
   meter: Meter,
-  isWanted: (message: number, read: Log, isRepeated: boolean) => boolean,
+  isWanted: (message: number, read: DeliveryLog, isRepeated: boolean) => boolean,
 ): readonly MessageInRead[] => {
-  const found = new Map<number, Log>()
+  const found = new Map<number, DeliveryLog>()
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
   channel.reads.forEach((read, nth) => {
     for (const message of read.messages) {
@@ -42,9 +42,12 @@ const findMessages = (
  * Selects the reads whose order must be checked, with phantoms and duplicates removed. A read is skipped if it is a prefix
  * of a longer read of the same node.
  */
-export const findLongestLogs = (channel: Channel, meter: Meter): readonly Log[] => {
-  const current = new Map<string, Log>()
-  const all: Log[] = []
+export const findLongestLogs = (
+  channel: BroadcastChannel,
+  meter: Meter,
+): readonly DeliveryLog[] => {
+  const current = new Map<string, DeliveryLog>()
+  const all: DeliveryLog[] = []
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
   channel.reads.forEach((read, nth) => {
     const log = { ...read, messages: removeDuplicatesAndPhantoms(channel, read, seenIn, nth) }
@@ -61,8 +64,8 @@ export const findLongestLogs = (channel: Channel, meter: Meter): readonly Log[] 
 }
 
 const removeDuplicatesAndPhantoms = (
-  channel: Channel,
-  { messages, end }: Log,
+  channel: BroadcastChannel,
+  { messages, end }: DeliveryLog,
   seenIn: Int32Array,
   nth: number,
 ): Int32Array => {
@@ -82,7 +85,7 @@ const isPrefix = (short: Int32Array, long: Int32Array): boolean => {
   return true
 }
 
-export interface Staleness {
+export interface StalenessStats {
   /**
    * The number of stale reads, and the total number of messages missing from them. A read is stale if it lacks a message
    * that was acknowledged before the read began.
@@ -94,7 +97,7 @@ export interface Staleness {
 }
 
 /** Counts stale reads, and measures stable latencies as Jepsen's set-full does. */
-export const measureStaleness = (channel: Channel, meter: Meter): Staleness => {
+export const measureStaleness = (channel: BroadcastChannel, meter: Meter): StalenessStats => {
   const { acks, reads, history } = channel
   const { time } = history.columns
   const acked = [...acks.keys()].filter((one) => acks[one] !== NONE)

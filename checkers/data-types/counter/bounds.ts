@@ -23,7 +23,7 @@ export interface OutOfBoundsRead {
   readonly isCurrent: boolean
 }
 
-export class Bounds {
+export class CounterBounds {
   adds = 0
   acknowledged = 0
   reads = 0

@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
-import { readsOutOfBounds } from '../../testing/basics.ts'
+import { countReadsOutOfBounds } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { counter, counterWith } from './index.ts'
+import { counterChecker, createCounterChecker } from './index.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
-const judge = (...text: readonly string[]) => counter(lines(...text), unlimited)
+const judge = (...text: readonly string[]) => counterChecker(lines(...text), unlimited)
 
 // jepsen/test/jepsen/checker_test.clj, counter-test.
 describe("Jepsen's counter-test", () => {
@@ -98,12 +98,12 @@ test('a read may include or omit an indeterminate decrement', () => {
 test('each key is a separate counter, and the initial value is configurable', () => {
   const text = ['0 invoke add@x 5', '0 ok add@x 5', '0 invoke read@y', '0 ok read@y 10']
   const history = lines(...text, '0 invoke read@x', '0 ok read@x 15')
-  expect(counterWith({ initial: 10 })(history, unlimited).valid).toBe(true)
-  expect(counter(history, unlimited).valid).toBe(false)
+  expect(createCounterChecker({ initial: 10 })(history, unlimited).valid).toBe(true)
+  expect(counterChecker(history, unlimited).valid).toBe(false)
 })
 
 describe('an eventually consistent counter', () => {
-  const final = counterWith({ reads: 'final' })
+  const final = createCounterChecker({ reads: 'final' })
   const add = (value: number) => [`0 invoke add ${value}`, `0 ok add ${value}`]
   const read = (process: number, value: number) => [
     `${process} invoke read`,
@@ -159,17 +159,20 @@ test('on random histories the checker agrees with the oracle, and every proof is
       fc.record({ f: fc.constant('add'), value: fc.integer({ min: -2, max: 3 }) }),
     ),
     answer: ({ f, value }, pick) => (f === 'read' ? (pick % 7) - 2 : value),
-    most: 18,
+    maxEvents: 18,
   })
   fc.assert(
     fc.property(histories, fc.constantFrom(0, 0, 2), (history, initial) => {
-      const verdict = counterWith({ initial })(history, unlimited)
-      const expected = readsOutOfBounds(history, initial)
+      const verdict = createCounterChecker({ initial })(history, unlimited)
+      const expected = countReadsOutOfBounds(history, initial)
       expect(verdict.stats).toMatchObject(expected)
       expect(verdict.valid === false).toBe(expected.tooLow + expected.tooHigh > 0)
       for (const { type, ops } of verdict.valid === false ? verdict.anomalies : []) {
         const wrong = (some: readonly number[]): number => {
-          const { tooLow, tooHigh } = readsOutOfBounds(restrictToOperations(history, some), initial)
+          const { tooLow, tooHigh } = countReadsOutOfBounds(
+            restrictToOperations(history, some),
+            initial,
+          )
           return type === 'too-low' ? tooLow : tooHigh
         }
         expect(wrong(ops)).toBe(1)

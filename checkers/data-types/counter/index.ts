@@ -16,7 +16,7 @@ import { defineOptions, findInitialValue } from '../../shared/checker-options.ts
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { explainUnhealedFault, findNodeName, findQuiescence } from '../../shared/quiescence.ts'
 import { formatOutOfBounds } from './anomalies.ts'
-import { Bounds } from './bounds.ts'
+import { CounterBounds } from './bounds.ts'
 
 export interface CounterOptions {
   /** The value of the counter before the first add. Default: 0. */
@@ -26,12 +26,12 @@ export interface CounterOptions {
   readonly reads?: 'all' | 'final' | undefined
 }
 
-export const counterWith = (options: CounterOptions): Checker =>
+export const createCounterChecker = (options: CounterOptions): Checker =>
   definePerKeyChecker('counter', (history, meter) => {
     const { reads: judged = 'all', ...initialValues } = options
     const initial = (findInitialValue(initialValues, history) ?? 0) as number
     const final = judged === 'final' ? findFinalReadStarts(history) : undefined
-    const bounds = new Bounds(history, initial, (start) => final?.has(start) ?? true, meter)
+    const bounds = new CounterBounds(history, initial, (start) => final?.has(start) ?? true, meter)
     const { low, high, reads } = bounds
     const stats = {
       adds: bounds.adds,
@@ -53,7 +53,7 @@ export const counterWith = (options: CounterOptions): Checker =>
     )
   })
 
-export const counter: Checker = counterWith({})
+export const counterChecker: Checker = createCounterChecker({})
 
 /**
  * Returns the positions at which the final reads were invoked. A read is final if it begins after all adds and faults, and
@@ -90,7 +90,7 @@ const requireIntegers = (initialValues: InitialValues): InitialValues & CounterO
 
 export default {
   summary: 'every read of a counter lies between the acknowledged and the attempted sum',
-  check: counter,
+  check: counterChecker,
   configurable: defineOptions(
     {
       initial: {
@@ -107,7 +107,8 @@ export default {
         default: 'all',
       },
     },
-    (options, initialValues) => counterWith({ ...options, ...requireIntegers(initialValues) }),
+    (options, initialValues) =>
+      createCounterChecker({ ...options, ...requireIntegers(initialValues) }),
     true,
   ),
 } satisfies CheckerPlugin

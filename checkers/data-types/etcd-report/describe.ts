@@ -1,26 +1,26 @@
 /** Formats requests and responses for the summaries of anomalies. */
 import { abbreviateList } from '../../shared/format.ts'
-import type { EtcdOperation, Watch } from './requests.ts'
-import type { Action, Range, Result, Version } from './store.ts'
+import type { EtcdOperation, EtcdWatch } from './requests.ts'
+import type { ActionResult, KeyRange, KeyVersion, TxnAction } from './store.ts'
 
 const quote = JSON.stringify
 
-export const describeVersion = ({ key, value, modRevision, version }: Version): string =>
+export const describeVersion = ({ key, value, modRevision, version }: KeyVersion): string =>
   `${quote(key)} = ${value} (revision ${modRevision}${version === 0 ? '' : `, version ${version}`})`
 
-export const describeResult = ({ versions, count, deleted }: Result): string => {
+export const describeResult = ({ versions, count, deleted }: ActionResult): string => {
   if (deleted > 0) return `${deleted} deleted`
   const shown = abbreviateList(versions.map(describeVersion)) || 'nothing'
   return count === versions.length ? shown : `${shown} of ${count} keys`
 }
 
-export const describeWatch = ({ key, isPrefix, start }: Watch): string =>
+export const describeWatch = ({ key, isPrefix, start }: EtcdWatch): string =>
   `the watch of ${isPrefix ? 'the prefix ' : ''}${quote(key)}${start === 0 ? '' : ` from revision ${start}`}`
 
-const describeRange = ({ start, end }: Range): string =>
+const describeRange = ({ start, end }: KeyRange): string =>
   end === '' ? `get ${quote(start)}` : `range ${quote(start)} to ${quote(end)}`
 
-const describeAction = (action: Action): string => {
+const describeAction = (action: TxnAction): string => {
   if (action.kind === 'range') return describeRange(action.range)
   const place = `${action.kind} ${quote(action.key)}`
   return action.kind === 'put' ? `${place} = ${action.value}` : place
@@ -33,7 +33,7 @@ export const describeRequest = (op: EtcdOperation): string => {
     return `${describeRange(op.range)}${op.revision === 0 ? '' : ` at revision ${op.revision}`}`
   if (op.f !== 'txn') return `${op.f} ${op.lease}`
   const { conditions, success, failure } = op.transaction
-  const all = (actions: readonly Action[]) => actions.map(describeAction).join(', ') || 'nothing'
+  const all = (actions: readonly TxnAction[]) => actions.map(describeAction).join(', ') || 'nothing'
   const tests = conditions.map(
     ({ key, modRevision, version }) =>
       `${quote(key)} has ${version > 0 ? `version ${version}` : `revision ${modRevision}`}`,

@@ -1,7 +1,7 @@
 /** Reads the fields of a JSON object in an etcd report. As in Go, a missing field reads as zero, false or empty. */
 import { NotInModel } from '../../core/model.ts'
 
-export class Fields {
+export class FieldReader {
   private readonly fields: Readonly<Record<string, unknown>>
 
   /**
@@ -46,13 +46,13 @@ export class Fields {
     return String(this.get(name, '', isId, 'an integer') || '')
   }
 
-  object(name: string): Fields {
-    return new Fields(this.fields[name] ?? {}, `${this.path}.${name}`)
+  object(name: string): FieldReader {
+    return new FieldReader(this.fields[name] ?? {}, `${this.path}.${name}`)
   }
 
-  list(name: string): readonly Fields[] {
+  list(name: string): readonly FieldReader[] {
     const all = this.get<readonly unknown[]>(name, [], Array.isArray, 'a list')
-    return all.map((one, nth) => new Fields(one, `${this.path}.${name}[${nth}]`))
+    return all.map((one, nth) => new FieldReader(one, `${this.path}.${name}[${nth}]`))
   }
 
   wrong(name: string, expected: string): NotInModel {

@@ -22,10 +22,15 @@ import {
   runSearch,
 } from '../../strong-consistency/linearizable/problem.ts'
 import { describeOperation } from './describe.ts'
-import { etcdModel } from './model.ts'
-import { type Contradiction, findObservers, findWatchAnomaly, type Observer } from './observers.ts'
+import { createEtcdModel } from './model.ts'
+import {
+  type Contradiction,
+  findObservers,
+  findWatchAnomaly,
+  type RevisionObserver,
+} from './observers.ts'
 import type { EtcdOperation } from './requests.ts'
-import { EMPTY, type Store } from './store.ts'
+import { EMPTY_STORE, type EtcdStore } from './store.ts'
 
 type Operations = Part<EtcdOperation>
 /** An anomaly whose `ops` are still indexes into the list of operations. `check` converts them to history indexes. */
@@ -35,19 +40,19 @@ const check = (history: History, limits: Limits): Verdict => {
   checkLimits(limits, 0)
   const { whole } = readOperations(
     history,
-    etcdModel(() => true),
+    createEtcdModel(() => true),
   )
   const watches = whole.ops.filter(({ f }) => f === 'watch').length
   const stats = { requests: whole.ops.length - watches, watches }
   const foundWithoutSearch = [...findWatchAnomalies(whole), ...findRevisionGoingBack(whole)]
   const startsEmpty = whole.ops.some(showsEmptyStart)
-  const findings =
+  const violations =
     foundWithoutSearch.length === 0 && startsEmpty
       ? findNonlinearizable(whole, limits)
       : foundWithoutSearch
-  const anomalies = findings.map((finding) => ({
-    ...finding,
-    ops: finding.ops.map((op) => history.columns.index[whole.start[op]!]!).sort((a, b) => a - b),
+  const anomalies = violations.map((violation) => ({
+    ...violation,
+    ops: violation.ops.map((op) => history.columns.index[whole.start[op]!]!).sort((a, b) => a - b),
   }))
   const isAnswered = whole.ops.some(({ response }) => response !== undefined)
   return makeVerdict(
@@ -68,7 +73,8 @@ const check = (history: History, limits: Limits): Verdict => {
  */
 const showsEmptyStart = (op: EtcdOperation): boolean => {
   const { revision, failed } = op.response ?? {}
-  if (revision !== EMPTY.revision + 1 || op.f !== 'txn') return revision === EMPTY.revision
+  if (revision !== EMPTY_STORE.revision + 1 || op.f !== 'txn')
+    return revision === EMPTY_STORE.revision
   return op.transaction[failed ? 'failure' : 'success'].some(({ kind }) => kind === 'put')
 }
 
@@ -109,38 +115,38 @@ const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): LocalA
 const findNonlinearizable = (whole: Operations, limits: Limits): LocalAnomaly[] => {
   const observers = findObservers(whole.ops)
   let smallest = searchWith(whole, observers, limits)
-  if (smallest.finding === undefined) return []
+  if (smallest.violation === undefined) return []
   const budget = 10_000 + 4 * smallest.configurations
-  const violates = (some: readonly Observer[]): boolean => {
+  const violates = (some: readonly RevisionObserver[]): boolean => {
     const result = searchWith(whole, some, limits, budget)
-    if (result.finding !== undefined) smallest = result
-    return result.finding !== undefined
+    if (result.violation !== undefined) smallest = result
+    return result.violation !== undefined
   }
   // If the requests alone are not linearizable, report that. Otherwise, minimize the set of observers.
   const explain = (): void => {
     if (!violates([])) minimize(observers, violates)
   }
   unlessOutOfLimits(explain, () => {})
-  return [smallest.finding]
+  return [smallest.violation]
 }
 
 /** Searches for a linearization of all requests that is consistent with these observers. @throws OutOfLimits */
 const searchWith = (
   whole: Operations,
-  observers: readonly Observer[],
+  observers: readonly RevisionObserver[],
   limits: Limits,
   budget?: number,
-): { readonly finding?: LocalAnomaly; readonly configurations: number } => {
+): { readonly violation?: LocalAnomaly; readonly configurations: number } => {
   const chosen = new Set(observers.map(({ number }) => number))
   const kept = [...whole.ops.keys()].filter(
     (one) => whole.ops[one]!.f !== 'watch' || chosen.has(one),
   )
   const part = restrictPart(whole, kept)
-  const byRevision = new Map<number, readonly Observer[]>()
+  const byRevision = new Map<number, readonly RevisionObserver[]>()
   /** The most recent acknowledged write that the search had to reject because a watch or a past read contradicts it. */
-  let refused: { op: EtcdOperation; by: Observer; why: Contradiction } | undefined
-  let reached = EMPTY.revision
-  const allows = (before: Store, after: Store, op: EtcdOperation): boolean => {
+  let refused: { op: EtcdOperation; by: RevisionObserver; why: Contradiction } | undefined
+  let reached = EMPTY_STORE.revision
+  const allows = (before: EtcdStore, after: EtcdStore, op: EtcdOperation): boolean => {
     const { revision } = after
     if (!byRevision.has(revision))
       byRevision.set(
@@ -156,19 +162,19 @@ const searchWith = (
     if (revision > reached) [reached, refused] = [revision, undefined]
     return true
   }
-  const search = createSearch(createProblem(part, etcdModel(allows)))
+  const search = createSearch(createProblem(part, createEtcdModel(allows)))
   const isViolated = runSearch(search, limits, budget) === 'violation'
   const { configurations } = search
   if (!isViolated) return { configurations }
   if (refused !== undefined) {
     const ops = [whole.ops.indexOf(refused.op), refused.by.number]
     return {
-      finding: { type: refused.why.type, summary: refused.why.describe(), ops },
+      violation: { type: refused.why.type, summary: refused.why.describe(), ops },
       configurations,
     }
   }
   const stuck = kept[part.returns[search.deepest]!]!
-  return { finding: describeDeadEnd(whole, stuck, observers), configurations }
+  return { violation: describeDeadEnd(whole, stuck, observers), configurations }
 }
 
 /** A proof lists at most this many watches and past reads. */
@@ -177,7 +183,7 @@ const MAX_OBSERVERS = 4
 const describeDeadEnd = (
   { ops }: Operations,
   stuck: number,
-  observers: readonly Observer[],
+  observers: readonly RevisionObserver[],
 ): LocalAnomaly => {
   const others = observers.map(({ number }) => number).filter((number) => number !== stuck)
   const named = others.length <= MAX_OBSERVERS ? others : []

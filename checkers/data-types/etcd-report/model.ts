@@ -1,29 +1,29 @@
 /** The sequential model of etcd's store, for the linearizability search. */
 import type { Model } from '../../core/model.ts'
 import { describeOperation } from './describe.ts'
-import { findSpan } from './observers.ts'
-import { type EtcdOperation, type Response, readEtcdOperation } from './requests.ts'
+import { findCoveredRevisions } from './observers.ts'
+import { type EtcdOperation, type EtcdResponse, readEtcdOperation } from './requests.ts'
 import {
-  EMPTY,
+  type ActionResult,
+  EMPTY_STORE,
+  type EtcdStore,
   grantLease,
   isSameResult,
-  type Result,
   readRange,
   revokeLease,
   runTransaction,
-  type Store,
 } from './store.ts'
 
 /**
  * Creates the model of etcd's store.
  * @param allows whether the watches and past reads agree with a step from one revision to the next
  */
-export const etcdModel = (
-  allows: (before: Store, after: Store, op: EtcdOperation) => boolean,
-): Model<Store, EtcdOperation> => ({
+export const createEtcdModel = (
+  allows: (before: EtcdStore, after: EtcdStore, op: EtcdOperation) => boolean,
+): Model<EtcdStore, EtcdOperation> => ({
   name: 'etcd-report',
   summary: "etcd's key-value store",
-  init: EMPTY,
+  init: EMPTY_STORE,
   operation: readEtcdOperation,
   step: (before, op) => {
     const after = apply(before, op)
@@ -36,11 +36,11 @@ export const etcdModel = (
       ? [...op.transaction.success, ...op.transaction.failure].every(({ kind }) => kind === 'range')
       : op.f === 'range' || op.f === 'watch' || op.response?.refusal !== undefined,
   stateKey: (store) => JSON.stringify(store),
-  opKey: (op) => (op.f === 'watch' ? findSpan(op.watch).to : JSON.stringify(op)),
+  opKey: (op) => (op.f === 'watch' ? findCoveredRevisions(op.watch).to : JSON.stringify(op)),
   describe: describeOperation,
 })
 
-const apply = (before: Store, op: EtcdOperation): Store | undefined => {
+const apply = (before: EtcdStore, op: EtcdOperation): EtcdStore | undefined => {
   const { response } = op
   switch (op.f) {
     case 'txn': {
@@ -54,7 +54,8 @@ const apply = (before: Store, op: EtcdOperation): Store | undefined => {
       if (response?.refusal !== findRefusal(before, revision, before.compacted)) return undefined
       // observers.ts checks reads of past revisions when a request creates that revision. No request creates revision 1, so
       // a read of revision 1 is checked here.
-      const known = op.revision === 0 ? before : op.revision === EMPTY.revision ? EMPTY : undefined
+      const known =
+        op.revision === 0 ? before : op.revision === EMPTY_STORE.revision ? EMPTY_STORE : undefined
       if (known === undefined || response === undefined || response.refusal) return before
       return hasResults(response, [readRange(known, op.range)]) ? before : undefined
     }
@@ -68,12 +69,16 @@ const apply = (before: Store, op: EtcdOperation): Store | undefined => {
     case 'leaseRevoke':
       return revokeLease(before, op.lease)
     case 'watch':
-      return findSpan(op.watch).to <= before.revision ? before : undefined
+      return findCoveredRevisions(op.watch).to <= before.revision ? before : undefined
   }
 }
 
-const findRefusal = (store: Store, revision: number, minRevision: number): Response['refusal'] =>
+const findRefusal = (
+  store: EtcdStore,
+  revision: number,
+  minRevision: number,
+): EtcdResponse['refusal'] =>
   revision < minRevision ? 'compacted' : revision > store.revision ? 'future' : undefined
 
-const hasResults = ({ results }: Response, stored: readonly Result[]): boolean =>
+const hasResults = ({ results }: EtcdResponse, stored: readonly ActionResult[]): boolean =>
   results.length === stored.length && results.every((seen, nth) => isSameResult(seen, stored[nth]!))

@@ -4,17 +4,24 @@
  */
 import { appendTo } from '../../core/maps.ts'
 import { describeRequest, describeResult, describeVersion, describeWatch } from './describe.ts'
-import type { EtcdOperation, Watch, WatchEvent } from './requests.ts'
-import { byKey, findEntry, isSameResult, isSameVersion, readRange, type Store } from './store.ts'
+import type { EtcdOperation, EtcdWatch, WatchEvent } from './requests.ts'
+import {
+  compareByKey,
+  type EtcdStore,
+  findEntry,
+  isSameResult,
+  isSameVersion,
+  readRange,
+} from './store.ts'
 
-export interface Observer {
+export interface RevisionObserver {
   /** The index of the watch or read in the list of operations. */
   readonly number: number
   /** The first and the last revision that the watch or read describes. */
   readonly from: number
   readonly to: number
   /** Returns the contradiction, if any, between the observer and a transition from one revision to the next. */
-  readonly compare: (before: Store, after: Store) => Contradiction | undefined
+  readonly compare: (before: EtcdStore, after: EtcdStore) => Contradiction | undefined
 }
 
 export interface Contradiction {
@@ -22,18 +29,24 @@ export interface Contradiction {
   readonly describe: () => string
 }
 
-export const findObservers = (ops: readonly EtcdOperation[]): readonly Observer[] => {
+export const findObservers = (ops: readonly EtcdOperation[]): readonly RevisionObserver[] => {
   // Reports from older etcd versions do not record whether a put created its key, so check that only if some event has it.
   const marksCreation = ops.some(
     (op) =>
       op.f === 'watch' && op.watch.batches.some(({ events }) => events.some((one) => one.isCreate)),
   )
-  return ops.flatMap((op, number): Observer[] => {
+  return ops.flatMap((op, number): RevisionObserver[] => {
     if (op.f === 'watch')
-      return [{ number, ...findSpan(op.watch), compare: compareWatch(op.watch, marksCreation) }]
+      return [
+        {
+          number,
+          ...findCoveredRevisions(op.watch),
+          compare: compareWatch(op.watch, marksCreation),
+        },
+      ]
     const seen = op.response?.results[0]
     if (op.f !== 'range' || op.revision === 0 || seen === undefined) return []
-    const compare = (_: Store, after: Store): Contradiction | undefined => {
+    const compare = (_: EtcdStore, after: EtcdStore): Contradiction | undefined => {
       const stored = readRange(after, op.range)
       const describe = () =>
         `${describeRequest(op)} returned ${describeResult(seen)}, but the store had ${describeResult(stored)}`
@@ -44,7 +57,10 @@ export const findObservers = (ops: readonly EtcdOperation[]): readonly Observer[
 }
 
 /** The range of revisions in which a watch must have reported every change. */
-export const findSpan = ({ start, batches }: Watch): { from: number; to: number } => {
+export const findCoveredRevisions = ({
+  start,
+  batches,
+}: EtcdWatch): { from: number; to: number } => {
   const [first, ...rest] = batches.filter(
     (one) => one.events.length > 0 || one.progress !== undefined,
   )
@@ -56,12 +72,12 @@ export const findSpan = ({ start, batches }: Watch): { from: number; to: number 
   }
 }
 
-const isWatched = ({ key, isPrefix }: Watch, other: string): boolean =>
+const isWatched = ({ key, isPrefix }: EtcdWatch, other: string): boolean =>
   isPrefix ? other.startsWith(key) : other === key
 
 type Change = Pick<WatchEvent, 'key' | 'value'>
 
-const findChanges = (before: Store, after: Store): readonly Change[] => [
+const findChanges = (before: EtcdStore, after: EtcdStore): readonly Change[] => [
   ...after.entries.filter(({ modRevision }) => modRevision === after.revision),
   ...before.entries
     .filter(({ key }) => findEntry(after, key) === undefined)
@@ -70,13 +86,13 @@ const findChanges = (before: Store, after: Store): readonly Change[] => [
 
 const describeChanges = (changes: readonly Change[]): string =>
   changes
-    .toSorted(byKey)
+    .toSorted(compareByKey)
     .map(({ key, value }) =>
       value ? `put ${JSON.stringify(key)} = ${value}` : `delete ${JSON.stringify(key)}`,
     )
     .join(', ') || 'nothing'
 
-const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare'] => {
+const compareWatch = (watch: EtcdWatch, marksCreation: boolean): RevisionObserver['compare'] => {
   const byRevision = new Map<number, WatchEvent[]>()
   for (const { events } of watch.batches)
     for (const event of events) appendTo(byRevision, event.revision, event)
@@ -108,7 +124,9 @@ const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare']
 }
 
 /** Finds the first anomaly within a single watch, such as a duplicate or an out-of-order event. */
-export const findWatchAnomaly = (watch: Watch): { type: string; summary: string } | undefined => {
+export const findWatchAnomaly = (
+  watch: EtcdWatch,
+): { type: string; summary: string } | undefined => {
   const found = (type: string, what: string) => ({
     type,
     summary: `${describeWatch(watch)} reported ${what}`,

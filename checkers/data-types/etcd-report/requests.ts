@@ -1,28 +1,28 @@
 /** Reads the requests, responses and watches of a report (`tests/robustness/model` in etcd's repository). */
 import type { RecordedOperation } from '../../core/model.ts'
-import { Fields } from './fields.ts'
-import type { Action, Range, Result, Transaction, Version } from './store.ts'
+import { FieldReader } from './fields.ts'
+import type { ActionResult, KeyRange, KeyVersion, Transaction, TxnAction } from './store.ts'
 
-export type Request =
+export type EtcdRequest =
   /** A `revision` of 0 reads the current revision. */
-  | { readonly f: 'range'; readonly range: Range; readonly revision: number }
+  | { readonly f: 'range'; readonly range: KeyRange; readonly revision: number }
   | { readonly f: 'txn'; readonly transaction: Transaction }
   | { readonly f: 'leaseGrant' | 'leaseRevoke'; readonly lease: string }
   | { readonly f: 'compact'; readonly revision: number }
-  | { readonly f: 'watch'; readonly watch: Watch }
+  | { readonly f: 'watch'; readonly watch: EtcdWatch }
 
-export interface Response {
+export interface EtcdResponse {
   /** The store's revision, or 0 if the response does not reveal it. */
   readonly revision: number
   /** Whether a condition of the transaction was false. */
   readonly failed: boolean
-  readonly results: readonly Result[]
+  readonly results: readonly ActionResult[]
   /** Set if etcd rejected the requested revision, because it was already compacted or lay in the future. */
   readonly refusal?: 'compacted' | 'future'
 }
 
 /** A request with its response. If there is no response, the outcome is indeterminate. */
-export type EtcdOperation = Request & { readonly response?: Response }
+export type EtcdOperation = EtcdRequest & { readonly response?: EtcdResponse }
 
 export interface WatchEvent {
   readonly key: string
@@ -31,10 +31,10 @@ export interface WatchEvent {
   readonly revision: number
   readonly isCreate: boolean
   /** The key's previous version. etcd may omit it after a compaction. */
-  readonly previous: Version | undefined
+  readonly previous: KeyVersion | undefined
 }
 
-export interface Watch {
+export interface EtcdWatch {
   readonly key: string
   readonly isPrefix: boolean
   /** The first revision to report; 0 means from the time of the request. */
@@ -50,8 +50,8 @@ export interface Watch {
 export const readEtcdOperation = (recorded: RecordedOperation): EtcdOperation | undefined => {
   const { f, value, result, outcome } = recorded
   if (outcome === 'fail' || f === 'defragment') return undefined
-  const input = new Fields(value, 'Input')
-  const output = outcome === 'ok' ? new Fields(result, 'Output') : undefined
+  const input = new FieldReader(value, 'Input')
+  const output = outcome === 'ok' ? new FieldReader(result, 'Output') : undefined
   if (f === 'watch') return output && { f, watch: readWatch(input.object('Request'), output) }
   const request = readRequest(input)
   // Skip an indeterminate lease grant: its client never learned the lease ID, so no later request can use the lease.
@@ -61,9 +61,9 @@ export const readEtcdOperation = (recorded: RecordedOperation): EtcdOperation | 
 
 const RANGE_FIELDS = ['Start', 'End', 'Limit', 'KeysOnly']
 
-const readRequest = (input: Fields): Request => {
+const readRequest = (input: FieldReader): EtcdRequest => {
   const f = input.text('Type')
-  const part = (name: string, ...fields: readonly string[]): Fields =>
+  const part = (name: string, ...fields: readonly string[]): FieldReader =>
     input
       .only('Type', name)
       .object(name)
@@ -95,14 +95,14 @@ const readRequest = (input: Fields): Request => {
   }
 }
 
-const readRangeOptions = (range: Fields): Range => ({
+const readRangeOptions = (range: FieldReader): KeyRange => ({
   start: range.text('Start'),
   end: range.text('End'),
   limit: range.integer('Limit'),
   keysOnly: range.flag('KeysOnly'),
 })
 
-const readAction = (action: Fields): Action => {
+const readAction = (action: FieldReader): TxnAction => {
   const type = action.only('Type', 'Range', 'Put', 'Delete').text('Type')
   if (type === 'range-operation')
     return { kind: 'range', range: readRangeOptions(action.object('Range').only(...RANGE_FIELDS)) }
@@ -114,7 +114,7 @@ const readAction = (action: Fields): Action => {
   return { kind: 'put', key: put.text('Key'), value: readValue(put), lease: put.id('LeaseID') }
 }
 
-const readResponse = ({ f }: Request, output: Fields): Response => {
+const readResponse = ({ f }: EtcdRequest, output: FieldReader): EtcdResponse => {
   const nothing = { revision: 0, failed: false, results: [] }
   const error = output.text('ClientError')
   const refusal = /compacted/.test(error)
@@ -133,13 +133,13 @@ const readResponse = ({ f }: Request, output: Fields): Response => {
   return { revision, failed: txn.flag('Failure'), results: results.map(readResult) }
 }
 
-const readResult = (result: Fields): Result => ({
+const readResult = (result: FieldReader): ActionResult => ({
   versions: result.list('KVs').map((one) => readVersion(one.text('Key'), one)),
   count: result.integer('Count'),
   deleted: result.integer('Deleted'),
 })
 
-const readVersion = (key: string, version: Fields): Version => ({
+const readVersion = (key: string, version: FieldReader): KeyVersion => ({
   key,
   value: readValue(version),
   modRevision: version.integer('ModRevision'),
@@ -149,7 +149,7 @@ const readVersion = (key: string, version: Fields): Version => ({
 /** etcd's reports replace values of at least this many bytes with their hash, except in the puts of transactions. */
 const HASHED_BYTES = 20
 
-const readValue = (owner: Fields): string => {
+const readValue = (owner: FieldReader): string => {
   const value = owner.object('Value')
   if (value.integer('Hash') !== 0) return `hash ${value.integer('Hash')}`
   const text = value.text('Value')
@@ -159,7 +159,7 @@ const readValue = (owner: Fields): string => {
   return `hash ${bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0}`
 }
 
-const readWatch = (request: Fields, output: Fields): Watch => ({
+const readWatch = (request: FieldReader, output: FieldReader): EtcdWatch => ({
   key: request
     .only('Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV')
     .text('Key'),
@@ -171,7 +171,7 @@ const readWatch = (request: Fields, output: Fields): Watch => ({
   })),
 })
 
-const readEvent = (event: Fields): WatchEvent => {
+const readEvent = (event: FieldReader): WatchEvent => {
   const type = event.text('Type')
   if (type !== 'put-operation' && type !== 'delete-operation')
     throw event.wrong('Type', 'put-operation or delete-operation')

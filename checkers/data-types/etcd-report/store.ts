@@ -1,6 +1,6 @@
 /** etcd's key-value store as one client sees it: revisions, transactions, leases and compaction. */
 
-export interface Version {
+export interface KeyVersion {
   readonly key: string
   /** The value as a JSON string, or its hash if the value is long. */
   readonly value: string
@@ -9,9 +9,9 @@ export interface Version {
   readonly version: number
 }
 
-type Entry = Version & { readonly lease: string }
+type Entry = KeyVersion & { readonly lease: string }
 
-export interface Store {
+export interface EtcdStore {
   readonly revision: number
   readonly compacted: number
   /** The current version of each key, sorted by key. */
@@ -21,9 +21,9 @@ export interface Store {
 }
 
 /** The initial store. `compacted` starts at -1 because etcd accepts a first compaction at revision 0. */
-export const EMPTY: Store = { revision: 1, compacted: -1, entries: [], leases: [] }
+export const EMPTY_STORE: EtcdStore = { revision: 1, compacted: -1, entries: [], leases: [] }
 
-export interface Range {
+export interface KeyRange {
   readonly start: string
   /** The exclusive end of the range; empty to read only the key `start`. */
   readonly end: string
@@ -31,37 +31,39 @@ export interface Range {
   readonly keysOnly: boolean
 }
 
-export type Action =
-  | { readonly kind: 'range'; readonly range: Range }
+export type TxnAction =
+  | { readonly kind: 'range'; readonly range: KeyRange }
   | { readonly kind: 'put'; readonly key: string; readonly value: string; readonly lease: string }
   | { readonly kind: 'delete'; readonly key: string }
 
 export interface Transaction {
   /** A condition compares `version` if that is positive, and `modRevision` otherwise. */
-  readonly conditions: readonly Omit<Version, 'value'>[]
-  readonly success: readonly Action[]
-  readonly failure: readonly Action[]
+  readonly conditions: readonly Omit<KeyVersion, 'value'>[]
+  readonly success: readonly TxnAction[]
+  readonly failure: readonly TxnAction[]
 }
 
 /** The result of one range, put or delete within a transaction. */
-export interface Result {
-  readonly versions: readonly Version[]
+export interface ActionResult {
+  readonly versions: readonly KeyVersion[]
   readonly count: number
   readonly deleted: number
 }
 
-const NO_RESULT: Result = { versions: [], count: 0, deleted: 0 }
+const NO_RESULT: ActionResult = { versions: [], count: 0, deleted: 0 }
 export const NO_VALUE = '""'
 /** etcd's marker for a range without an upper bound. */
 const NO_END = '\0'
 
-export const findEntry = ({ entries }: Pick<Store, 'entries'>, key: string): Entry | undefined =>
-  entries.find((entry) => entry.key === key)
+export const findEntry = (
+  { entries }: Pick<EtcdStore, 'entries'>,
+  key: string,
+): Entry | undefined => entries.find((entry) => entry.key === key)
 
 export const readRange = (
-  { entries }: Pick<Store, 'entries'>,
-  { start, end, limit, keysOnly }: Range,
-): Result => {
+  { entries }: Pick<EtcdStore, 'entries'>,
+  { start, end, limit, keysOnly }: KeyRange,
+): ActionResult => {
   const all = entries.filter(({ key }) =>
     end === '' ? key === start : key >= start && (end === NO_END || key < end),
   )
@@ -70,14 +72,17 @@ export const readRange = (
   return { versions, count: all.length, deleted: 0 }
 }
 
-export const runTransaction = (before: Store, { conditions, success, failure }: Transaction) => {
+export const runTransaction = (
+  before: EtcdStore,
+  { conditions, success, failure }: Transaction,
+) => {
   const failed = conditions.some(({ key, modRevision, version }) => {
     const entry = findEntry(before, key)
     return version > 0 ? entry?.version !== version : (entry?.modRevision ?? 0) !== modRevision
   })
   const revision = before.revision + 1
   let { entries } = before
-  const results = (failed ? failure : success).map((action): Result => {
+  const results = (failed ? failure : success).map((action): ActionResult => {
     if (action.kind === 'range') return readRange({ entries }, action.range)
     const { key } = action
     const old = findEntry({ entries }, key)
@@ -89,34 +94,34 @@ export const runTransaction = (before: Store, { conditions, success, failure }: 
     const { value, lease } = action
     if (lease !== '' && !before.leases.includes(lease)) return NO_RESULT
     const put = { key, value, modRevision: revision, version: (old?.version ?? 0) + 1, lease }
-    entries = [...others, put].sort(byKey)
+    entries = [...others, put].sort(compareByKey)
     return NO_RESULT
   })
   const after = entries === before.entries ? before : { ...before, revision, entries }
   return { after, failed, results }
 }
 
-export const grantLease = (before: Store, lease: string): Store => ({
+export const grantLease = (before: EtcdStore, lease: string): EtcdStore => ({
   ...before,
   leases: [...before.leases, lease].sort(),
 })
 
-export const revokeLease = (before: Store, lease: string): Store => {
+export const revokeLease = (before: EtcdStore, lease: string): EtcdStore => {
   const entries = before.entries.filter((entry) => entry.lease !== lease)
   const revision = before.revision + (entries.length < before.entries.length ? 1 : 0)
   return { ...before, revision, entries, leases: before.leases.filter((one) => one !== lease) }
 }
 
-export const byKey = (a: { readonly key: string }, b: { readonly key: string }): number =>
+export const compareByKey = (a: { readonly key: string }, b: { readonly key: string }): number =>
   a.key < b.key ? -1 : a.key > b.key ? 1 : 0
 
-export const isSameVersion = (seen: Version, stored: Version | undefined): boolean =>
+export const isSameVersion = (seen: KeyVersion, stored: KeyVersion | undefined): boolean =>
   seen.key === stored?.key &&
   seen.value === stored.value &&
   seen.modRevision === stored.modRevision &&
   (seen.version === 0 || seen.version === stored.version)
 
-export const isSameResult = (seen: Result, stored: Result): boolean =>
+export const isSameResult = (seen: ActionResult, stored: ActionResult): boolean =>
   seen.count === stored.count &&
   seen.deleted === stored.deleted &&
   seen.versions.length === stored.versions.length &&

@@ -11,7 +11,7 @@ import type { Meter } from '../../shared/limits.ts'
 import { getRecordedOperation } from '../../shared/part.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
-export interface Holding {
+export interface LockHolding {
   /** The lock, as an index into the history's keys; NONE if the operations have no key. */
   readonly key: number
   readonly owner: LockOwner
@@ -39,7 +39,7 @@ export const readHoldings = (
   history: History,
   meter: Meter,
   leaseMs: number | undefined,
-): readonly Holding[] => {
+): readonly LockHolding[] => {
   if (leaseMs !== undefined && leaseMs < Infinity && history.length > 0 && !history.timed)
     throw new NotInModel('a lease needs times, and the events have none')
   const { type, process, f, partner } = history.columns
@@ -60,13 +60,13 @@ export const readHoldings = (
 
 /** The state of one owner on one lock. */
 interface OwnerState {
-  holding: Holding | undefined
+  holding: LockHolding | undefined
   /** The positions of the invocation and completion of each acknowledged release. */
   readonly releases: [start: number, end: number][]
 }
 
 class HoldingTracker {
-  readonly held: Holding[] = []
+  readonly held: LockHolding[] = []
   private readonly locks = new Map<number, Map<LockOwner, OwnerState>>()
   /** Maps a process to the name of its client, once a response has revealed that name. */
   private readonly names = new Map<number, LockOwner>()
@@ -102,7 +102,7 @@ class HoldingTracker {
     if (typeof owner === 'string') this.names.set(process[start]!, owner)
     const ownerState = this.ownerState(start, owner)
     const until = this.leaseMs === undefined ? op.until : time[start]! + this.leaseMs * 1e6
-    const holding: Holding = {
+    const holding: LockHolding = {
       key: key[start]!,
       owner,
       process: process[start]!,

@@ -29,7 +29,7 @@ export interface LockSafetyOptions {
   readonly holders?: 'one' | 'fenced' | undefined
 }
 
-export const lockSafetyWith = ({ leaseMs, holders = 'one' }: LockSafetyOptions): Checker =>
+export const createLockSafetyChecker = ({ leaseMs, holders = 'one' }: LockSafetyOptions): Checker =>
   defineChecker('lock-safety', (history, meter) => {
     const held = readHoldings(history, meter, leaseMs)
     const overlaps = findTwoHolders(history, held, meter)
@@ -52,11 +52,11 @@ export const lockSafetyWith = ({ leaseMs, holders = 'one' }: LockSafetyOptions):
     )
   })
 
-export const lockSafety: Checker = lockSafetyWith({})
+export const lockSafetyChecker: Checker = createLockSafetyChecker({})
 
 export default {
   summary: 'a lock has one holder at a time, and later holders have larger fencing tokens',
-  check: lockSafety,
+  check: lockSafetyChecker,
   configurable: defineOptions(
     {
       'lease-ms': {
@@ -75,6 +75,6 @@ export default {
         default: 'one',
       },
     },
-    ({ 'lease-ms': leaseMs, holders }) => lockSafetyWith({ leaseMs, holders }),
+    ({ 'lease-ms': leaseMs, holders }) => createLockSafetyChecker({ leaseMs, holders }),
   ),
 } satisfies CheckerPlugin

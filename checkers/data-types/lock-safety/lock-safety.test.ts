@@ -4,14 +4,14 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import mutex from '../../models/mutex.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
-import { hasFencingViolation, heldByTwo } from '../../testing/basics.ts'
+import { hasFencingViolation, hasTwoHolders } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { lockSafety, lockSafetyWith } from './index.ts'
+import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
-const judge = (...text: readonly string[]): Verdict => lockSafety(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const okOperation = (process: number, f: string, value = ''): string[] => [
@@ -177,7 +177,7 @@ describe('a lock is not safe when', () => {
       value,
     })
     const events = [at(0, 'invoke', null), at(1, 'ok', 5), at(20, 'invoke', null), at(21, 'ok', 4)]
-    const verdict = lockSafetyWith({ leaseMs: 10 })(History.from(events), unlimited)
+    const verdict = createLockSafetyChecker({ leaseMs: 10 })(History.from(events), unlimited)
     expect(found(verdict)).toMatchObject([{ type: 'fencing-order', ops: [0, 2] }])
   })
 })
@@ -195,7 +195,7 @@ test('string tokens make the fencing order unknown, but two holders are still de
 
 test('with fenced holders, two holders are counted but are not a violation', () => {
   const history = lines(...okOperation(0, 'acquire', '1'), ...okOperation(1, 'acquire', '2'))
-  expect(lockSafetyWith({ holders: 'fenced' })(history, unlimited)).toMatchObject({
+  expect(createLockSafetyChecker({ holders: 'fenced' })(history, unlimited)).toMatchObject({
     valid: true,
     stats: { twoHolders: 1, tokens: 2 },
   })
@@ -210,11 +210,12 @@ test('a process stops holding the lock when its lease expires, and leases requir
     value: null,
   })
   const events = [at(0, 0, 'invoke'), at(5, 0, 'ok'), at(15, 1, 'invoke'), at(20, 1, 'ok')]
-  const judged = (leaseMs: number) => lockSafetyWith({ leaseMs })(History.from(events), unlimited)
+  const judged = (leaseMs: number) =>
+    createLockSafetyChecker({ leaseMs })(History.from(events), unlimited)
   expect(judged(20).valid).toBe(true)
   expect(judged(21).valid).toBe(false)
   expect(
-    lockSafetyWith({ leaseMs: 20 })(lines(...okOperation(0, 'acquire')), unlimited),
+    createLockSafetyChecker({ leaseMs: 20 })(lines(...okOperation(0, 'acquire')), unlimited),
   ).toMatchObject({
     reason: 'lock-safety cannot read this history: a lease needs times, and the events have none',
   })
@@ -236,14 +237,14 @@ test('on random histories the checker agrees with the oracle, and every proof is
       const token = [pick % 5, `${pick % 5}`, `${2n ** 53n + BigInt(pick % 5)}`][(pick >> 3) % 3]
       return pick % 4 === 1 ? { token } : token
     },
-    most: 20,
+    maxEvents: 20,
   })
   fc.assert(
     fc.property(histories, fc.constantFrom(undefined, 2, 5), (history, leaseMs) => {
       const options = leaseMs === undefined ? {} : { leaseMs }
       const hasAnomaly = (type: string, some: History): boolean =>
-        type === 'two-holders' ? heldByTwo(some, leaseMs) : hasFencingViolation(some)
-      const verdict = lockSafetyWith(options)(history, unlimited)
+        type === 'two-holders' ? hasTwoHolders(some, leaseMs) : hasFencingViolation(some)
+      const verdict = createLockSafetyChecker(options)(history, unlimited)
       // Skip histories without timestamps, because leases cannot be checked on them.
       if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
       for (const type of ['two-holders', 'fencing-order'])
@@ -283,13 +284,13 @@ test('agrees with linearizability against mutex if every process alternates betw
   const histories = interleavings({
     call: fc.record({ f: fc.constantFrom('acquire', 'release'), value: fc.constant(null) }),
     answer: () => null,
-    most: 14,
+    maxEvents: 14,
   })
   const seen = { true: 0, false: 0 }
   fc.assert(
     fc.property(histories, (history) => {
       if (!takesTurns(history)) return
-      const isValid = found(lockSafety(history, unlimited)).length === 0
+      const isValid = found(lockSafetyChecker(history, unlimited)).length === 0
       seen[`${isValid}`]++
       expect(linearizable(mutex)(history, unlimited).valid).toBe(isValid)
     }),

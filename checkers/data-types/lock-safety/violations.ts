@@ -10,17 +10,21 @@ import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
 import { makeAnomaly } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
-import type { Holding } from './holdings.ts'
+import type { LockHolding } from './holdings.ts'
 
-export interface Found {
+export interface LockViolations {
   readonly count: number
   readonly anomaly: Anomaly | undefined
 }
 
-export const findTwoHolders = (history: History, held: readonly Holding[], meter: Meter): Found => {
-  const longest = new Map<number, readonly [Holding, Holding | undefined]>()
+export const findTwoHolders = (
+  history: History,
+  held: readonly LockHolding[],
+  meter: Meter,
+): LockViolations => {
+  const longest = new Map<number, readonly [LockHolding, LockHolding | undefined]>()
   let count = 0
-  let first: readonly [Holding, Holding] | undefined
+  let first: readonly [LockHolding, LockHolding] | undefined
   for (const holding of held) {
     meter.step()
     const [one, other] = longest.get(holding.key) ?? [undefined, undefined]
@@ -36,19 +40,19 @@ export const findTwoHolders = (history: History, held: readonly Holding[], meter
 }
 
 const findLongestTwo = (
-  holding: Holding,
-  one: Holding | undefined,
-  other: Holding | undefined,
-): readonly [Holding, Holding | undefined] => {
+  holding: LockHolding,
+  one: LockHolding | undefined,
+  other: LockHolding | undefined,
+): readonly [LockHolding, LockHolding | undefined] => {
   const [best, ...rest] = [holding, one, other]
     .filter((some) => some !== undefined)
-    .sort((a, b) => b.until - a.until) as [Holding, ...Holding[]]
+    .sort((a, b) => b.until - a.until) as [LockHolding, ...LockHolding[]]
   return [best, rest.find(({ owner }) => owner !== best.owner)]
 }
 
 const formatTwoHolders = (
   history: History,
-  [rival, holding]: readonly [Holding, Holding],
+  [rival, holding]: readonly [LockHolding, LockHolding],
 ): Anomaly => {
   const summary =
     `${formatLockName(history, holding)} had two holders at ${history.moment(holding.from)}: process ${rival.process} ` +
@@ -57,12 +61,12 @@ const formatTwoHolders = (
   return makeAnomaly(history, 'two-holders', summary, [rival.start, holding.start])
 }
 
-const formatEnd = (history: History, { until }: Holding): string =>
+const formatEnd = (history: History, { until }: LockHolding): string =>
   until === history.length
     ? 'did not release it'
     : `held it at least until ${history.moment(until)}`
 
-export const formatLockName = ({ keys }: History, { key }: Holding): string =>
+export const formatLockName = ({ keys }: History, { key }: LockHolding): string =>
   key === NONE ? 'the lock' : `lock ${keys[key]}`
 
 /**
@@ -78,16 +82,16 @@ export const formatLockName = ({ keys }: History, { key }: Holding): string =>
 
 export const checkFencingTokens = (
   history: History,
-  held: readonly Holding[],
+  held: readonly LockHolding[],
   meter: Meter,
-): Found => {
+): LockViolations => {
   const fenced = held.filter(({ token }) => token !== undefined && typeof token !== 'string')
   const byStart = fenced.toSorted((a, b) => a.start - b.start)
-  const largest = new Map<number, Holding>()
+  const largest = new Map<number, LockHolding>()
   /** The latest holding for each pair of lock and token. */
-  const latest = new Map<string, Holding>()
+  const latest = new Map<string, LockHolding>()
   let count = 0
-  let first: readonly [Holding, Holding] | undefined
+  let first: readonly [LockHolding, LockHolding] | undefined
   let completed = 0
   for (const holding of byStart) {
     meter.step()
@@ -110,12 +114,12 @@ export const checkFencingTokens = (
 }
 
 /** Whether the owner may have held the lock continuously until it got the same token again. */
-const mayStillHold = (before: Holding, again: Holding): boolean =>
+const mayStillHold = (before: LockHolding, again: LockHolding): boolean =>
   before.owner === again.owner && again.released < before.from
 
 const formatFencingOrder = (
   history: History,
-  [rival, holding]: readonly [Holding, Holding],
+  [rival, holding]: readonly [LockHolding, LockHolding],
 ): Anomaly => {
   const isBefore = rival.from < holding.start
   // For one owner, the release in between is part of the proof.

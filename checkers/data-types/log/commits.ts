@@ -3,15 +3,15 @@
  * the committed offset, unless another commit may have moved the offset back. O(polls · commits).
  */
 import { FAIL, OK } from '../../core/history/history.ts'
-import type { Finding } from './findings.ts'
 import type { Partition } from './partitions.ts'
 import type { LogOperation } from './records.ts'
+import type { LogViolation } from './violations.ts'
 
 export const findLostCommits = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
   step: () => void,
-): readonly Finding[] => {
+): readonly LogViolation[] => {
   const commits = operations.filter(({ f, type }) => f === 'commit' && type !== FAIL)
   /** The current subscription of each process. */
   const subscriptions = new Map<number, LogOperation>()
@@ -21,7 +21,7 @@ export const findLostCommits = (
     else if (f === 'subscribe') subscriptions.set(process, poll)
     const subscription = subscriptions.get(process)
     if (subscription === undefined) return []
-    return parts.flatMap((part): readonly Finding[] => {
+    return parts.flatMap((part): readonly LogViolation[] => {
       step()
       if (part.kind !== 'poll' || part.messages.length === 0) return []
       const [offset, value] = part.messages[0]!

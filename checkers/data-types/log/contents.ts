@@ -1,30 +1,36 @@
 /** Finds log anomalies that concern a single message, such as loss or duplication, and checks the order of sends. */
 import { FAIL } from '../../core/history/history.ts'
-import type { Finding } from './findings.ts'
-import { isAborted, isAcknowledged, type Message, type Partition, proofOf } from './partitions.ts'
+import {
+  isAborted,
+  isAcknowledged,
+  type LogMessage,
+  type Partition,
+  proveObservation,
+} from './partitions.ts'
 import type { LogOperation } from './records.ts'
-import type { Session } from './sessions.ts'
+import type { ConsumerSession } from './sessions.ts'
+import type { LogViolation } from './violations.ts'
 
 /** Finds messages at two offsets, offsets with two messages, aborted reads, and messages that were polled before they were sent. */
-export const findContradictions = (partition: Partition): readonly Finding[] => {
-  const findings: Finding[] = []
+export const findContradictions = (partition: Partition): readonly LogViolation[] => {
+  const violations: LogViolation[] = []
   for (const [a, b] of partition.conflicts)
-    findings.push({
+    violations.push({
       type: 'inconsistent-offsets',
       message: b.message,
-      operations: [a, b].flatMap(proofOf),
+      operations: [a, b].flatMap(proveObservation),
       why: `offset ${b.offset} also has message ${a.message.value}`,
     })
   for (const message of partition.messages.values()) {
     const { observations, sender, poller } = message
     const [a, b] = observations
     const found = (type: string, operations: readonly LogOperation[], why: string): void => {
-      findings.push({ type, message, operations, why })
+      violations.push({ type, message, operations, why })
     }
     if (b !== undefined)
       found(
         'duplicate',
-        [a!, b].flatMap(proofOf),
+        [a!, b].flatMap(proveObservation),
         `it was sent once and is at offsets ${a!.offset} and ${b.offset}`,
       )
     if (poller === undefined) continue
@@ -33,14 +39,14 @@ export const findContradictions = (partition: Partition): readonly Finding[] => 
     else if (sender === undefined || sender.start > poller.end)
       found('unexpected', [poller], `process ${poller.process} got it before it was sent`)
   }
-  return findings
+  return violations
 }
 
 /** Finds messages that a transaction both sent and polled. */
-export const findOwnReads = (
+export const findPrecommittedReads = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-): readonly Finding[] =>
+): readonly LogViolation[] =>
   operations
     .filter(({ parts }) => parts.some(({ kind }) => kind === 'send'))
     .flatMap((operation) =>
@@ -63,32 +69,34 @@ export const findOwnReads = (
  * Finds lost and unseen messages. Such a message was acknowledged but never polled, although a consumer read past its offset
  * or reached the end of the partition.
  */
-export const findMissing = (
+export const findMissingMessages = (
   partition: Partition,
-  sessions: readonly Session[],
+  sessions: readonly ConsumerSession[],
   step: () => void,
-): readonly Finding[] => {
-  const findings: Finding[] = []
+): readonly LogViolation[] => {
+  const violations: LogViolation[] = []
   for (const message of partition.messages.values()) {
     if (!isAcknowledged(message) || message.isDelivered) continue
-    const missed = (test: (session: Session) => Finding | undefined): Finding | undefined => {
+    const missed = (
+      test: (session: ConsumerSession) => LogViolation | undefined,
+    ): LogViolation | undefined => {
       for (const session of sessions) {
         step()
-        const finding = startsBefore(session, message) ? test(session) : undefined
-        if (finding !== undefined) return finding
+        const violation = startsBefore(session, message) ? test(session) : undefined
+        if (violation !== undefined) return violation
       }
       return undefined
     }
-    const finding =
+    const violation =
       missed((session) => findLost(message, session)) ??
       missed((session) => findUnseen(message, session))
-    if (finding !== undefined) findings.push(finding)
+    if (violation !== undefined) violations.push(violation)
   }
-  return findings
+  return violations
 }
 
 /** Reports each of these messages, acknowledged but never polled, as `unseen`. This assumes that clients polled long enough. */
-export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =>
+export const reportUnseen = (messages: readonly LogMessage[]): readonly LogViolation[] =>
   messages.map((message) => ({
     type: 'unseen',
     message,
@@ -100,11 +108,11 @@ export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =
  * Reports a message that was polled and then disappeared. The evidence is a consumer that, after the message was last
  * polled, reached the end of the partition at a lower offset.
  */
-export const findVanished = (
-  message: Message,
-  sessions: readonly Session[],
+export const findVanishedMessage = (
+  message: LogMessage,
+  sessions: readonly ConsumerSession[],
   step: () => void,
-): readonly Finding[] => {
+): readonly LogViolation[] => {
   const { lastPoller, offset } = message
   if (lastPoller === undefined || offset === undefined) return []
   step()
@@ -120,16 +128,16 @@ export const findVanished = (
   return [{ type: 'vanished', message, operations: [lastPoller, began!, ended], why }]
 }
 
-const describeConfirmation = ({ sender, confirmation }: Message): string =>
+const describeConfirmation = ({ sender, confirmation }: LogMessage): string =>
   sender === confirmation
     ? 'it was acknowledged'
     : `process ${confirmation!.process} got another message of its transaction`
 
 /** Whether a consumer started at or before the message's offset. If that offset is unknown, the consumer must start at 0. */
-const startsBefore = ({ start }: Session, { offset }: Message): boolean =>
+const startsBefore = ({ start }: ConsumerSession, { offset }: LogMessage): boolean =>
   start !== undefined && (offset === undefined ? start === 0 : start <= offset)
 
-const findLost = (message: Message, session: Session): Finding | undefined => {
+const findLost = (message: LogMessage, session: ConsumerSession): LogViolation | undefined => {
   const sender = message.sender!
   const { furthest, latest, began, start } = session
   const origin = session.hasOffset || start !== 0 ? `, which began at offset ${start},` : ''
@@ -138,7 +146,7 @@ const findLost = (message: Message, session: Session): Finding | undefined => {
     return {
       type: 'lost-write',
       message,
-      operations: [sender, ...proofOf(message.observations[0]!), began!, furthest.poll],
+      operations: [sender, ...proveObservation(message.observations[0]!), began!, furthest.poll],
       why:
         `${describeConfirmation(message)}, and process ${furthest.poll.process}${origin} got offset ${furthest.offset}, ` +
         `but no client got its offset ${message.offset}`,
@@ -156,7 +164,10 @@ const findLost = (message: Message, session: Session): Finding | undefined => {
   }
 }
 
-const findUnseen = (message: Message, { ended, began }: Session): Finding | undefined =>
+const findUnseen = (
+  message: LogMessage,
+  { ended, began }: ConsumerSession,
+): LogViolation | undefined =>
   ended === undefined || ended.start < message.confirmation!.end
     ? undefined
     : {
@@ -173,10 +184,13 @@ const findUnseen = (message: Message, { ended, began }: Session): Finding | unde
 export const checkSendOrder = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-): { readonly reordered: readonly Finding[]; readonly interleaved: readonly Finding[] } => {
-  const reordered: Finding[] = []
-  const interleaved: Finding[] = []
-  const last = new Map<string, Message>()
+): {
+  readonly reordered: readonly LogViolation[]
+  readonly interleaved: readonly LogViolation[]
+} => {
+  const reordered: LogViolation[] = []
+  const interleaved: LogViolation[] = []
+  const last = new Map<string, LogMessage>()
   for (const operation of operations.toSorted((a, b) => a.start - b.start)) {
     if (operation.type === FAIL) continue
     for (const part of operation.parts) {
@@ -189,11 +203,13 @@ export const checkSendOrder = (
       last.set(session, message)
       if (before === undefined) continue
       const isInternal = before.sender === operation
-      const observations = [before, message].flatMap((one) => proofOf(one.observations[0]!))
-      const finding = { message, operations: [before.sender!, operation, ...observations] }
+      const observations = [before, message].flatMap((one) =>
+        proveObservation(one.observations[0]!),
+      )
+      const violation = { message, operations: [before.sender!, operation, ...observations] }
       if (message.offset < before.offset!)
         reordered.push({
-          ...finding,
+          ...violation,
           type: isInternal ? 'int-nonmonotonic-send' : 'nonmonotonic-send',
           why:
             `process ${operation.process} sent it after message ${before.value}, and it is at offset ${message.offset}, ` +
@@ -202,9 +218,9 @@ export const checkSendOrder = (
       const between = partition.firstBetween(before.offset! + 1, message.offset)
       if (isInternal && between !== undefined)
         interleaved.push({
-          ...finding,
+          ...violation,
           type: 'int-send-skip',
-          operations: [operation, ...observations, ...proofOf(between)],
+          operations: [operation, ...observations, ...proveObservation(between)],
           why: `message ${between.message.value} is between it and message ${before.value} of the same transaction`,
         })
     }

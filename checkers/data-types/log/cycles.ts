@@ -9,9 +9,9 @@
 import { FAIL, OK } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
-import type { Finding } from './findings.ts'
-import type { Message, Partition } from './partitions.ts'
+import type { LogMessage, Partition } from './partitions.ts'
 import type { LogOperation } from './records.ts'
+import type { LogViolation } from './violations.ts'
 
 const WW = 1
 const WR = 2
@@ -26,7 +26,7 @@ const isTransaction = ({ parts }: LogOperation): boolean =>
 const forEachRead = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-  visit: (sender: LogOperation, poller: LogOperation, message: Message) => void,
+  visit: (sender: LogOperation, poller: LogOperation, message: LogMessage) => void,
 ): void => {
   for (const operation of operations)
     for (const part of operation.parts)
@@ -40,13 +40,18 @@ export const findCycles = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
   isIsolated: boolean,
-): readonly Finding[] => {
+): readonly LogViolation[] => {
   if (!operations.some(isTransaction)) return []
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
   const edges = new EdgeList(operations.length)
   /** For each edge of the graph, a message that proves the dependency. */
-  const proofs = new Map<string, { readonly message: Message; readonly relation: number }>()
-  const add = (from: LogOperation, to: LogOperation, message: Message, relation: number): void => {
+  const proofs = new Map<string, { readonly message: LogMessage; readonly relation: number }>()
+  const add = (
+    from: LogOperation,
+    to: LogOperation,
+    message: LogMessage,
+    relation: number,
+  ): void => {
     const [a, b] = [numbers.get(from)!, numbers.get(to)!]
     edges.add(a, b, relation)
     // Prefer `ww`, so that a cycle is reported as G0 if possible.
@@ -88,7 +93,7 @@ export const findCycles = (
 const findRealTimeCycles = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-): readonly Finding[] => {
+): readonly LogViolation[] => {
   const { length } = operations
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
   const completed = operations.filter(({ type }) => type === OK)
@@ -102,7 +107,7 @@ const findRealTimeCycles = (
     while (before < completed.length && completed[before]!.end < operation.start) before++
     if (before > 0) edges.add(length + before - 1, numbers.get(operation)!, REAL_TIME)
   }
-  const reads = new Map<string, Message>()
+  const reads = new Map<string, LogMessage>()
   forEachRead(operations, partitions, (sender, poller, message) => {
     // A message that was polled before it was sent is reported as `unexpected`.
     if (sender.start > poller.end) return

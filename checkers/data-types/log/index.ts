@@ -26,16 +26,16 @@ import { findLostCommits } from './commits.ts'
 import {
   checkSendOrder,
   findContradictions,
-  findMissing,
-  findOwnReads,
-  findVanished,
+  findMissingMessages,
+  findPrecommittedReads,
+  findVanishedMessage,
   reportUnseen,
 } from './contents.ts'
 import { findCycles } from './cycles.ts'
-import { toAnomalies } from './findings.ts'
 import { collectPartitions, isAcknowledged } from './partitions.ts'
 import { readOperations } from './records.ts'
 import { trackConsumers } from './sessions.ts'
+import { toAnomalies } from './violations.ts'
 
 const options = {
   transactions: {
@@ -52,7 +52,7 @@ const options = {
   },
 } as const
 
-export const logWith = ({
+export const createLogChecker = ({
   transactions = 'interleaved',
   unseen = 'unknown',
 }: PartialOptions<typeof options>): Checker =>
@@ -62,10 +62,10 @@ export const logWith = ({
     const partitions = collectPartitions(operations, step)
     const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
     meter.hold(messages.length * 300)
-    const { sessions, findings } = trackConsumers(operations, partitions)
+    const { sessions, violations } = trackConsumers(operations, partitions)
     const { reordered, interleaved } = checkSendOrder(operations, partitions)
     const missing = [...partitions.values()].flatMap((partition) =>
-      findMissing(partition, sessions.get(partition.name) ?? [], step),
+      findMissingMessages(partition, sessions.get(partition.name) ?? [], step),
     )
     const polled = messages.filter(({ poller }) => poller !== undefined).length
     const provenMissing = new Set(missing.map(({ message }) => message))
@@ -74,7 +74,9 @@ export const logWith = ({
     )
     const vanished = [...partitions.values()].flatMap((partition) => {
       const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
-      return [...partition.messages.values()].flatMap((one) => findVanished(one, ended, step))
+      return [...partition.messages.values()].flatMap((one) =>
+        findVanishedMessage(one, ended, step),
+      )
     })
     return makeVerdict(
       toAnomalies(history, [
@@ -83,8 +85,8 @@ export const logWith = ({
         ...vanished,
         ...findLostCommits(operations, partitions, step),
         ...[...partitions.values()].flatMap(findContradictions),
-        ...findOwnReads(operations, partitions),
-        ...findings,
+        ...findPrecommittedReads(operations, partitions),
+        ...violations,
         ...reordered,
         ...findCycles(operations, partitions, transactions === 'isolated'),
         ...(transactions === 'isolated' ? interleaved : []),
@@ -105,10 +107,10 @@ export const logWith = ({
     )
   })
 
-export const log: Checker = logWith({})
+export const logChecker: Checker = createLogChecker({})
 
 export default {
   summary: 'every acknowledged message is in the log once, and clients get messages in order',
-  check: log,
-  configurable: defineOptions(options, logWith),
+  check: logChecker,
+  configurable: defineOptions(options, createLogChecker),
 } satisfies CheckerPlugin

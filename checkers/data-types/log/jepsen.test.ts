@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History, type OpType } from '../../core/history/history.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { logWith } from './index.ts'
+import { createLogChecker } from './index.ts'
 
 type Call = readonly unknown[]
 type Events = readonly EventInput[]
@@ -54,8 +54,11 @@ const concurrently = (...operations: readonly Events[]): Events => [
 ]
 
 /** Checks a history. Returns `valid`, `unknown`, or each anomaly with its messages, such as `lost-write ab`. */
-const judge = (operations: readonly Events[], options: Parameters<typeof logWith>[0] = {}) => {
-  const verdict = logWith(options)(History.from(operations.flat()), unlimited)
+const judge = (
+  operations: readonly Events[],
+  options: Parameters<typeof createLogChecker>[0] = {},
+) => {
+  const verdict = createLogChecker(options)(History.from(operations.flat()), unlimited)
   if (verdict.valid !== false) return verdict.valid === true ? 'valid' : 'unknown'
   const found = verdict.anomalies.map(({ type, elements }) => `${type} ${elements!.join('')}`)
   return found.sort().join(', ')

@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
-import { correctLogs, logAnomalies, logHistories } from '../../testing/log.ts'
-import { log, logWith } from './index.ts'
+import { correctLogHistories, findLogAnomalies, logHistories } from '../../testing/log.ts'
+import { createLogChecker, logChecker } from './index.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261223
-const judge = (...text: readonly string[]): Verdict => log(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => logChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -94,8 +94,11 @@ describe('the log checker reports', () => {
       ...send(1, [2, 2]),
       ...poll(1, [1, 1], [2, 2], [3, 3]),
     )
-    expect(log(history, unlimited)).toMatchObject({ valid: true, stats: { 'int-send-skip': 1 } })
-    expect(logWith({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
+    expect(logChecker(history, unlimited)).toMatchObject({
+      valid: true,
+      stats: { 'int-send-skip': 1 },
+    })
+    expect(createLogChecker({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
       anomalies: [{ type: 'G0' }, { type: 'int-send-skip', ops: [0, 2], elements: [3] }],
     })
   })
@@ -110,8 +113,8 @@ describe('the log checker reports', () => {
       '2 invoke poll [["poll", null]]',
       '2 ok poll [["poll", {"0": [[0, 1], [1, 3]], "1": [[0, 4], [1, 2]]}]]',
     )
-    expect(log(history, unlimited).valid).toBe(true)
-    expect(logWith({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
+    expect(logChecker(history, unlimited).valid).toBe(true)
+    expect(createLogChecker({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
       anomalies: [{ type: 'G0', ops: [0, 1] }],
     })
   })
@@ -212,14 +215,14 @@ describe('a log is unknown', () => {
 test('on random histories the checker agrees with the oracle', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
-      const verdict = logWith({ transactions: 'isolated' })(history, unlimited)
+      const verdict = createLogChecker({ transactions: 'isolated' })(history, unlimited)
       const isCycle = ({ type }: Anomaly): boolean => /^G(0|1c)/.test(type)
       const types = Object.fromEntries(
         found(verdict)
           .filter((one) => !isCycle(one))
           .map(({ type, elements }) => [type, elements!.toSorted()]),
       )
-      const { cycle, ...others } = logAnomalies(history)
+      const { cycle, ...others } = findLogAnomalies(history)
       expect(types).toEqual(others)
       expect(found(verdict).some(isCycle)).toBe(cycle !== undefined)
     }),
@@ -229,8 +232,8 @@ test('on random histories the checker agrees with the oracle', () => {
 
 test('a correct log is never a violation', () => {
   fc.assert(
-    fc.property(correctLogs, (history) => {
-      expect(found(log(history, unlimited))).toEqual([])
+    fc.property(correctLogHistories, (history) => {
+      expect(found(logChecker(history, unlimited))).toEqual([])
     }),
     { numRuns, seed },
   )
@@ -239,11 +242,11 @@ test('a correct log is never a violation', () => {
 test('the operations of a proof show the anomaly on their own', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
-      const anomalies = found(log(history, unlimited))
+      const anomalies = found(logChecker(history, unlimited))
       // Skip conflicting offsets: without the other operations, such a message could get a different offset.
       fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
       for (const { type, ops } of anomalies)
-        expect(Object.keys(logAnomalies(restrictToOperations(history, ops)))).toContain(
+        expect(Object.keys(findLogAnomalies(restrictToOperations(history, ops)))).toContain(
           type.startsWith('G1c') ? 'cycle' : type,
         )
     }),

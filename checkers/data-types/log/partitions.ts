@@ -4,13 +4,13 @@ import { NotInModel, type Primitive } from '../../core/model.ts'
 import type { LogOperation } from './records.ts'
 
 /** An observation of a message at an offset. */
-export interface Observation {
+export interface OffsetObservation {
   readonly offset: number
-  readonly message: Message
+  readonly message: LogMessage
   readonly operation: LogOperation
 }
 
-export class Message {
+export class LogMessage {
   /** The operation that sent the message. */
   sender: LogOperation | undefined
   /** The first and the last operation that polled the message. */
@@ -27,7 +27,7 @@ export class Message {
    */
   confirmation: LogOperation | undefined
   /** One observation for each offset at which the message was seen. In a correct log, there is at most one. */
-  readonly observations: Observation[] = []
+  readonly observations: OffsetObservation[] = []
 
   constructor(
     readonly partition: Partition,
@@ -40,24 +40,24 @@ export class Message {
 }
 
 export class Partition {
-  readonly messages = new Map<Primitive, Message>()
+  readonly messages = new Map<Primitive, LogMessage>()
   /** The first message seen at each offset. */
-  readonly first = new Map<number, Observation>()
+  readonly first = new Map<number, OffsetObservation>()
   /** Pairs of observations of different messages at the same offset. */
-  readonly conflicts: (readonly [Observation, Observation])[] = []
+  readonly conflicts: (readonly [OffsetObservation, OffsetObservation])[] = []
   private sortedOffsets: Float64Array | undefined
 
   constructor(readonly name: string) {}
 
-  message(value: Primitive): Message {
+  message(value: Primitive): LogMessage {
     const known = this.messages.get(value)
     if (known !== undefined) return known
-    const message = new Message(this, value)
+    const message = new LogMessage(this, value)
     this.messages.set(value, message)
     return message
   }
 
-  observe(message: Message, offset: number, operation: LogOperation): void {
+  observe(message: LogMessage, offset: number, operation: LogOperation): void {
     if (message.observations.some((observation) => observation.offset === offset)) return
     const observation = { offset, message, operation }
     message.observations.push(observation)
@@ -67,7 +67,7 @@ export class Partition {
   }
 
   /** The observation with the lowest offset in the range [from, to), if any. */
-  firstBetween(from: number, to: number): Observation | undefined {
+  firstBetween(from: number, to: number): OffsetObservation | undefined {
     this.sortedOffsets ??= Float64Array.from(this.first.keys()).sort()
     const offsets = this.sortedOffsets
     let low = 0
@@ -148,9 +148,12 @@ const confirmMessages = (
 }
 
 /** Lists the operations that prove a message was at an offset. For an indeterminate send, this includes the confirming poll. */
-export const proofOf = ({ operation, message }: Observation): readonly LogOperation[] =>
+export const proveObservation = ({
+  operation,
+  message,
+}: OffsetObservation): readonly LogOperation[] =>
   operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 
-export const isAcknowledged = ({ confirmation }: Message): boolean => confirmation !== undefined
+export const isAcknowledged = ({ confirmation }: LogMessage): boolean => confirmation !== undefined
 
-export const isAborted = ({ sender }: Message): boolean => sender?.type === FAIL
+export const isAborted = ({ sender }: LogMessage): boolean => sender?.type === FAIL

@@ -9,21 +9,21 @@ import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { fieldNames, keyNames } from '../../shared/key-names.ts'
 import type { Meter } from '../../shared/limits.ts'
 
-export interface Sent {
+export interface SendCall {
   readonly kind: 'send'
   readonly partition: string
   readonly message: Primitive
   readonly offset: number | undefined
 }
 
-export interface Polled {
+export interface PollResult {
   readonly kind: 'poll'
   readonly partition: string
   readonly messages: readonly (readonly [offset: number | undefined, message: Primitive])[]
 }
 
 /** Where a consumer starts to read: at an offset, at the beginning of the partition, or (undefined) at its current position. */
-export type Start = number | 'beginning' | undefined
+export type StartOffset = number | 'beginning' | undefined
 
 /** One client operation on the log, with its sends and polls parsed. */
 export interface LogOperation {
@@ -35,9 +35,9 @@ export interface LogOperation {
   readonly type: number
   readonly f: string
   /** The operation's sends and poll results. They are listed even if the transaction did not commit. */
-  readonly parts: readonly (Sent | Polled)[]
+  readonly parts: readonly (SendCall | PollResult)[]
   /** The partitions and offsets of an `assign` or a `commit`. */
-  readonly offsets: ReadonlyMap<string, Start>
+  readonly offsets: ReadonlyMap<string, StartOffset>
   readonly rebalanced: readonly string[]
 }
 
@@ -124,7 +124,10 @@ const mergeCalls = (request: unknown, response: unknown): readonly unknown[] => 
   return [...results, ...readList(request).slice(results.length)]
 }
 
-const readCall = ([kind, first, second]: readonly unknown[]): readonly (Sent | Polled)[] => {
+const readCall = ([kind, first, second]: readonly unknown[]): readonly (
+  | SendCall
+  | PollResult
+)[] => {
   if (kind === 'send') return [readSend(first, second)]
   if (kind === 'rebalance') return []
   if (kind !== 'poll' || typeof (first ?? {}) !== 'object') throw new NotInModel(CALLS)
@@ -142,12 +145,12 @@ const readOffset = (offset: unknown): number | undefined => {
 }
 
 /** Parses one entry of an assignment or commit: `[partition, offset]`, `[partition, "beginning"]`, or just a partition. */
-const readStart = (one: unknown): readonly [string, Start] => {
+const readStart = (one: unknown): readonly [string, StartOffset] => {
   if (!Array.isArray(one)) return [toPartitionName(one), undefined]
   return [toPartitionName(one[0]), one[1] === 'beginning' ? one[1] : readOffset(one[1])]
 }
 
-const readSend = (partition: unknown, given: unknown): Sent => {
+const readSend = (partition: unknown, given: unknown): SendCall => {
   const [offset, message] = Array.isArray(given) ? given : [undefined, given]
   return {
     kind: 'send',
@@ -157,7 +160,7 @@ const readSend = (partition: unknown, given: unknown): Sent => {
   }
 }
 
-const readPoll = ([field, messages]: readonly [string, unknown]): Polled => ({
+const readPoll = ([field, messages]: readonly [string, unknown]): PollResult => ({
   kind: 'poll',
   partition: toPartitionName(fieldNames.back(field)),
   messages: readList(messages ?? [])

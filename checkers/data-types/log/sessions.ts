@@ -9,12 +9,12 @@
  */
 import { INVOKE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
-import type { Finding } from './findings.ts'
-import { type Message, type Partition, proofOf } from './partitions.ts'
-import type { LogOperation, Polled, Start } from './records.ts'
+import { type LogMessage, type Partition, proveObservation } from './partitions.ts'
+import type { LogOperation, PollResult, StartOffset } from './records.ts'
+import type { LogViolation } from './violations.ts'
 
 /** The progress of one consumer through one partition, since the partition was assigned to it. */
-export interface Session {
+export interface ConsumerSession {
   /** Whether the assignment gave an explicit start offset. */
   readonly hasOffset: boolean
   /** The offset at which the consumer started, and the assignment or poll that revealed it. Both are undefined until known. */
@@ -26,20 +26,20 @@ export interface Session {
   /** The highest offset that the consumer has polled. */
   furthest: { readonly offset: number; readonly poll: LogOperation } | undefined
   /** Of all messages that the consumer has polled, the one whose send began last. */
-  latest: { readonly message: Message; readonly poll: LogOperation } | undefined
+  latest: { readonly message: LogMessage; readonly poll: LogOperation } | undefined
   /** The last poll that reached the end of the partition. */
   ended: LogOperation | undefined
 }
 
-export interface Followed {
-  readonly sessions: ReadonlyMap<string, readonly Session[]>
-  readonly findings: readonly Finding[]
+export interface TrackedConsumers {
+  readonly sessions: ReadonlyMap<string, readonly ConsumerSession[]>
+  readonly violations: readonly LogViolation[]
 }
 
 export const trackConsumers = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
-): Followed => {
+): TrackedConsumers => {
   const tracker = new ConsumerTracker(partitions)
   for (const operation of operations) tracker.track(operation)
   // If no operation has an explicit offset, each client starts at the beginning or where earlier polls stopped. The
@@ -56,12 +56,12 @@ const hasExplicitOffsets = ({ offsets }: LogOperation): boolean =>
 interface Client {
   readonly isSubscribed: boolean
   /** The client's session on each partition, keyed by partition name. */
-  readonly sessions: Map<string, Session>
+  readonly sessions: Map<string, ConsumerSession>
 }
 
-class ConsumerTracker implements Followed {
-  readonly sessions = new Map<string, Session[]>()
-  readonly findings: Finding[] = []
+class ConsumerTracker implements TrackedConsumers {
+  readonly sessions = new Map<string, ConsumerSession[]>()
+  readonly violations: LogViolation[] = []
   /** The consumer state of each process. */
   private readonly clients = new Map<number, Client>()
 
@@ -83,7 +83,7 @@ class ConsumerTracker implements Followed {
   }
 
   private assign(before: Client, assignment: LogOperation): Client {
-    const sessions = new Map<string, Session>()
+    const sessions = new Map<string, ConsumerSession>()
     for (const [name, start] of assignment.offsets) {
       const session =
         start === undefined
@@ -96,7 +96,7 @@ class ConsumerTracker implements Followed {
 
   /** Checks the polls of a failed or indeterminate operation on copies of the sessions, so that positions do not advance. */
   private fail({ sessions }: Client, operation: LogOperation): void {
-    const copies = new Map<string, Session>()
+    const copies = new Map<string, ConsumerSession>()
     this.poll(operation, (name) => {
       const copy = copies.get(name) ?? { ...(sessions.get(name) ?? createSession()) }
       copies.set(name, copy)
@@ -106,29 +106,29 @@ class ConsumerTracker implements Followed {
     for (const [name, { hasOffset }] of sessions) if (hasOffset) sessions.delete(name)
   }
 
-  private poll(operation: LogOperation, getSession: (name: string) => Session): void {
+  private poll(operation: LogOperation, getSession: (name: string) => ConsumerSession): void {
     for (const part of operation.parts) {
       if (part.kind !== 'poll') continue
       const { partition: name, messages } = part
-      const findings = advance(getSession(name), this.partitions.get(name)!, messages, operation)
+      const violations = advance(getSession(name), this.partitions.get(name)!, messages, operation)
       if (operation.rebalanced.includes(name)) continue
-      for (const finding of findings) this.findings.push(finding)
+      for (const violation of violations) this.violations.push(violation)
     }
   }
 
-  private getSession({ sessions }: Client, name: string): Session {
+  private getSession({ sessions }: Client, name: string): ConsumerSession {
     const session = sessions.get(name) ?? this.register(name, createSession())
     sessions.set(name, session)
     return session
   }
 
-  private register(name: string, session: Session): Session {
+  private register(name: string, session: ConsumerSession): ConsumerSession {
     appendTo(this.sessions, name, session)
     return session
   }
 }
 
-const createSession = (assignment?: LogOperation, start?: Start): Session => {
+const createSession = (assignment?: LogOperation, start?: StartOffset): ConsumerSession => {
   const from = start === 'beginning' ? 0 : start
   return {
     hasOffset: typeof start === 'number',
@@ -143,12 +143,12 @@ const createSession = (assignment?: LogOperation, start?: Start): Session => {
 }
 
 const advance = (
-  session: Session,
+  session: ConsumerSession,
   partition: Partition,
-  polled: Polled['messages'],
+  polled: PollResult['messages'],
   poll: LogOperation,
-): readonly Finding[] => {
-  const findings: Finding[] = []
+): readonly LogViolation[] => {
+  const violations: LogViolation[] = []
   if (polled.length === 0 && session.hasOffset) session.ended = poll
   for (const [given, value] of polled) {
     const message = partition.message(value)
@@ -158,7 +158,7 @@ const advance = (
       continue
     }
     const jump = findJump(session, message, offset, poll)
-    if (jump !== undefined) findings.push(jump)
+    if (jump !== undefined) violations.push(jump)
     session.start ??= offset
     session.began ??= poll
     session.next = offset + 1
@@ -168,16 +168,16 @@ const advance = (
     const sent = message.sender?.start ?? -1
     if (sent > (session.latest?.message.sender?.start ?? -1)) session.latest = { message, poll }
   }
-  return findings
+  return violations
 }
 
 /** Reports a poll that returns a lower offset than expected, or that skips an offset known to hold a message. */
 const findJump = (
-  { next, last }: Session,
-  message: Message,
+  { next, last }: ConsumerSession,
+  message: LogMessage,
   offset: number,
   poll: LogOperation,
-): Finding | undefined => {
+): LogViolation | undefined => {
   if (next === undefined || next === offset) return undefined
   const prefix = last === poll ? 'int-' : ''
   if (offset < next)
@@ -192,7 +192,7 @@ const findJump = (
   return {
     type: `${prefix}poll-skip`,
     message: skipped.message,
-    operations: [last!, ...proofOf(skipped), poll],
+    operations: [last!, ...proveObservation(skipped), poll],
     why: `process ${poll.process} should have continued at offset ${next}, got ${offset}, and missed offset ${skipped.offset}`,
   }
 }

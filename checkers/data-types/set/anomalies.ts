@@ -6,11 +6,11 @@ import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
-import { type ElementFates, NEVER } from './element-fates.ts'
-import type { Gap } from './final-gaps.ts'
+import { type ElementTimelines, NEVER } from './element-fates.ts'
+import type { ReplicaGap } from './final-gaps.ts'
 
 /** The IDs of a set's elements, grouped by outcome (lost, stale, and so on). Each list is in order of first appearance. */
-export interface Groups {
+export interface ElementsByOutcome {
   /** Number of acknowledged adds. */
   acked: number
   readonly lost: number[]
@@ -26,8 +26,8 @@ export interface Groups {
 export class AnomalyFormatter {
   constructor(
     private readonly history: History,
-    private readonly fates: ElementFates,
-    private readonly groups: Groups,
+    private readonly fates: ElementTimelines,
+    private readonly groups: ElementsByOutcome,
   ) {}
 
   formatLost(): Anomaly | undefined {
@@ -42,13 +42,13 @@ export class AnomalyFormatter {
       : `${pluralize(lost.length, 'element')} that had been there ${isOrAre(lost)} lost`
     const when = lost.length === 1 ? `at ${first}` : `from ${first} to ${last}`
     const summary =
-      `${what}: ${listElements(this.fates, lost)}, ${acknowledged ? 'acknowledged' : 'there'} ${when}; ` +
+      `${what}: ${formatElements(this.fates, lost)}, ${acknowledged ? 'acknowledged' : 'there'} ${when}; ` +
       `${this.name(example)} is missing from the read that ${this.process(start)} began ` +
       `at ${this.time(start)}, and no read from then on holds it`
     return this.anomaly('lost', summary, lost, [...this.proveExistence(example), start])
   }
 
-  formatDivergence(gaps: readonly Gap[]): Anomaly | undefined {
+  formatDivergence(gaps: readonly ReplicaGap[]): Anomaly | undefined {
     const [gap] = gaps
     if (gap === undefined) return undefined
     const { divergent, acked } = this.groups
@@ -56,7 +56,7 @@ export class AnomalyFormatter {
     const { start } = this.fates.reads[gap.read]!
     const sites = gaps.map(
       ({ site, elements }) =>
-        `${site} lacks ${elements.length} (${listElements(this.fates, elements)})`,
+        `${site} lacks ${elements.length} (${formatElements(this.fates, elements)})`,
     )
     const summary =
       `${divergent.length} of ${acked} acknowledged adds ${isOrAre(divergent)} missing from some replicas ` +
@@ -73,7 +73,7 @@ export class AnomalyFormatter {
     const { start } = this.fates.reads[this.fates.missing[example]!]!
     const summary =
       `${pluralize(stale.length, 'element')} already there when a read without ${stale.length === 1 ? 'it' : 'them'} began: ` +
-      `${listElements(this.fates, stale)}; ${this.name(example)} was there by ` +
+      `${formatElements(this.fates, stale)}; ${this.name(example)} was there by ` +
       `${this.time(this.findKnownPosition(example))} and is missing from the read that ` +
       `${this.process(start)} began at ${this.time(start)}`
     return this.anomaly('stale-read', summary, stale, [...this.proveExistence(example), start])
@@ -92,7 +92,7 @@ export class AnomalyFormatter {
           ? 'every add of it failed'
           : 'its add began only later'
     const summary =
-      `${pluralize(unexpected.length, 'element')} in a read that could not be there: ${listElements(this.fates, unexpected)}; ` +
+      `${pluralize(unexpected.length, 'element')} in a read that could not be there: ${formatElements(this.fates, unexpected)}; ` +
       `${this.process(read.start)} read ${this.name(example)} at ${this.time(read.end)}, but ${why}`
     const add = attempted === NEVER ? [] : [attempted]
     return this.anomaly('unexpected', summary, unexpected, [...add, read.start])
@@ -104,7 +104,7 @@ export class AnomalyFormatter {
     const [example] = duplicated as [number]
     const read = this.fates.reads[this.fates.doubled[example]!]!
     const summary =
-      `${pluralize(duplicated.length, 'element')} more than once in one read: ${listElements(this.fates, duplicated)}; ` +
+      `${pluralize(duplicated.length, 'element')} more than once in one read: ${formatElements(this.fates, duplicated)}; ` +
       `${this.process(read.start)} read ${this.name(example)} more than once at ${this.time(read.end)}`
     return this.anomaly('duplicated', summary, duplicated, [read.start])
   }
@@ -158,7 +158,7 @@ export class AnomalyFormatter {
   }
 }
 
-export const listElements = ({ elements }: ElementFates, some: readonly number[]): string =>
+export const formatElements = ({ elements }: ElementTimelines, some: readonly number[]): string =>
   abbreviateList(some.map((element) => show(elements[element]!)))
 
 const isOrAre = ({ length }: readonly number[]): string => (length === 1 ? 'is' : 'are')

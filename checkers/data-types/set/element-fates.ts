@@ -13,7 +13,7 @@ export const NEVER = -1
 const BEGINNING = -2
 
 /** When each element of a set was added, read and missed. Each Int32Array is indexed by element ID. */
-export interface ElementFates {
+export interface ElementTimelines {
   readonly elements: readonly Primitive[]
   /** The position of the element's first add, ignoring failed adds; or NEVER. */
   readonly added: Int32Array
@@ -52,12 +52,12 @@ export const traceElements = (
   seenIsKnown: boolean,
   meter: Meter,
   initial: readonly unknown[] = [],
-): ElementFates => {
+): ElementTimelines => {
   const { elements: ids, updates, reads } = readSetHistory(history, ['add'], meter)
   const held = initial.map((element) => ids.of(0, element))
   const column = (): Int32Array => new Int32Array(ids.size).fill(NEVER)
   meter.bytes += ids.size * 60
-  const fates: ElementFates = {
+  const fates: ElementTimelines = {
     elements: Array.from({ length: ids.size }, (_, id) => ids.value(id)),
     added: column(),
     ackedAdd: column(),
@@ -87,7 +87,7 @@ export const traceElements = (
 
 const noteAdd = (
   { columns: { partner, type } }: History,
-  fates: ElementFates,
+  fates: ElementTimelines,
   element: number,
   position: number,
 ): void => {
@@ -101,7 +101,7 @@ const noteAdd = (
   fates.ackedAdd[element] = position
 }
 
-const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
+const noteRead = (fates: ElementTimelines, read: SetRead, at: number): void => {
   for (const element of read.elements) {
     // If `lastSeen` already points to this read, the read contains the element twice.
     if (fates.lastSeen[element] === read.end) fates.doubled[element] = at
@@ -123,7 +123,7 @@ const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
  * A candidate survives a read only by being in it. So, after sorting, the work is linear in the number of elements and the
  * total length of the reads.
  */
-const findAbsent = (fates: ElementFates, meter: Meter): void => {
+const findAbsent = (fates: ElementTimelines, meter: Meter): void => {
   const { acked, firstSeen, known, absent, reads } = fates
   for (let element = 0; element < known.length; element++) {
     const [ack, seen] = [acked[element]!, firstSeen[element]!]
@@ -153,7 +153,7 @@ const findAbsent = (fates: ElementFates, meter: Meter): void => {
 }
 
 const findMissing = (
-  { acked, absent, missing, reads }: ElementFates,
+  { acked, absent, missing, reads }: ElementTimelines,
   seenIsKnown: boolean,
 ): void => {
   for (let element = 0; element < missing.length; element++) {
@@ -168,5 +168,5 @@ const findMissing = (
  * Whether an element is lost: a read that had to contain it did not, and neither did any read that ended after that one
  * began.
  */
-export const isLost = ({ missing, lastSeen, reads }: ElementFates, element: number): boolean =>
+export const isLost = ({ missing, lastSeen, reads }: ElementTimelines, element: number): boolean =>
   missing[element] !== NEVER && lastSeen[element]! < reads[missing[element]!]!.start

@@ -15,10 +15,10 @@ import {
   listNodes,
   type ReplicaReads,
 } from '../../shared/quiescence.ts'
-import { type ElementFates, isLost, NEVER } from './element-fates.ts'
+import { type ElementTimelines, isLost, NEVER } from './element-fates.ts'
 
 /** Acknowledged elements that are missing from the final read of one replica, although other replicas have them. */
-export interface Gap {
+export interface ReplicaGap {
   /** The name of the replica's node, or of the reading process if the history names no nodes. */
   readonly site: string
   readonly read: number
@@ -26,12 +26,16 @@ export interface Gap {
 }
 
 export interface FinalGaps {
-  readonly gaps: readonly Gap[]
+  readonly gaps: readonly ReplicaGap[]
   /** The nodes that have no successful final read. */
   readonly unread: readonly string[]
 }
 
-export const findFinalGaps = (history: History, fates: ElementFates, meter: Meter): FinalGaps => {
+export const findFinalGaps = (
+  history: History,
+  fates: ElementTimelines,
+  meter: Meter,
+): FinalGaps => {
   if (explainUnhealedFault(history) !== undefined) return { gaps: [], unread: [] }
   const quiescentFrom = findQuiescence(history)
   const replicas = [
@@ -52,14 +56,14 @@ export const findFinalGaps = (history: History, fates: ElementFates, meter: Mete
 
 const findGaps = (
   history: History,
-  fates: ElementFates,
+  fates: ElementTimelines,
   replicas: readonly ReplicaReads[],
   missing: readonly number[],
   meter: Meter,
-): readonly Gap[] => {
+): readonly ReplicaGap[] => {
   const heldAt = new Int32Array(fates.elements.length).fill(NEVER)
   const lackedBy = new Int32Array(fates.elements.length)
-  const gaps = replicas.map(({ name, last }, site): Gap => {
+  const gaps = replicas.map(({ name, last }, site): ReplicaGap => {
     for (const read of last)
       for (const element of fates.reads[read]!.elements) {
         meter.step()

@@ -28,8 +28,8 @@ import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts
 import { readObservations } from '../../shared/fault-events.ts'
 import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
 import { isCutOff } from '../../shared/quiescence.ts'
-import { AnomalyFormatter, type Groups, listElements } from './anomalies.ts'
-import { type ElementFates, isLost, NEVER, traceElements } from './element-fates.ts'
+import { AnomalyFormatter, type ElementsByOutcome, formatElements } from './anomalies.ts'
+import { type ElementTimelines, isLost, NEVER, traceElements } from './element-fates.ts'
 import { type FinalGaps, findFinalGaps } from './final-gaps.ts'
 import { findOrderViolation, type OrderRule } from './order.ts'
 
@@ -42,7 +42,7 @@ export interface SetOptions {
   readonly beginning?: InitialValues
 }
 
-export const setWith = ({
+export const createSetChecker = ({
   linearizable = false,
   order = [],
   beginning = {},
@@ -60,7 +60,7 @@ export const setWith = ({
     const began = isFinal ? 'began' : 'that could be final began'
     const reason =
       unjudged.length > 0
-        ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${listElements(fates, unjudged)})`
+        ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${formatElements(fates, unjudged)})`
         : `not read in the end: ${finalGaps.unread.join(', ')}`
     const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
     const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
@@ -85,10 +85,14 @@ export const setWith = ({
   })
 
 /** The eventually consistent set checker: stale reads are allowed. */
-export const set: Checker = setWith({})
+export const setChecker: Checker = createSetChecker({})
 
-const classifyElements = (fates: ElementFates, { gaps }: FinalGaps, isFinal: boolean): Groups => {
-  const groups: Groups = {
+const classifyElements = (
+  fates: ElementTimelines,
+  { gaps }: FinalGaps,
+  isFinal: boolean,
+): ElementsByOutcome => {
+  const groups: ElementsByOutcome = {
     acked: 0,
     lost: [],
     divergent: [],
@@ -114,7 +118,7 @@ const classifyElements = (fates: ElementFates, { gaps }: FinalGaps, isFinal: boo
   return groups
 }
 
-const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats => {
+const makeStats = (history: History, fates: ElementTimelines, groups: ElementsByOutcome): Stats => {
   const { time } = history.columns
   const { visibleMs, stableMs, lostMs } = measureVisibility(history, fates, groups)
   const lostAt = groups.lost
@@ -158,7 +162,11 @@ const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats
  * - `stable`: from when it became known, by acknowledgement or by a read, to the last read that lacked it; 0 if none did.
  * - `lost`: from when a lost element became known to the last read that contained it.
  */
-const measureVisibility = (history: History, fates: ElementFates, { lost }: Groups) => {
+const measureVisibility = (
+  history: History,
+  fates: ElementTimelines,
+  { lost }: ElementsByOutcome,
+) => {
   const { time } = history.columns
   const visibleMs: number[] = []
   const stableMs: number[] = []
@@ -182,7 +190,7 @@ const measureVisibility = (history: History, fates: ElementFates, { lost }: Grou
 
 export default {
   summary: 'a grow-only set: every acknowledged element is on every node, and none is invented',
-  check: set,
+  check: setChecker,
   configurable: defineOptions(
     {
       reads: {
@@ -196,7 +204,7 @@ export default {
     ({ reads }, beginning) => {
       for (const initial of [beginning.initial, ...Object.values(beginning.initials ?? {})])
         readInitialElements(initial)
-      return setWith({ linearizable: reads === 'linearizable', beginning })
+      return createSetChecker({ linearizable: reads === 'linearizable', beginning })
     },
     true,
   ),

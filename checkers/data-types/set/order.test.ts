@@ -5,7 +5,7 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
-import { setWith } from './index.ts'
+import { createSetChecker } from './index.ts'
 import { type OrderRule, orderRules } from './order.ts'
 
 const add = (process: number, element: number) => [
@@ -28,8 +28,8 @@ const examples: Readonly<Record<OrderRule, readonly (readonly string[])[]>> = {
 
 test.each(orderRules)('%s is a violation only if that rule is enabled', (rule) => {
   const history = lines(...examples[rule].flat(), ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)))
-  expect(typesOf(setWith({ order: [rule] })(history, unlimited))).toEqual([rule])
-  expect(setWith({})(history, unlimited).valid).toBe(true)
+  expect(typesOf(createSetChecker({ order: [rule] })(history, unlimited))).toEqual([rule])
+  expect(createSetChecker({})(history, unlimited).valid).toBe(true)
 })
 
 /** An add of `element`, or a read of the elements in `mask`. */
@@ -52,7 +52,7 @@ const isSequential = (steps: readonly Step[], state = 0): boolean =>
 const PROCESSES = [0, 1, 2]
 
 test('the session guarantees plus the long-fork rule are equivalent to sequential consistency', () => {
-  const check = setWith({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
+  const check = createSetChecker({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
   const randomStep = fc.record({
     process: fc.constantFrom(...PROCESSES),
     isAdd: fc.boolean(),

@@ -21,7 +21,7 @@ import { show } from '../../core/model.ts'
 import { makeAnomaly } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
 import type { SetRead } from '../../shared/set-history.ts'
-import { type ElementFates, NEVER } from './element-fates.ts'
+import { type ElementTimelines, NEVER } from './element-fates.ts'
 
 export const orderRules = [
   'read-your-writes',
@@ -36,7 +36,7 @@ export type OrderRule = (typeof orderRules)[number]
 /** Returns the first violation of any of the given rules, or undefined if all hold. */
 export const findOrderViolation = (
   history: History,
-  fates: ElementFates,
+  fates: ElementTimelines,
   rules: readonly OrderRule[],
   meter: Meter,
 ): Anomaly | undefined => {
@@ -64,7 +64,7 @@ class ReadOrder {
 
   constructor(
     private readonly history: History,
-    private readonly fates: ElementFates,
+    private readonly fates: ElementTimelines,
     private readonly rules: readonly OrderRule[],
     private readonly meter: Meter,
   ) {

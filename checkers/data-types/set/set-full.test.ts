@@ -5,11 +5,11 @@ import { type EventInput, History, type Operation } from '../../core/history/his
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { setWith } from './index.ts'
+import { createSetChecker } from './index.ts'
 
 const numRuns = propertyRuns(2500)
 const seed = 20261121
-const set = setWith({})
+const set = createSetChecker({})
 
 /** Parses a history and spaces its events one millisecond apart, as Jepsen's `checker_test.clj` does. */
 const at = (...text: readonly string[]): History =>
@@ -168,7 +168,7 @@ const interleaved = interleavings({
   ),
   answer: ({ f, value }, pick) =>
     f === 'add' ? value : [0, 1, 2].filter((element) => ((pick % 8) >> element) & 1),
-  most: 20,
+  maxEvents: 20,
 })
 
 const finals = fc.array(
@@ -206,7 +206,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
   test('the checker classifies every element as the oracle does, and proofs of loss and divergence hold on their own', () => {
     fc.assert(
       fc.property(histories, (history) => {
-        const verdict = setWith({ linearizable })(history, unlimited)
+        const verdict = createSetChecker({ linearizable })(history, unlimited)
         const anomalies = verdict.valid === false ? verdict.anomalies : []
         const elements = (type: string) =>
           (anomalies.find((one) => one.type === type)?.elements ?? []).toSorted()

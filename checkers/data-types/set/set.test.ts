@@ -4,9 +4,9 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { set, setWith } from './index.ts'
+import { createSetChecker, setChecker } from './index.ts'
 
-const strict = setWith({ linearizable: true })
+const strict = createSetChecker({ linearizable: true })
 const add = (process: number, value: number): string[] => [
   `${process} invoke add ${value}`,
   `${process} ok add ${value}`,
@@ -15,7 +15,7 @@ const read = (process: number, elements: readonly number[]): string[] => [
   `${process} invoke read`,
   `${process} ok read ${JSON.stringify(elements)}`,
 ]
-const judge = (...text: readonly string[]): Verdict => set(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => setChecker(lines(...text), unlimited)
 /** Puts each process on its own node: process 1 on n1. */
 const replicated = (...text: readonly string[]): History =>
   History.from([...lines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
@@ -47,7 +47,10 @@ describe('a set is valid when', () => {
 
   test('a node lacks an element only until it catches up, which counts as stale', () => {
     const history = replicated(...add(1, 5), ...read(2, []), ...read(1, [5]), ...read(2, [5]))
-    expect(set(history, unlimited)).toMatchObject({ valid: true, stats: { stale: 1, lost: 0 } })
+    expect(setChecker(history, unlimited)).toMatchObject({
+      valid: true,
+      stats: { stale: 1, lost: 0 },
+    })
     expect(found(strict(history, unlimited))[0]?.type).toBe('stale-read')
   })
 })
@@ -64,7 +67,7 @@ describe('a set is invalid when', () => {
   test('a node never gets an acknowledged element that other nodes have', () => {
     const adds = [...add(1, 5), ...add(2, 6), ...add(3, 7)]
     const history = replicated(...adds, ...read(3, [5]), ...read(1, [5, 6, 7]), ...read(2, [5, 6]))
-    const [anomaly] = found(set(history, unlimited))
+    const [anomaly] = found(setChecker(history, unlimited))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [4, 10], elements: [6, 7] })
     expect(anomaly?.summary).toBe(
       '2 of 3 acknowledged adds are missing from some replicas in the end: n2 lacks 1 (7), ' +
@@ -113,7 +116,7 @@ describe('a set is invalid when', () => {
     const text = ['0 invoke add 1', ...read(1, [1]), ...read(2, []), '0 ok add 1', ...read(1, [1])]
     const [anomaly] = found(strict(lines(...text), unlimited))
     expect(anomaly).toMatchObject({ type: 'stale-read', ops: [0, 1, 3] })
-    expect(set(lines(...text), unlimited).valid).toBe(true)
+    expect(setChecker(lines(...text), unlimited).valid).toBe(true)
   })
 
   test('linearizability is required, and an indeterminate add appears and then disappears', () => {
@@ -124,7 +127,7 @@ describe('a set is invalid when', () => {
       /^1 element that had been there is lost: 1, there at/,
     )
     expect(verdict.stats).not.toHaveProperty('lost.firstAckS')
-    expect(set(lines(...text), unlimited).valid).toBe(true)
+    expect(setChecker(lines(...text), unlimited).valid).toBe(true)
   })
 })
 
@@ -149,7 +152,7 @@ describe('a set is unknown when', () => {
     const observed = { process: 'nemesis', type: 'info', f: 'observe', value: unrecovered } as const
     const history = History.from([...lines(...operations), observed])
     expect(judge(...operations)).toMatchObject({ valid: false })
-    expect(set(history, unlimited)).toMatchObject({
+    expect(setChecker(history, unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'no read that could be final began after 2 of 2 acknowledged adds (1, 2)',
     })
@@ -165,9 +168,11 @@ describe('a set is unknown when', () => {
           withoutIndexAndTime,
         ),
       )
-    expect(set(withFinalReads(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid).toBe(true)
     expect(
-      set(withFinalReads(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited),
+      setChecker(withFinalReads(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid,
+    ).toBe(true)
+    expect(
+      setChecker(withFinalReads(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited),
     ).toMatchObject({
       valid: 'unknown',
       reason: 'not read in the end: n2',
@@ -189,7 +194,7 @@ test('visibility is the time from the acknowledgement to the first read that sho
     { process: 0, type: 'invoke', f: 'read', value: null, time: 6e6 },
     { process: 0, type: 'ok', f: 'read', value: [1], time: 9.5e6 },
   ] as const
-  expect(set(History.from(events), unlimited).stats).toMatchObject({ 'visibleMs.p50': 4.5 })
+  expect(setChecker(History.from(events), unlimited).stats).toMatchObject({ 'visibleMs.p50': 4.5 })
 })
 
 /** Simulates a correct set under an interleaving of threads, and ends with a final read. */
@@ -225,7 +230,7 @@ describe('on random histories', () => {
     fc.assert(
       fc.property(steps, (some) => {
         const history = History.from(simulateSet(some))
-        expect(set(history, unlimited).valid).toBe(true)
+        expect(setChecker(history, unlimited).valid).toBe(true)
         expect(strict(history, unlimited).valid).toBe(true)
       }),
       { numRuns: 5000, seed: 20261121 },
@@ -247,7 +252,7 @@ describe('on random histories', () => {
         const acked = events.some(
           ({ type, f, value }) => type === 'ok' && f === 'add' && value === gone,
         )
-        const verdict = set(History.from(broken), unlimited)
+        const verdict = setChecker(History.from(broken), unlimited)
         expect(found(verdict).map(({ type, elements: lost }) => [type, lost])).toEqual(
           acked ? [['lost', [gone]]] : [],
         )
@@ -270,7 +275,7 @@ test('finds the thousand lost elements among a million', () => {
     events.push({ process, type: 'ok', f: 'read', value: kept })
   }
   const history = History.from(events)
-  const [anomaly] = found(set(history, unlimited))
+  const [anomaly] = found(setChecker(history, unlimited))
   expect(anomaly?.summary).toMatch(/^1000 of 1000000 acknowledged adds are lost: 0, 1000, 2000/)
   expect(anomaly?.elements?.length).toBe(1000)
 })
@@ -279,7 +284,7 @@ describe('initial elements', () => {
   const text = [...read(0, [1]), ...add(0, 2), ...read(0, [1, 2])]
 
   test('are in the set from the start, and can be given for all keys or per key', () => {
-    const checkWithInitial = setWith({ beginning: { initial: [1] } })
+    const checkWithInitial = createSetChecker({ beginning: { initial: [1] } })
     expect(judge(...text).valid).toBe(false)
     expect(checkWithInitial(lines(...text), unlimited)).toMatchObject({
       valid: true,
@@ -293,8 +298,12 @@ describe('initial elements', () => {
       },
     ])
     const keyed = lines(...text.map((line) => line.replace(/add|read/, '$&@x')))
-    expect(setWith({ beginning: { initials: { x: [1] } } })(keyed, unlimited).valid).toBe(true)
-    expect(setWith({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(false)
+    expect(createSetChecker({ beginning: { initials: { x: [1] } } })(keyed, unlimited).valid).toBe(
+      true,
+    )
+    expect(createSetChecker({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(
+      false,
+    )
   })
 
   test('are checked as if they had been added before the history began', () => {
@@ -305,15 +314,18 @@ describe('initial elements', () => {
       ),
       answer: ({ f, value }, pick) =>
         f === 'add' ? value : [0, 1, 2, 3].filter((bit) => ((pick % 16) >> bit) & 1),
-      most: 16,
+      maxEvents: 16,
     })
     const initial = fc.uniqueArray(fc.nat(3), { minLength: 1 })
     fc.assert(
       fc.property(histories, initial, fc.boolean(), (history, elements, linearizable) => {
         const before = lines(...elements.flatMap((element) => add(99, element)))
         const withAdds = History.from([...before, ...history].map(withoutIndexAndTime))
-        const asAdded = setWith({ linearizable })(withAdds, unlimited)
-        const checkWithInitial = setWith({ linearizable, beginning: { initial: elements } })
+        const asAdded = createSetChecker({ linearizable })(withAdds, unlimited)
+        const checkWithInitial = createSetChecker({
+          linearizable,
+          beginning: { initial: elements },
+        })
         const verdict = checkWithInitial(history, unlimited)
         expect(verdict.valid).toBe(asAdded.valid)
         expect(found(verdict).map(({ type, elements }) => [type, elements?.toSorted()])).toEqual(

@@ -44,7 +44,7 @@ const options = {
   },
 } as const
 
-export const totalQueueWith = ({
+export const createTotalQueueChecker = ({
   delivery = 'at-least-once',
   drained = 'shown',
   indeterminate = 'may-take',
@@ -91,10 +91,10 @@ export const totalQueueWith = ({
     )
   })
 
-export const totalQueue: Checker = totalQueueWith({})
+export const totalQueueChecker: Checker = createTotalQueueChecker({})
 
 export default {
   summary: 'every enqueued element is dequeued once, and nothing else',
-  check: totalQueue,
-  configurable: defineOptions(options, totalQueueWith),
+  check: totalQueueChecker,
+  configurable: defineOptions(options, createTotalQueueChecker),
 } satisfies CheckerPlugin

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
-import { queueFates } from '../../testing/basics.ts'
+import { classifyQueueElements } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { totalQueue, totalQueueWith } from './index.ts'
+import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
 const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
 const seed = 20261121
-const judge = (...text: readonly string[]): Verdict => totalQueue(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => totalQueueChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const enqueue = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
@@ -20,7 +20,7 @@ const drain = (elements: readonly number[]): string[] => [
 
 // jepsen/test/jepsen/checker_test.clj, total-queue-test.
 describe("Jepsen's total-queue-test", () => {
-  const asJepsen = totalQueueWith({ drained: 'assumed', indeterminate: 'takes-nothing' })
+  const asJepsen = createTotalQueueChecker({ drained: 'assumed', indeterminate: 'takes-nothing' })
 
   test('an empty history is unknown, although Jepsen calls it valid', () => {
     expect(judge()).toMatchObject({ valid: 'unknown', code: 'vacuous' })
@@ -116,10 +116,15 @@ describe('a queue is invalid when', () => {
 
   test('it promises exactly-once delivery and delivers an element twice', () => {
     const history = lines(...enqueue(1), ...dequeue(1), ...drain([1]))
-    expect(totalQueue(history, unlimited)).toMatchObject({ valid: true, stats: { duplicated: 1 } })
-    expect(totalQueueWith({ delivery: 'exactly-once' })(history, unlimited)).toMatchObject({
-      anomalies: [{ type: 'duplicated', ops: [0, 2, 4], elements: [1] }],
+    expect(totalQueueChecker(history, unlimited)).toMatchObject({
+      valid: true,
+      stats: { duplicated: 1 },
     })
+    expect(createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)).toMatchObject(
+      {
+        anomalies: [{ type: 'duplicated', ops: [0, 2, 4], elements: [1] }],
+      },
+    )
   })
 })
 
@@ -161,14 +166,14 @@ describe('on random histories', () => {
         : f === 'dequeue'
           ? [0, 1, 2, null][pick % 4]
           : [[], [0], [1], [1, 2], [0, 0]][pick % 5],
-    most: 20,
+    maxEvents: 20,
   })
 
   test('the checker agrees with the oracle on lost, unexpected and duplicated elements', () => {
     fc.assert(
       fc.property(histories, (history) => {
-        const verdict = totalQueueWith({ delivery: 'exactly-once' })(history, unlimited)
-        const { lost, waiting, unexpected, duplicated } = queueFates(history)
+        const verdict = createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)
+        const { lost, waiting, unexpected, duplicated } = classifyQueueElements(history)
         expect(verdict.stats).toMatchObject({ lost })
         const elements = (type: string) => found(verdict).find((one) => one.type === type)?.elements
         expect((elements('unexpected') ?? []).toSorted()).toEqual(unexpected.toSorted())
@@ -183,10 +188,10 @@ describe('on random histories', () => {
   test('every proof shows its anomaly on its own, and is minimal if it has at most one enqueue', () => {
     fc.assert(
       fc.property(histories, (history) => {
-        const check = totalQueueWith({ delivery: 'exactly-once' })
+        const check = createTotalQueueChecker({ delivery: 'exactly-once' })
         for (const { type, ops } of found(check(history, unlimited))) {
           const hasAnomaly = (some: readonly number[]): boolean => {
-            const fates = queueFates(restrictToOperations(history, some))
+            const fates = classifyQueueElements(restrictToOperations(history, some))
             if (type === 'lost') return fates.lost > 0
             return fates[type as 'unexpected' | 'duplicated'].length > 0
           }

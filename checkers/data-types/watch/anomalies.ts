@@ -3,13 +3,13 @@ import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
 import { makeAnomaly, pluralize } from '../../shared/format.ts'
 import { findNodeName } from '../../shared/quiescence.ts'
-import type { Altered } from './altered.ts'
-import { type Events, nameOf, type WatchCall } from './events.ts'
-import type { Missing, Undelivered } from './loss.ts'
-import type { Misplaced } from './order.ts'
+import type { AlteredEvent } from './altered.ts'
+import { formatChange, type WatchCall, type WatchHistory } from './events.ts'
+import type { MissingChange, UndeliveredWrite } from './loss.ts'
+import type { MisplacedNotice } from './order.ts'
 
 /** A change that a watch reported before any client had tried to write it. */
-export interface Phantom {
+export interface PhantomChange {
   readonly call: WatchCall
   readonly change: string
 }
@@ -18,7 +18,7 @@ export class WatchFormatter {
   constructor(private readonly history: History) {}
 
   /** Returns one anomaly per type, with the first occurrence as its example. */
-  formatMisplaced(found: readonly Misplaced[]): readonly Anomaly[] {
+  formatMisplaced(found: readonly MisplacedNotice[]): readonly Anomaly[] {
     return [...new Set(found.map(({ type }) => type))].map((type) => {
       const all = found.filter((one) => one.type === type)
       const { call, revision, other } = all[0]!
@@ -38,7 +38,7 @@ export class WatchFormatter {
     })
   }
 
-  formatPhantom(found: readonly Phantom[]): Anomaly | undefined {
+  formatPhantom(found: readonly PhantomChange[]): Anomaly | undefined {
     const [first] = found
     if (first === undefined) return undefined
     const { call, change } = first
@@ -46,7 +46,7 @@ export class WatchFormatter {
     return makeAnomaly(this.history, 'phantom', text, [call.start])
   }
 
-  formatAltered(found: readonly Altered[]): Anomaly | undefined {
+  formatAltered(found: readonly AlteredEvent[]): Anomaly | undefined {
     const [first] = found
     if (first === undefined) return undefined
     const { call, write, why } = first
@@ -54,7 +54,7 @@ export class WatchFormatter {
     return makeAnomaly(this.history, 'altered', text, [write.start, call.start])
   }
 
-  formatMissing(found: readonly Missing[]): Anomaly | undefined {
+  formatMissing(found: readonly MissingChange[]): Anomaly | undefined {
     const [first] = found
     if (first === undefined) return undefined
     const { change, source, call } = first
@@ -64,11 +64,11 @@ export class WatchFormatter {
         : `process ${this.history.columns.process[source.start]} wrote`
     const text =
       `${pluralize(found.length, 'change')} missing from watches: ${this.describeWatcher(call)} covered revisions ${call.from} to ` +
-      `${call.to} without ${nameOf(change)} of revision ${source.revision}, which ${proof}`
+      `${call.to} without ${formatChange(change)} of revision ${source.revision}, which ${proof}`
     return makeAnomaly(this.history, 'missing', text, [source.start, call.start])
   }
 
-  formatUndelivered(found: readonly Undelivered[]): Anomaly | undefined {
+  formatUndelivered(found: readonly UndeliveredWrite[]): Anomaly | undefined {
     const [one] = found
     if (one === undefined) return undefined
     const { source, first, last } = one
@@ -79,7 +79,7 @@ export class WatchFormatter {
   }
 
   /** Reports the first stale read: it began after a watch had delivered some revision, yet returned an older revision. */
-  formatUnreadable({ watches, reads }: Events): Anomaly | undefined {
+  formatUnreadable({ watches, reads }: WatchHistory): Anomaly | undefined {
     const reports = watches
       .map((call) => ({ call, newest: findNewestRevision(call) }))
       .sort((a, b) => a.call.end - b.call.end)
@@ -109,7 +109,7 @@ const findNewestRevision = ({ notices }: WatchCall): number =>
     0,
   )
 
-const headings: Readonly<Record<Misplaced['type'], string>> = {
+const headings: Readonly<Record<MisplacedNotice['type'], string>> = {
   'before-start': 'before the requested start',
   'out-of-order': 'out of order',
   duplicated: 'repeated',

@@ -6,12 +6,12 @@ import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 /** A key and its new value, which is null if the key was deleted. */
-export type Change = readonly [key: string, value: number | null]
+export type KeyChange = readonly [key: string, value: number | null]
 
 /** One message on a watch: the changes made at one revision. If `changes` is undefined, it is a progress notification. */
-export interface Notice {
+export interface WatchNotice {
   readonly revision: number
-  readonly changes: readonly Change[] | undefined
+  readonly changes: readonly KeyChange[] | undefined
 }
 
 /**
@@ -29,7 +29,7 @@ export interface WatchCall {
   readonly to: number
   /** Whether this call continues the watch of the process's previous call, instead of opening a new watch. */
   readonly continues: boolean
-  readonly notices: readonly Notice[]
+  readonly notices: readonly WatchNotice[]
   /** Whether the system cancelled the watch because the requested revisions were compacted. */
   readonly isCompacted: boolean
 }
@@ -37,36 +37,36 @@ export interface WatchCall {
 /** A transaction that is known to have committed, because it was acknowledged or a watch reported it. */
 export interface KnownTransaction {
   readonly revision: number
-  readonly changes: readonly Change[]
+  readonly changes: readonly KeyChange[]
   /** The invocation position of the write or watch that proves the transaction committed. */
   readonly start: number
   /** Position of the write's acknowledgement; NONE if the evidence is a watch. */
   readonly acked: number
 }
 
-export interface Events {
+export interface WatchHistory {
   readonly watches: readonly WatchCall[]
   readonly reads: readonly { readonly start: number; readonly revision: number }[]
   /** Acknowledged writes that changed something. */
   readonly writes: readonly KnownTransaction[]
   /** For each change (`key=value`), the writes that may have made it, in invocation order. */
-  readonly attempts: ReadonlyMap<string, readonly Attempt[]>
+  readonly attempts: ReadonlyMap<string, readonly WriteAttempt[]>
 }
 
 /** An acknowledged or indeterminate write, with the changes that it requested. */
-export interface Attempt extends Pick<KnownTransaction, 'start' | 'changes'> {
+export interface WriteAttempt extends Pick<KnownTransaction, 'start' | 'changes'> {
   /** The revision that the write's acknowledgement reported, if any. */
   readonly revision: number | undefined
 }
 
-export const nameOf = ([key, value]: Change): string => `${key}=${value}`
+export const formatChange = ([key, value]: KeyChange): string => `${key}=${value}`
 
-export const readEvents = (history: History, meter: Meter): Events => {
+export const readWatchHistory = (history: History, meter: Meter): WatchHistory => {
   const { type, process, f, partner, value } = history.columns
   const watches: WatchCall[] = []
   const reads: { readonly start: number; readonly revision: number }[] = []
   const writes: KnownTransaction[] = []
-  const attempts = new Map<string, Attempt[]>()
+  const attempts = new Map<string, WriteAttempt[]>()
   /** For each process, the revision at which it opened its current watch. */
   const firstRevisions = new Map<number, number>()
   for (let start = 0; start < history.length; start++) {
@@ -80,7 +80,7 @@ export const readEvents = (history: History, meter: Meter): Events => {
         if (outcome === FAIL) break
         const { revision } = (result ?? {}) as { readonly revision?: number }
         const attempt = { start, revision, changes: readChanges(value.at(start)) }
-        for (const change of attempt.changes) appendTo(attempts, nameOf(change), attempt)
+        for (const change of attempt.changes) appendTo(attempts, formatChange(change), attempt)
         if (revision !== undefined)
           writes.push({ revision, changes: readChanges(result), start, acked: end })
         break
@@ -112,13 +112,13 @@ export const readEvents = (history: History, meter: Meter): Events => {
   return { watches, reads, writes, attempts }
 }
 
-const readChanges = (value: unknown): readonly Change[] => {
-  const { changes } = (value ?? {}) as { readonly changes?: readonly Change[] }
+const readChanges = (value: unknown): readonly KeyChange[] => {
+  const { changes } = (value ?? {}) as { readonly changes?: readonly KeyChange[] }
   if (!isList(changes)) throw new NotInModel('a write without a list of changes')
   return changes
 }
 
-const isList = (changes: unknown): changes is readonly Change[] =>
+const isList = (changes: unknown): changes is readonly KeyChange[] =>
   Array.isArray(changes) && changes.every((change) => Array.isArray(change))
 
 /**
@@ -141,12 +141,12 @@ const readWatch = (
   } = (response ?? {}) as {
     readonly from?: unknown
     readonly start?: unknown
-    readonly notices?: readonly (readonly [number, (readonly Change[])?])[]
+    readonly notices?: readonly (readonly [number, (readonly KeyChange[])?])[]
     readonly compacted?: number
   }
   if (typeof from !== 'number' || typeof first !== 'number' || !Array.isArray(notices))
     throw new NotInModel('a watch completed without its first revision or without notices')
-  const list = notices.map((notice): Notice => {
+  const list = notices.map((notice): WatchNotice => {
     const [revision, changes] = Array.isArray(notice) ? notice : []
     if (typeof revision !== 'number' || !(changes === undefined || isList(changes)))
       throw new NotInModel('a notice without a revision or with something else than changes')

@@ -20,11 +20,11 @@ import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { explainUnhealedFault, findLastFault } from '../../shared/quiescence.ts'
-import { findAltered } from './altered.ts'
-import { type Phantom, WatchFormatter } from './anomalies.ts'
-import { type Events, nameOf, readEvents } from './events.ts'
-import { findMissing, findUndelivered } from './loss.ts'
-import { findMisplaced } from './order.ts'
+import { findAlteredEvents } from './altered.ts'
+import { type PhantomChange, WatchFormatter } from './anomalies.ts'
+import { formatChange, readWatchHistory, type WatchHistory } from './events.ts'
+import { findMissingChanges, findUndeliveredWrites } from './loss.ts'
+import { findMisplacedNotices } from './order.ts'
 
 /** The watch guarantees that can be checked, from weakest to strongest. */
 export const watchPromises = ['ordered', 'complete', 'linearizable'] as const
@@ -40,26 +40,29 @@ export interface WatchOptions {
   readonly graceMs?: number | undefined
 }
 
-export const watchWith = ({ promise = 'complete', graceMs = 10_000 }: WatchOptions): Checker =>
+export const createWatchChecker = ({
+  promise = 'complete',
+  graceMs = 10_000,
+}: WatchOptions): Checker =>
   defineChecker('watch', (history, meter) => {
-    const events = readEvents(history, meter)
+    const events = readWatchHistory(history, meter)
     const { watches, writes } = events
-    const misplaced = watches.flatMap((call) => findMisplaced(call, meter))
+    const misplaced = watches.flatMap((call) => findMisplacedNotices(call, meter))
     const formatter = new WatchFormatter(history)
     const anomalies = [
       ...formatter.formatMisplaced(misplaced),
       formatter.formatPhantom(findPhantoms(events)),
-      formatter.formatAltered(findAltered(events)),
+      formatter.formatAltered(findAlteredEvents(events)),
     ]
     const reasons: (string | undefined)[] = []
     if (promise !== 'ordered') {
       const unhealedFault = explainUnhealedFault(history)
       const undelivered =
         unhealedFault === undefined
-          ? findUndelivered(history, events, { quiet: findLastFault(history), graceMs })
+          ? findUndeliveredWrites(history, events, { quiet: findLastFault(history), graceMs })
           : []
       anomalies.push(
-        formatter.formatMissing(findMissing(events, meter)),
+        formatter.formatMissing(findMissingChanges(events, meter)),
         formatter.formatUndelivered(undelivered),
       )
       reasons.push(unhealedFault, explainUnreachedWrite(events))
@@ -75,19 +78,19 @@ export const watchWith = ({ promise = 'complete', graceMs = 10_000 }: WatchOptio
     )
   })
 
-export const watch: Checker = watchWith({})
+export const watchChecker: Checker = createWatchChecker({})
 
 /** Finds changes that a watch reported before any client had tried to write them. */
-const findPhantoms = ({ watches, attempts }: Events): readonly Phantom[] =>
+const findPhantoms = ({ watches, attempts }: WatchHistory): readonly PhantomChange[] =>
   watches.flatMap((call) =>
     call.notices
-      .flatMap(({ changes = [] }) => changes.map(nameOf))
+      .flatMap(({ changes = [] }) => changes.map(formatChange))
       .filter((change) => !((attempts.get(change)?.[0]?.start ?? call.end) < call.end))
       .map((change) => ({ call, change })),
   )
 
 /** Returns a reason for an unknown verdict if no watch reached the last acknowledged write. */
-const explainUnreachedWrite = ({ watches, writes }: Events): string | undefined => {
+const explainUnreachedWrite = ({ watches, writes }: WatchHistory): string | undefined => {
   const last = writes.reduce((max, { revision }) => Math.max(max, revision), 0)
   return last === 0 || watches.some(({ from, to }) => from <= last && to >= last)
     ? undefined
@@ -96,7 +99,7 @@ const explainUnreachedWrite = ({ watches, writes }: Events): string | undefined 
 
 export default {
   summary: 'watches report every change once, in order, and from the requested revision on',
-  check: watch,
+  check: watchChecker,
   configurable: defineOptions(
     {
       promise: {
@@ -114,6 +117,6 @@ export default {
         default: 10_000,
       },
     },
-    ({ promise, 'grace-ms': graceMs }) => watchWith({ promise, graceMs }),
+    ({ promise, 'grace-ms': graceMs }) => createWatchChecker({ promise, graceMs }),
   ),
 } satisfies CheckerPlugin

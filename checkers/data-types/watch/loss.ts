@@ -2,15 +2,15 @@
 import { type History, NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import {
-  type Change,
-  type Events,
+  formatChange,
+  type KeyChange,
   type KnownTransaction,
-  nameOf,
   type WatchCall,
+  type WatchHistory,
 } from './events.ts'
 
-export interface Missing {
-  readonly change: Change
+export interface MissingChange {
+  readonly change: KeyChange
   readonly source: KnownTransaction
   readonly call: WatchCall
 }
@@ -19,26 +19,29 @@ export interface Missing {
  * Finds committed changes that a watch skipped: their revision lies within the range of a call, but the call did not report
  * them. O(reported changes · log transactions).
  */
-export const findMissing = ({ watches, writes }: Events, meter: Meter): readonly Missing[] => {
+export const findMissingChanges = (
+  { watches, writes }: WatchHistory,
+  meter: Meter,
+): readonly MissingChange[] => {
   const sources = [...writes, ...watches.flatMap(listReportedTransactions)].sort(
     (a, b) => a.revision - b.revision || a.start - b.start,
   )
   meter.hold(sources.length * 80)
-  return watches.flatMap((call): Missing[] => {
+  return watches.flatMap((call): MissingChange[] => {
     const reported = new Map<number, Set<string>>()
     for (const { revision, changes = [] } of call.notices) {
       const names = reported.get(revision) ?? new Set()
-      for (const change of changes) names.add(nameOf(change))
+      for (const change of changes) names.add(formatChange(change))
       reported.set(revision, names)
     }
-    const missing: Missing[] = []
+    const missing: MissingChange[] = []
     for (let at = findFirstAtRevision(sources, call.from); at < sources.length; at++) {
       meter.step()
       const source = sources[at]!
       if (source.revision > call.to) break
       const names = reported.get(source.revision)
       for (const change of source.changes)
-        if (!names?.has(nameOf(change))) missing.push({ change, source, call })
+        if (!names?.has(formatChange(change))) missing.push({ change, source, call })
     }
     return missing
   })
@@ -61,7 +64,7 @@ const findFirstAtRevision = (sources: readonly KnownTransaction[], revision: num
 }
 
 /** An acknowledged write that an open watch did not report within the grace period. */
-export interface Undelivered {
+export interface UndeliveredWrite {
   readonly source: KnownTransaction
   /** The first and the last call of the watch. */
   readonly first: WatchCall
@@ -73,11 +76,11 @@ export interface Undelivered {
  * last fault.
  * @param quiet position of the last fault event, or -1
  */
-export const findUndelivered = (
+export const findUndeliveredWrites = (
   history: History,
-  { watches, writes }: Events,
+  { watches, writes }: WatchHistory,
   { quiet, graceMs }: { readonly quiet: number; readonly graceMs: number },
-): readonly Undelivered[] => {
+): readonly UndeliveredWrite[] => {
   const { time } = history.columns
   return findChains(history, watches).flatMap(({ first, last }) => {
     if (first === last || last.isCompacted) return []
@@ -96,7 +99,7 @@ export const findUndelivered = (
 const findChains = (
   { columns: { process } }: History,
   watches: readonly WatchCall[],
-): readonly Pick<Undelivered, 'first' | 'last'>[] => {
+): readonly Pick<UndeliveredWrite, 'first' | 'last'>[] => {
   const open = new Map<number, { readonly first: WatchCall; last: WatchCall }>()
   const chains: { readonly first: WatchCall; last: WatchCall }[] = []
   for (const call of watches) {

@@ -3,7 +3,7 @@
  * notices.
  */
 import type { Meter } from '../../shared/limits.ts'
-import { nameOf, type WatchCall } from './events.ts'
+import { formatChange, type WatchCall } from './events.ts'
 
 export type OrderAnomaly =
   | 'before-start'
@@ -14,7 +14,7 @@ export type OrderAnomaly =
   | 'nonmonotonic-progress'
 
 /** An event or a progress notice that violates the order of the stream. */
-export interface Misplaced {
+export interface MisplacedNotice {
   readonly type: OrderAnomaly
   readonly call: WatchCall
   readonly revision: number
@@ -22,8 +22,8 @@ export interface Misplaced {
   readonly other: number
 }
 
-export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced[] => {
-  const found: Misplaced[] = []
+export const findMisplacedNotices = (call: WatchCall, meter: Meter): readonly MisplacedNotice[] => {
+  const found: MisplacedNotice[] = []
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY
   let progress = Number.NEGATIVE_INFINITY
@@ -45,7 +45,7 @@ export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced
     else if (revision < call.from) add('out-of-order', call.from)
     else if (revision < newest) add('out-of-order', newest)
     if (revision <= progress) add('after-progress', progress)
-    const names = changes.map(nameOf)
+    const names = changes.map(formatChange)
     if (new Set(names).size < names.length) add('duplicated', revision)
     const before = reported.get(revision)
     if (before === undefined) reported.set(revision, new Set(names))

@@ -4,16 +4,16 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { watchViolations } from '../../testing/watch-oracle.ts'
-import type { Change } from './events.ts'
-import { type WatchOptions, watchWith } from './index.ts'
+import { findWatchViolations } from '../../testing/watch-oracle.ts'
+import type { KeyChange } from './events.ts'
+import { createWatchChecker, type WatchOptions } from './index.ts'
 
 const numRuns = propertyRuns(2000)
 const seed = 20261223
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
-type Notice = readonly [revision: number, changes?: readonly Change[]]
+type Notice = readonly [revision: number, changes?: readonly KeyChange[]]
 interface Op {
   readonly process: number
   readonly f: string
@@ -21,7 +21,7 @@ interface Op {
   readonly result: unknown
 }
 
-const write = (revision: number, ...changes: readonly Change[]): Op => ({
+const write = (revision: number, ...changes: readonly KeyChange[]): Op => ({
   process: 9,
   f: 'write',
   value: { changes },
@@ -49,15 +49,15 @@ const judge = (options: WatchOptions, ...ops: readonly Op[]): Verdict => {
     { process, f, type: 'invoke', value, time: at * 1e9 },
     { process, f, type: 'ok', value: result, time: (at + 0.5) * 1e9 },
   ])
-  return watchWith(options)(History.from(events), unlimited)
+  return createWatchChecker(options)(History.from(events), unlimited)
 }
 const findAnomalyTypes = (...ops: readonly Op[]): readonly string[] =>
   found(judge({ promise: 'linearizable' }, ...ops)).map(({ type }) => type)
 
-const a1: Change = ['a', 1]
-const a2: Change = ['a', 2]
-const b3: Change = ['b', 3]
-const gone: Change = ['a', null]
+const a1: KeyChange = ['a', 1]
+const a2: KeyChange = ['a', 2]
+const b3: KeyChange = ['b', 3]
+const gone: KeyChange = ['a', null]
 const writes = [write(2, a1), write(3, a2, b3), write(4, gone)]
 const log: readonly Notice[] = [
   [2, [a1]],
@@ -84,8 +84,10 @@ describe('a watch', () => {
         { process: 1, type: 'invoke', f: 'watch', value: { from: 1 } },
         { process: 1, type: 'ok', f: 'watch', value: { from: 1, notices: [[2, [a1]]] } },
       ])
-    expect(watchWith({})(history('info'), unlimited).valid).toBe(true)
-    expect(found(watchWith({})(history('fail'), unlimited))).toMatchObject([{ type: 'phantom' }])
+    expect(createWatchChecker({})(history('info'), unlimited).valid).toBe(true)
+    expect(found(createWatchChecker({})(history('fail'), unlimited))).toMatchObject([
+      { type: 'phantom' },
+    ])
   })
 
   test('that promises only order may lose changes', () => {
@@ -207,7 +209,7 @@ describe('the checker detects the known bug in which', () => {
 
 test('the verdict is unknown for other operations, for malformed values, and when time runs out', () => {
   const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
-  expect(watchWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
+  expect(createWatchChecker({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
   for (const value of [
     null,
     { from: 1 },
@@ -218,10 +220,12 @@ test('the verdict is unknown for other operations, for malformed values, and whe
       reason: expect.stringContaining('cannot read this history'),
     })
   const exceeded = { exceeded: () => 'out of time' }
-  expect(watchWith({})(History.from(other), exceeded)).toMatchObject({ reason: 'out of time' })
+  expect(createWatchChecker({})(History.from(other), exceeded)).toMatchObject({
+    reason: 'out of time',
+  })
 })
 
-const changes: readonly Change[] = [a1, a2, b3, gone]
+const changes: readonly KeyChange[] = [a1, a2, b3, gone]
 const timing = {
   start: fc.double({ min: 0, max: 1, noNaN: true }),
   length: fc.double({ min: 0, max: 0.4, noNaN: true }),
@@ -301,14 +305,14 @@ const buildHistory = ({
 }
 
 describe('on random histories', () => {
-  const check = watchWith({ promise: 'linearizable', graceMs: 0 })
+  const check = createWatchChecker({ promise: 'linearizable', graceMs: 0 })
 
   test('the checker agrees with the oracle, and every proof is minimal', () => {
     fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = found(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
-        expect(types.toSorted()).toEqual([...watchViolations(history)].toSorted())
+        expect(types.toSorted()).toEqual([...findWatchViolations(history)].toSorted())
         expectMinimalProofs(history, check)
       }),
       { numRuns, seed },

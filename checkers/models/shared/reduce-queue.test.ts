@@ -4,7 +4,7 @@ import type { Limits } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { findWitness } from '../../strong-consistency/linearizable/witness.ts'
-import { bruteForce } from '../../testing/histories.ts'
+import { bruteForceLinearizable } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import queue from '../queue.ts'
 
@@ -104,7 +104,7 @@ describe('a queue history with a few repeated elements', () => {
     fc.assert(
       fc.property(fc.nat(100_000), shape, (seed, chosenShape) => {
         const history = simulateQueue(seed, chosenShape)
-        const linear = bruteForce(history, queue)
+        const linear = bruteForceLinearizable(history, queue)
         seen[`${linear}`]++
         expect(linearizable(queue)(history, tightLimits()).valid).toBe(linear)
         expect(findWitness(history, queue, tightLimits()).valid).toBe(linear)

@@ -6,9 +6,9 @@ import type { RegisterSettings } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
-import { bruteForce, restrictToOperations } from '../../testing/histories.ts'
+import { bruteForceLinearizable, restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { type Odds, uniqueHistories } from '../../testing/unique.ts'
+import { type ErrorRates, uniqueWriteHistories } from '../../testing/unique.ts'
 import { WriteBlocks } from './blocks.ts'
 import { decideFailedCas } from './failed-cas.ts'
 import { linearizable } from './index.ts'
@@ -35,30 +35,32 @@ const bySearch = (history: History): boolean =>
   )
 
 describe('the block algorithm agrees with the search and with brute force', () => {
-  const kinds: Record<string, Odds> = {
-    'when every outcome is known': { unknown: 0, wrong: 15, tells: true },
-    'when many operations are indeterminate': { unknown: 35, wrong: 10, tells: true },
+  const kinds: Record<string, ErrorRates> = {
+    'when every outcome is known': { unknown: 0, wrong: 15, reportsFoundValue: true },
+    'when many operations are indeterminate': { unknown: 35, wrong: 10, reportsFoundValue: true },
     'when failed compare-and-sets do not report the value they saw': {
       unknown: 15,
       wrong: 10,
-      tells: false,
+      reportsFoundValue: false,
     },
   }
   for (const [kind, odds] of Object.entries(kinds))
     test(kind, () => {
       const seen = { true: 0, false: 0, undefined: 0 }
       fc.assert(
-        fc.property(uniqueHistories(8, odds), (history) => {
+        fc.property(uniqueWriteHistories(8, odds), (history) => {
           const linear = bySearch(history)
           const found = byBlocks(history)
           seen[`${found}`]++
           if (found !== undefined) expect(found).toBe(linear)
           const verdict = check(history, unlimited)
           expect(verdict.valid).toBe(linear)
-          if (history.length < 14) expect(bruteForce(history, casRegister)).toBe(linear)
+          if (history.length < 14) expect(bruteForceLinearizable(history, casRegister)).toBe(linear)
           if (verdict.valid !== false) return
           for (const { ops } of verdict.anomalies)
-            expect(bruteForce(restrictToOperations(history, ops), casRegister)).toBe(false)
+            expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(
+              false,
+            )
         }),
         { numRuns, seed: 20261121 },
       )

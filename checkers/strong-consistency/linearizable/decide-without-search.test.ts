@@ -6,14 +6,14 @@ import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import {
-  bruteForce,
+  bruteForceLinearizable,
   lines,
   randomHistories,
   restrictToOperations,
 } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject, registerSubject } from '../../testing/subjects.ts'
-import { uniqueHistories } from '../../testing/unique.ts'
+import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { findStaleReads } from './find-stale-reads.ts'
 import { linearizable } from './index.ts'
 
@@ -34,7 +34,7 @@ describe('the stale read finder', () => {
         fc.property(randomHistories(subject, 7), (history) => {
           const all = toRegisterColumns(history, casRegister.registers!)
           const refuted = findStaleReads(all, new Set(all.key), () => {}).size > 0
-          const linear = bruteForce(history, casRegister)
+          const linear = bruteForceLinearizable(history, casRegister)
           if (refuted) expect(linear).toBe(false)
           if (!linear) seen[refuted ? 'refuted' : 'missed']++
         }),
@@ -47,21 +47,25 @@ describe('the stale read finder', () => {
 describe('a proof for registers with unique values', () => {
   test('is minimal: dropping any operation that no other depends on makes it linearizable', () => {
     let proofs = 0
-    const histories = uniqueHistories(9, { unknown: 10, wrong: 20, tells: true })
+    const histories = uniqueWriteHistories(9, { unknown: 10, wrong: 20, reportsFoundValue: true })
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
         if (verdict.valid !== false) return
         for (const { ops } of verdict.anomalies) {
           proofs++
-          expect(bruteForce(restrictToOperations(history, ops), casRegister)).toBe(false)
+          expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(
+            false,
+          )
           const [part] = splitIntoParts(restrictToOperations(history, ops), casRegister)
           for (const [gone, op] of part!.ops.entries()) {
             // Dropping the cause of a kept operation would create a false violation, so skip those.
             if (part!.ops.some((other, kept) => kept !== gone && casRegister.explains!(op, other)))
               continue
             const rest = ops.filter((_, number) => number !== gone)
-            expect(bruteForce(restrictToOperations(history, rest), casRegister)).toBe(true)
+            expect(bruteForceLinearizable(restrictToOperations(history, rest), casRegister)).toBe(
+              true,
+            )
           }
         }
       }),

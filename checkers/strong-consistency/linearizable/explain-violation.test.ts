@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { bruteForce, lines, randomHistories } from '../../testing/histories.ts'
+import { bruteForceLinearizable, lines, randomHistories } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
@@ -14,7 +14,7 @@ describe('the explanation of a violation', () => {
     let right = 0
     fc.assert(
       fc.property(randomHistories(casSubject, 7), (history) => {
-        if (!bruteForce(history, casRegister)) return
+        if (!bruteForceLinearizable(history, casRegister)) return
         right++
         for (const part of splitIntoParts(history, casRegister)) {
           const { type, summary } = explainViolation(history, part, casRegister)

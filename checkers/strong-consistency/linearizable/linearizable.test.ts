@@ -5,14 +5,14 @@ import { History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import {
-  bruteForce,
+  bruteForceLinearizable,
   lines,
   randomHistories,
   restrictToOperations,
-  type Subject,
+  type TestedDataType,
 } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { longHistory } from '../../testing/stores.ts'
+import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
 
@@ -223,14 +223,16 @@ describe('the checker agrees with brute force', () => {
       const checker = linearizable(subject.model)
       const seen = { true: 0, false: 0 }
       fc.assert(
-        fc.property(randomHistories(subject as Subject<unknown>, 6), (history) => {
-          const linear = bruteForce(history, subject.model)
+        fc.property(randomHistories(subject as TestedDataType<unknown>, 6), (history) => {
+          const linear = bruteForceLinearizable(history, subject.model)
           seen[`${linear}`]++
           const verdict = checker(history, unlimited)
           expect(verdict.valid).toBe(linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForce(restrictToOperations(history, ops), subject.model)).toBe(false)
+          expect(bruteForceLinearizable(restrictToOperations(history, ops), subject.model)).toBe(
+            false,
+          )
         }),
         { numRuns, seed },
       )
@@ -280,7 +282,7 @@ describe('a proof', () => {
             )
             if (explains) continue
             const rest = ops.filter((_, number) => number !== dropped)
-            expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
+            expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
         { numRuns: 5000, seed },
@@ -291,7 +293,7 @@ describe('a proof', () => {
   test('of at most five operations is found when a stale read is injected into a long valid history', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 - 1 }), (random) => {
-        const history = longHistory(random, 400)
+        const history = generateLinearizableHistory(random, 400)
         expect(check(history, unlimited).valid).toBe(true)
         const events = [...history]
         const at = events.findIndex(

@@ -5,7 +5,11 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import kv from '../../models/kv.ts'
-import { randomHistories, restrictToOperations, type Subject } from '../../testing/histories.ts'
+import {
+  randomHistories,
+  restrictToOperations,
+  type TestedDataType,
+} from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
@@ -67,7 +71,7 @@ const interleave = (all: readonly (readonly EventInput[])[]): History => {
   return History.from(events)
 }
 
-const easyKeys = (subject: Subject<unknown>): fc.Arbitrary<EventInput[]> =>
+const easyKeys = (subject: TestedDataType<unknown>): fc.Arbitrary<EventInput[]> =>
   randomHistories(subject, 10).map((history) => [...history])
 
 const manyKeys = (key: fc.Arbitrary<EventInput[]>): fc.Arbitrary<History> =>
@@ -76,17 +80,17 @@ const manyKeys = (key: fc.Arbitrary<EventInput[]>): fc.Arbitrary<History> =>
 const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs: number }> = {
   'easy registers': {
     model: casRegister as Model,
-    of: manyKeys(easyKeys(casSubject as Subject<unknown>)),
+    of: manyKeys(easyKeys(casSubject as TestedDataType<unknown>)),
     runs,
   },
   'registers that may be hard': {
     model: casRegister as Model,
-    of: manyKeys(fc.oneof(hardKey, easyKeys(casSubject as Subject<unknown>))),
+    of: manyKeys(fc.oneof(hardKey, easyKeys(casSubject as TestedDataType<unknown>))),
     runs: Math.ceil(runs / 60),
   },
   'key-value stores': {
     model: kv as Model,
-    of: manyKeys(easyKeys(kvSubject as Subject<unknown>)),
+    of: manyKeys(easyKeys(kvSubject as TestedDataType<unknown>)),
     runs,
   },
 }

@@ -4,11 +4,16 @@ import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { bruteForce, lines, randomHistories, type Subject } from '../../testing/histories.ts'
+import {
+  bruteForceLinearizable,
+  lines,
+  randomHistories,
+  type TestedDataType,
+} from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { longHistory } from '../../testing/stores.ts'
+import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
-import { uniqueHistories } from '../../testing/unique.ts'
+import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { createProblem, createSearch } from './problem.ts'
 import { allPruningRules, type PruningRules } from './search.ts'
 import { findOrderError } from './verify-order.ts'
@@ -38,10 +43,14 @@ const search = <S, O>(history: History, model: Model<S, O>, rules: PruningRules)
 
 describe('the search, with all pruning rules on from the start or all off,', () => {
   const histories: Record<string, fc.Arbitrary<History>> = {
-    registers: randomHistories(registerSubject as Subject<unknown>, 7),
-    'compare-and-set registers': randomHistories(casSubject as Subject<unknown>, 7),
-    'registers with unique values': uniqueHistories(7, { unknown: 20, wrong: 8, tells: false }),
-    'key-value stores': randomHistories(kvSubject as Subject<unknown>, 6),
+    registers: randomHistories(registerSubject as TestedDataType<unknown>, 7),
+    'compare-and-set registers': randomHistories(casSubject as TestedDataType<unknown>, 7),
+    'registers with unique values': uniqueWriteHistories(7, {
+      unknown: 20,
+      wrong: 8,
+      reportsFoundValue: false,
+    }),
+    'key-value stores': randomHistories(kvSubject as TestedDataType<unknown>, 6),
   }
   for (const [name, arbitrary] of Object.entries(histories))
     test(`agrees with brute force on ${name}, and finds valid linearizations`, () => {
@@ -49,7 +58,7 @@ describe('the search, with all pruning rules on from the start or all off,', () 
       const seen = { true: 0, false: 0 }
       fc.assert(
         fc.property(arbitrary, fc.boolean(), (history, all) => {
-          const linear = bruteForce(history, model)
+          const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
           const orders = search(history, model, all ? allRulesFromStart : noRules)
           expect(orders !== undefined).toBe(linear)
@@ -100,7 +109,7 @@ describe('pruning unobserved writes (rule R7) still finds a linearization', () =
 })
 
 test('unobserved blind writes do not blow up the search: 100,000 configurations suffice for a long history', () => {
-  const history = longHistory(3, 3000, 40)
+  const history = generateLinearizableHistory(3, 3000, 40)
   const [part] = splitIntoParts(history, casRegister)
   const one = createSearch(createProblem(part!, casRegister))
   expect(one.run(100_000)).toBe('linearizable')

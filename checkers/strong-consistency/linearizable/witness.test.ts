@@ -3,20 +3,25 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History, type Key } from '../../core/history/history.ts'
 import casRegister from '../../models/cas-register.ts'
-import { bruteForce, lines, randomHistories, type Subject } from '../../testing/histories.ts'
+import {
+  bruteForceLinearizable,
+  lines,
+  randomHistories,
+  type TestedDataType,
+} from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { longHistory } from '../../testing/stores.ts'
+import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
-import { uniqueHistories } from '../../testing/unique.ts'
+import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { linearizable } from './index.ts'
 import { findOrderError } from './verify-order.ts'
 import { findWitness } from './witness.ts'
 
 const numRuns = propertyRuns(1200)
-const unique = uniqueHistories(8, { unknown: 15, wrong: 8, tells: true })
+const unique = uniqueWriteHistories(8, { unknown: 15, wrong: 8, reportsFoundValue: true })
 const subjects: Record<
   string,
-  { model: Subject<unknown>['model']; histories: fc.Arbitrary<History> }
+  { model: TestedDataType<unknown>['model']; histories: fc.Arbitrary<History> }
 > = {
   'registers with unique values': { model: casRegister, histories: unique },
   registers: { model: registerSubject.model, histories: randomHistories(registerSubject, 6) },
@@ -54,7 +59,7 @@ describe('findWitness', () => {
           const end = history.columns.partner[history.columns.index.indexOf(stuck)]!
           const before = truncateAt(history, found.partial.key, end - 1)
           const until = truncateAt(history, found.partial.key, end)
-          expect(bruteForce(until, model)).toBe(false)
+          expect(bruteForceLinearizable(until, model)).toBe(false)
           expect(findOrderError(before, model, [{ key: found.partial.key, ops }])).toBeUndefined()
         }),
         { numRuns, seed: 20261121 },
@@ -63,7 +68,7 @@ describe('findWitness', () => {
     })
 
   test('returns an order with every operation for a long history with unique values', () => {
-    const history = longHistory(5, 20_000)
+    const history = generateLinearizableHistory(5, 20_000)
     const found = findWitness(history, casRegister, unlimited)
     if (found.valid !== true) throw new Error('not found')
     expect(found.orders[0]!.ops.length).toBe([...history.operations()].length)

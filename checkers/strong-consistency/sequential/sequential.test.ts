@@ -3,7 +3,7 @@ import { type Anomaly, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
-import { programs } from '../../testing/sequential-histories.ts'
+import { parsePrograms } from '../../testing/sequential-histories.ts'
 import plugin, { sequential } from './index.ts'
 
 const check = sequential(casRegister)
@@ -57,7 +57,7 @@ describe('sequential consistency forbids', () => {
   }
   for (const [name, [type, ops, ...texts]] of Object.entries(forbidden))
     test(name, () => {
-      const history = programs(...texts)
+      const history = parsePrograms(...texts)
       const anomaly = anomalyOf(history)
       expect([anomaly.type, anomaly.ops.length]).toEqual([type, ops])
       expect(check(restrictToOperations(history, anomaly.ops), unlimited).valid).toBe(false)
@@ -85,7 +85,7 @@ describe('sequential consistency allows', () => {
     ],
   }
   for (const [claim, texts] of Object.entries(allowed))
-    test(claim, () => expect(check(programs(...texts), unlimited).valid).toBe(true))
+    test(claim, () => expect(check(parsePrograms(...texts), unlimited).valid).toBe(true))
 
   test('each key of the store buffering test on its own', () => {
     for (const key of ['x', 'y']) {
@@ -95,20 +95,20 @@ describe('sequential consistency allows', () => {
           .filter((one) => one[1] === key)
           .join(' '),
       )
-      expect(check(programs(...texts), unlimited).valid).toBe(true)
+      expect(check(parsePrograms(...texts), unlimited).valid).toBe(true)
     }
   })
 
   test('an indeterminate write to take effect only after the earlier operations of its process', () => {
-    const anomaly = anomalyOf(programs('rx=nil wx=1?', 'rx=1 wy=1', 'ry=1 rx=nil'))
+    const anomaly = anomalyOf(parsePrograms('rx=nil wx=1?', 'rx=1 wy=1', 'ry=1 rx=nil'))
     expect(anomaly.summary).toContain('wrote 1 (key x) at event 2, outcome unknown')
-    expect(check(programs('rx=1 wx=1?'), unlimited).valid).toBe(false)
+    expect(check(parsePrograms('rx=1 wx=1?'), unlimited).valid).toBe(false)
   })
 })
 
 describe('a proof', () => {
   test('lists the edges of the cycle with their reasons', () => {
-    const anomaly = anomalyOf(programs('wx=1 ry=nil', 'wy=1 rx=nil'))
+    const anomaly = anomalyOf(parsePrograms('wx=1 ry=nil', 'wy=1 rx=nil'))
     expect(anomaly.edges?.map(({ from, to, relation }) => [from, relation, to])).toEqual([
       [0, 'process', 2],
       [2, 'rw', 4],
@@ -122,7 +122,7 @@ describe('a proof', () => {
   })
 
   test('explains why one write must precede another', () => {
-    const anomaly = anomalyOf(programs('wx=1', 'wx=2', 'rx=1 rx=2', 'rx=2 rx=1'))
+    const anomaly = anomalyOf(parsePrograms('wx=1', 'wx=2', 'rx=1 rx=2', 'rx=2 rx=1'))
     const [first] = anomaly.edges!
     expect(first?.relation).toBe('ww')
     expect(first?.why).toMatch(/because process 2 read 1 \(key x\) before process 2 read 2/)
@@ -131,7 +131,7 @@ describe('a proof', () => {
 
   test('is found by saturation alone when the order of two writes follows from other keys', () => {
     const reads = ['rx=1 wy=1', 'ry=1 rx=2', 'rx=2 wz=1', 'rz=1 rx=1']
-    const verdict = check(programs('wx=1', 'wx=2', ...reads), unlimited)
+    const verdict = check(parsePrograms('wx=1', 'wx=2', ...reads), unlimited)
     expect(verdict).toMatchObject({
       valid: false,
       anomalies: [{ type: 'nonsequential', edges: expect.any(Array) }],
@@ -140,7 +140,7 @@ describe('a proof', () => {
   })
 
   test('is reported for the first thin-air read of each key', () => {
-    const verdict = check(programs('rx=7 rx=8 ry=9', 'wx=1 rx=1'), unlimited)
+    const verdict = check(parsePrograms('rx=7 rx=8 ry=9', 'wx=1 rx=1'), unlimited)
     expect(verdict).toMatchObject({
       anomalies: [{ ops: [0] }, { ops: [4] }],
       stats: { thinAirReads: 3 },
@@ -196,7 +196,7 @@ const simulateReplicas = (operations: number, seed: number): History => {
 describe('the verdict is unknown', () => {
   test('when the limits end the check, and gives their reason', () => {
     const events = Array.from({ length: 40 }, (_, at) => `${'wr'[at % 2]}x=${at % 3} wy=${at % 3}`)
-    const history = programs(...events, 'rx=1 ry=2 rx=0 ry=1 rx=nil')
+    const history = parsePrograms(...events, 'rx=1 ry=2 rx=0 ry=1 rx=nil')
     let polls = 0
     const limits = { exceeded: () => (++polls > 50 ? 'out of time (1 s)' : undefined) }
     expect(check(history, limits)).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })

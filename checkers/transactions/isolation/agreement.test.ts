@@ -7,8 +7,8 @@ import { isolationLevels, listImpliedLevels } from '../../shared/isolation-latti
 import { restrictToOperations } from '../../testing/histories.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
 import {
-  type Initial,
-  type Kind,
+  type InitialState,
+  type IsolationKind,
   type RequiredOrder,
   satisfiesLevel,
 } from '../../testing/isolation-oracle.ts'
@@ -19,13 +19,13 @@ import type { DataType } from './initial.ts'
 const numRuns = Number(process.env.SCHISM_RUNS ?? 150)
 const seed = Number(process.env.SCHISM_SEED ?? 20261218)
 
-const checkers: Readonly<Record<DataType, (level: string, initial?: Initial) => Checker>> = {
+const checkers: Readonly<Record<DataType, (level: string, initial?: InitialState) => Checker>> = {
   'list-append': (level, initials = {}) => listAppend(level, { initials }),
   'rw-register': (level, initials = {}) => rwRegister(level, [], { initials }),
 }
 const types = Object.keys(checkers) as DataType[]
 
-const levels: Readonly<Record<string, readonly [Kind, RequiredOrder]>> = {
+const levels: Readonly<Record<string, readonly [IsolationKind, RequiredOrder]>> = {
   'read-committed': ['read-committed', 'nothing'],
   'strong-session-read-committed': ['read-committed', 'session'],
   'strong-read-committed': ['read-committed', 'realtime'],
@@ -56,7 +56,7 @@ type Step = readonly [f: string, key: string, value: unknown]
  * Rewrites the history as if its keys had started with the values in `initial`. One read in 19 is left unchanged, to create
  * violations.
  */
-const withInitialValues = (history: History, initial: Initial): History =>
+const withInitialValues = (history: History, initial: InitialState): History =>
   History.from(
     [...history].map(({ process, type, f, value }, at): EventInput => {
       const seen = (value as readonly Step[]).map(([kind, key, read], index): Step => {
@@ -74,7 +74,7 @@ const withInitialValues = (history: History, initial: Initial): History =>
   )
 
 describe.each(types)('%s', (type) => {
-  const initials = fc.constantFrom<Initial>(
+  const initials = fc.constantFrom<InitialState>(
     {},
     type === 'list-append' ? { x: [91, 92], y: [93] } : { x: 91, y: 92 },
   )

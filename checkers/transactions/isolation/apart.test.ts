@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
-import { historiesOf } from '../../testing/transactions.ts'
+import { createHistoryBuilders } from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
@@ -67,7 +67,7 @@ describe.each(Object.keys(checkers) as DataType[])('%s', (type) => {
 })
 
 test.each(kinds)('a G-single is found among many other transactions %s', (_, keys) => {
-  const history = historiesOf('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
+  const history = createHistoryBuilders('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(
       summarizeVerdict(

@@ -2,14 +2,20 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
-import { by, fail, historiesOf, info, microOperations } from '../../testing/transactions.ts'
+import {
+  by,
+  createHistoryBuilders,
+  fail,
+  info,
+  parseMicroOperations,
+} from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { Source } from './register/order.ts'
 
-const lists = historiesOf('list-append')
-const registers = historiesOf('rw-register')
+const lists = createHistoryBuilders('list-append')
+const registers = createHistoryBuilders('rw-register')
 
 interface Case {
   readonly name: string
@@ -36,11 +42,11 @@ const listCases: readonly Case[] = [
     // github.com/jepsen-io/elle/issues/27
     name: 'a read that sees the second append of a process but not the first is G-single-item-process',
     history: History.from([
-      { type: 'invoke', process: 0, f: 'txn', value: microOperations('list-append', 'rxry') },
+      { type: 'invoke', process: 0, f: 'txn', value: parseMicroOperations('list-append', 'rxry') },
       ...[...lists.oneByOne(by(1, 'ax1'), by(1, 'ay2'))].map(({ type, process, f, value }) => {
         return { type, process, f, value }
       }),
-      { type: 'ok', process: 0, f: 'txn', value: microOperations('list-append', 'rxry2') },
+      { type: 'ok', process: 0, f: 'txn', value: parseMicroOperations('list-append', 'rxry2') },
     ]),
     types: ['G-single-item-process'],
     not: 'causal',

@@ -2,12 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import type { History } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
-import { by, fail, historiesOf, info } from '../../testing/transactions.ts'
+import { by, createHistoryBuilders, fail, info } from '../../testing/transactions.ts'
 import { transactionsOf } from './columns.ts'
 import type { Step } from './paths.ts'
 import { verifyCycle } from './verify-cycle.ts'
 
-const { oneByOne } = historiesOf('list-append')
+const { oneByOne } = createHistoryBuilders('list-append')
 const fiveTransactions = oneByOne(
   by(0, 'ax1'),
   by(0, 'ax2'),

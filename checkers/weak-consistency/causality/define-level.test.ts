@@ -4,13 +4,13 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import kv from '../../models/kv.ts'
 import register from '../../models/register.ts'
 import { lines } from '../../testing/histories.ts'
-import { type Level, levels } from '../../testing/levels.ts'
+import { type CheckerWithOracle, weakLevels } from '../../testing/levels.ts'
 import causal from '../causal.ts'
 import convergence from '../causal-convergence.ts'
 import monotonicReads from '../monotonic-reads.ts'
 import readYourWrites from '../read-your-writes.ts'
 
-const each = Object.entries(levels) as [string, Level][]
+const each = Object.entries(weakLevels) as [string, CheckerWithOracle][]
 
 const reason = (verdict: Verdict): string => {
   if (verdict.valid !== 'unknown') throw new Error(`judged ${verdict.valid}`)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
-import { type Level, type LevelName, levels } from '../../testing/levels.ts'
+import { type CheckerWithOracle, type LevelName, weakLevels } from '../../testing/levels.ts'
 
 /**
  * Builds a history from one string per session. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. The sessions
@@ -119,7 +119,7 @@ const examples: Record<string, Example> = {
     history: sessions('x=1', 'x:7'),
     holds: [],
     violates: Object.fromEntries(
-      Object.keys(levels).map((name) => [name, ['thin-air-read', 1] as const]),
+      Object.keys(weakLevels).map((name) => [name, ['thin-air-read', 1] as const]),
     ),
   },
 }
@@ -128,14 +128,14 @@ for (const [source, { history, holds, violates }] of Object.entries(examples))
   describe(source, () => {
     for (const name of holds)
       test(`satisfies ${name}`, () => {
-        const { plugin, holds: truth }: Level = levels[name]
+        const { plugin, holds: truth }: CheckerWithOracle = weakLevels[name]
         expect(plugin.check(history, unlimited)).toMatchObject({ valid: true })
         expect(truth(history)).toBe(true)
       })
 
     for (const [name, [type, operations]] of Object.entries(violates))
       test(`violates ${name}`, () => {
-        const { plugin, holds: truth }: Level = levels[name as LevelName]
+        const { plugin, holds: truth }: CheckerWithOracle = weakLevels[name as LevelName]
         const verdict = plugin.check(history, unlimited)
         if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
         const [anomaly] = verdict.anomalies

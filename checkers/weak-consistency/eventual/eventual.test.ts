@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { eventualAnomalies, replicaHistories } from '../../testing/eventual.ts'
+import { findEventualAnomalies, replicaHistories } from '../../testing/eventual.ts'
 import { restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { eventual, eventualWith } from './index.ts'
@@ -261,7 +261,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
     fc.assert(
       fc.property(replicaHistories(kind), orders, (history, order) => {
         const verdict = eventualWith({ order })(history, unlimited)
-        const expected = eventualAnomalies(history, order)
+        const expected = findEventualAnomalies(history, order)
         const certain = expected.filter((one) => one !== 'unknown')
         expect(listAnomalyElements(verdict).toSorted()).toEqual(certain)
         if (certain.length === 0)
@@ -278,7 +278,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
       fc.property(replicaHistories(kind), (history) => {
         for (const { type, ops } of anomaliesIn(eventual(history, unlimited))) {
           const showsAnomaly = (some: readonly number[]): boolean =>
-            eventualAnomalies(restrictToOperations(history, some)).some((one) =>
+            findEventualAnomalies(restrictToOperations(history, some)).some((one) =>
               one.startsWith(type),
             )
           expect(showsAnomaly(ops)).toBe(true)

@@ -5,15 +5,15 @@ import type { History } from '../../core/history/history.ts'
 import queue from '../../models/queue.ts'
 import { lines } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { type StoreKind, storeHistory } from '../../testing/stores.ts'
-import { uniqueHistories } from '../../testing/unique.ts'
+import { generateStoreHistory, type StoreKind } from '../../testing/stores.ts'
+import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import spectrum from './index.ts'
 import { type Level, levels, weakerThan } from './levels.ts'
 
 const runs = { seed: 20261121, numRuns: propertyRuns(700) }
 const histories = fc.oneof(
-  uniqueHistories(9, { unknown: 15, wrong: 25, tells: true }),
+  uniqueWriteHistories(9, { unknown: 15, wrong: 25, reportsFoundValue: true }),
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),
 )
 
@@ -131,7 +131,7 @@ describe('a simulated store of kind', () => {
     (kind, promised) => {
       for (const size of sizes)
         for (let seed = 0; seed < runs.numRuns >> 5; seed++) {
-          const history = storeHistory(kind as StoreKind, seed, size)
+          const history = generateStoreHistory(kind as StoreKind, seed, size)
           for (const level of levels.filter(({ name }) => promised.includes(name)))
             for (const kept of [level, ...weakerThan(level)])
               expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
@@ -149,7 +149,7 @@ describe('a simulated store of kind', () => {
   ] as const)('%s sometimes violates %s', (kind, name) => {
     const [level] = levels.filter((one) => one.name === name)
     const verdicts = Array.from({ length: 40 }, (_, seed) =>
-      valid(level!, storeHistory(kind, seed, sizes[1]!)),
+      valid(level!, generateStoreHistory(kind, seed, sizes[1]!)),
     )
     expect(verdicts).toContain(false)
   })

@@ -4,7 +4,7 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
-import { canonicalState, replicated } from '../../testing/replicas.ts'
+import { crdtHistories, toCanonicalState } from '../../testing/replicas.ts'
 import { type Crdt, crdts } from './crdts.ts'
 import { strongEventual, strongEventualWith } from './index.ts'
 
@@ -197,8 +197,8 @@ const hasDivergence = (history: History): boolean => {
   return reads.some((a) =>
     reads.some(
       (b) =>
-        canonicalState(value(a).updates) === canonicalState(value(b).updates) &&
-        canonicalState(value(a).state) !== canonicalState(value(b).state),
+        toCanonicalState(value(a).updates) === toCanonicalState(value(b).updates) &&
+        toCanonicalState(value(a).state) !== toCanonicalState(value(b).state),
     ),
   )
 }
@@ -249,7 +249,7 @@ const hasReversedTimestamps = (history: History, { updates }: Crdt): boolean => 
 describe.each(crdts)('on random histories of a $name', (crdt) => {
   test('exactly the wrong states are found, and every proof is minimal', () => {
     fc.assert(
-      fc.property(replicated(crdt.name), ({ history, wrong }) => {
+      fc.property(crdtHistories(crdt.name), ({ history, wrong }) => {
         const check = strongEventualWith({ crdt })
         const verdict = check(history, unlimited)
         const types = anomaliesIn(verdict).map(({ type }) => type)

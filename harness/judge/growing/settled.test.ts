@@ -6,8 +6,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
-import { log } from '../../../checkers/data-types/log/index.ts'
-import { correctLogs, logHistories } from '../../../checkers/testing/log.ts'
+import { logChecker } from '../../../checkers/data-types/log/index.ts'
+import { correctLogHistories, logHistories } from '../../../checkers/testing/log.ts'
 import { propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../catalog.ts'
 import { findStops } from '../../testing/prefixes.ts'
@@ -69,8 +69,9 @@ test.each(pairs)(
 
 test('a log run is stopped early only if its full history is a violation', () => {
   fc.assert(
-    fc.property(fc.oneof(correctLogs, logHistories), (history) => {
-      if (log(history, unlimited).valid !== false) expect(findStops(history, { log })).toEqual([])
+    fc.property(fc.oneof(correctLogHistories, logHistories), (history) => {
+      if (logChecker(history, unlimited).valid !== false)
+        expect(findStops(history, { log: logChecker })).toEqual([])
     }),
     { numRuns: propertyRuns(200) },
   )

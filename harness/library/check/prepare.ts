@@ -2,7 +2,7 @@
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
 import { isJsValue, toRecordable } from '../../../checkers/core/js-values.ts'
-import { stats } from '../../../checkers/run/stats.ts'
+import { createStatsChecker } from '../../../checkers/run/stats.ts'
 import type { ConsistencyModel, IsolationLevel } from '../../../checkers/shared/promises.ts'
 import { defined } from '../../../results/defined.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
@@ -91,7 +91,7 @@ export const chooseByOptions = (
 
 /** Makes the verdict unknown if a method never succeeded: its calls are all indeterminate, which every model allows. */
 export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
-  const counted = stats()(history, startLimits(DEFAULT_CHECK_LIMITS))
+  const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
     return { history, verdict }
   const f = history.fs.find((name) => counted.stats?.[`ok.${name}`] === 0)

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
-import { availability } from '../../../checkers/run/availability.ts'
+import { availabilityChecker } from '../../../checkers/run/availability.ts'
 import { loadCatalog, loadPlugIn } from '../../../harness/catalog.ts'
 import { explainViolation } from '../../../harness/judge/explanation.ts'
 import { findNotesIn } from '../../../harness/judge/node-logs.ts'
@@ -96,7 +96,7 @@ const judged = async (
   const workload = await loadPlugIn('workloads', run.workload)
   // These runs were recorded without the final recovery probe, so skip its checker.
   const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
-  const checkers: Readonly<Record<string, Checker>> = { ...own, availability }
+  const checkers: Readonly<Record<string, Checker>> = { ...own, availability: availabilityChecker }
   const verdicts = Object.entries(checkers).map(
     ([name, check]) => [name, check(history, unlimited)] as const,
   )

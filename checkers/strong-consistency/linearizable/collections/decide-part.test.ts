@@ -5,10 +5,10 @@ import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import type { Model } from '../../../core/model.ts'
 import { splitIntoParts } from '../../../shared/part.ts'
-import { bruteForce, restrictToOperations } from '../../../testing/histories.ts'
+import { bruteForceLinearizable, restrictToOperations } from '../../../testing/histories.ts'
 import { propertyRuns } from '../../../testing/runs.ts'
 import { collectionKinds } from '../../../testing/subjects-collections.ts'
-import { uniqueHistories } from '../../../testing/unique-collections.ts'
+import { uniqueElementHistories } from '../../../testing/unique-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
@@ -34,7 +34,7 @@ for (const kind of collectionKinds)
       test('gets the same verdict as from the general search', () => {
         const seen = { right: 0, wrong: 0, undecided: 0 }
         fc.assert(
-          fc.property(uniqueHistories(kind, 12, faults), (history) => {
+          fc.property(uniqueElementHistories(kind, 12, faults), (history) => {
             const expected = isLinearizableBySearch(history, model)
             for (const part of splitIntoParts(history, model)) {
               const decision = decidePart(history, part, model, unlimited)
@@ -64,7 +64,7 @@ for (const kind of collectionKinds)
       test('gets proofs that violate the model and are minimal', () => {
         let proofs = 0
         fc.assert(
-          fc.property(uniqueHistories(kind, 8, faults), (history) => {
+          fc.property(uniqueElementHistories(kind, 8, faults), (history) => {
             const [part] = splitIntoParts(history, model)
             if (part === undefined) return
             const decision = decidePart(history, part, model, unlimited)
@@ -72,7 +72,7 @@ for (const kind of collectionKinds)
             proofs++
             const { ops } = decision.prove()
             const [proof] = splitIntoParts(restrictToOperations(history, ops), model)
-            expect(bruteForce(restrictToOperations(history, ops), model)).toBe(false)
+            expect(bruteForceLinearizable(restrictToOperations(history, ops), model)).toBe(false)
             for (const [dropped, op] of proof!.ops.entries()) {
               const explains = proof!.ops.some(
                 (other, kept) =>
@@ -83,7 +83,7 @@ for (const kind of collectionKinds)
               )
               if (explains) continue
               const rest = ops.filter((_, number) => number !== dropped)
-              expect(bruteForce(restrictToOperations(history, rest), model)).toBe(true)
+              expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
             }
           }),
           { numRuns, seed },

@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
-import { bruteForce, restrictToOperations } from '../../../testing/histories.ts'
+import { bruteForceLinearizable, restrictToOperations } from '../../../testing/histories.ts'
 import { propertyRuns } from '../../../testing/runs.ts'
 import { type CollectionKind, collectionKinds } from '../../../testing/subjects-collections.ts'
-import { uniqueHistories } from '../../../testing/unique-collections.ts'
+import { uniqueElementHistories } from '../../../testing/unique-collections.ts'
 import { linearizable } from '../index.ts'
 
 const seed = 20261226
@@ -51,16 +51,19 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
 
   test('gets the same verdict as from brute force, and its proof violates the model on its own', () => {
     const seen = { true: 0, false: 0 }
-    const histories = uniqueHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
+    const histories = uniqueElementHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
-        const expected = bruteForce(history, kind.model)
+        const expected = bruteForceLinearizable(history, kind.model)
         seen[`${expected}`]++
         expect(verdict.valid).toBe(expected)
         if (verdict.valid === false)
           expect(
-            bruteForce(restrictToOperations(history, verdict.anomalies[0].ops), kind.model),
+            bruteForceLinearizable(
+              restrictToOperations(history, verdict.anomalies[0].ops),
+              kind.model,
+            ),
           ).toBe(false)
       }),
       { numRuns: propertyRuns(250), seed },

@@ -8,10 +8,10 @@ import multiRegister from '../../../models/multi-register.ts'
 import set from '../../../models/set.ts'
 import { splitIntoParts } from '../../../shared/part.ts'
 import {
-  bruteForce,
+  bruteForceLinearizable,
   randomHistories,
   restrictToOperations,
-  type Subject,
+  type TestedDataType,
 } from '../../../testing/histories.ts'
 import { propertyRuns } from '../../../testing/runs.ts'
 import { collectionSubjects } from '../../../testing/subjects-collections.ts'
@@ -44,8 +44,10 @@ const decideAndSearch = (
 }
 
 /** A set workload that rarely adds an element twice, so that most elements are decided without a search. */
-const elementwise: Subject<readonly number[]> = {
-  ...(collectionSubjects.find(({ model }) => model.name === 'set') as Subject<readonly number[]>),
+const elementwise: TestedDataType<readonly number[]> = {
+  ...(collectionSubjects.find(({ model }) => model.name === 'set') as TestedDataType<
+    readonly number[]
+  >),
   call: fc.record({
     f: fc.constantFrom('add', 'remove', 'contains', 'contains', 'contains'),
     value: fc.nat(4),
@@ -53,7 +55,7 @@ const elementwise: Subject<readonly number[]> = {
   wrong: (_call, pick) => pick % 2 === 0,
 }
 
-const growing: Subject<readonly number[]> = {
+const growing: TestedDataType<readonly number[]> = {
   ...elementwise,
   call: fc.oneof(
     fc.record({ f: fc.constant('add'), value: fc.nat(30) }),
@@ -99,14 +101,14 @@ describe('decidePart agrees with brute force on', () => {
       const seen = { true: 0, false: 0, left: 0, atOnce: 0 }
       fc.assert(
         fc.property(histories, (history) => {
-          const linear = bruteForce(history, set)
+          const linear = bruteForceLinearizable(history, set)
           const { valid, left, ops } = decideAndSearch(history, set)
           seen[`${linear}`]++
           seen.left += left
           expect(valid).toBe(linear)
           if (ops.length === 0) return
           seen.atOnce++
-          expect(bruteForce(restrictToOperations(history, ops), set)).toBe(false)
+          expect(bruteForceLinearizable(restrictToOperations(history, ops), set)).toBe(false)
         }),
         { numRuns, seed },
       )
@@ -122,7 +124,7 @@ describe('decidePart agrees with brute force on', () => {
       fc.property(randomHistories(subject, 6), (history) => {
         const { valid, left } = decideAndSearch(history, multiRegister)
         if (left > splitIntoParts(history, multiRegister).length) splitCount++
-        expect(valid).toBe(bruteForce(history, multiRegister))
+        expect(valid).toBe(bruteForceLinearizable(history, multiRegister))
       }),
       { numRuns, seed },
     )

@@ -3,12 +3,12 @@ import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
-import { fail, historiesOf, info } from '../../../testing/transactions.ts'
+import { createHistoryBuilders, fail, info } from '../../../testing/transactions.ts'
 import { transactionsOf } from '../columns.ts'
 import { dependenciesOf } from './dependencies.ts'
 import { versionsOf } from './versions.ts'
 
-const { concurrent } = historiesOf('list-append')
+const { concurrent } = createHistoryBuilders('list-append')
 
 const edgesOf = (history: History): readonly (readonly [number, number, number])[] => {
   const meter = new Meter(unlimited)

@@ -3,12 +3,17 @@ import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../../core/checker.ts'
 import { History } from '../../../core/history/history.ts'
 import { Meter } from '../../../shared/limits.ts'
-import { type Database, eventsOf, FOUR_CASES, type Step } from '../../../testing/databases.ts'
+import {
+  CYCLE_IN_EVERY_VERSION_ORDER,
+  type DatabaseOptions,
+  generateDatabaseEvents,
+  type TransactionStep,
+} from '../../../testing/databases.ts'
 import { restrictToOperations } from '../../../testing/histories.ts'
 import { satisfiesLevel } from '../../../testing/isolation-oracle.ts'
 import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
 import { seededRandom } from '../../../testing/stores.ts'
-import { historiesOf } from '../../../testing/transactions.ts'
+import { createHistoryBuilders } from '../../../testing/transactions.ts'
 import { listAppend } from '../../list-append.ts'
 import { rwRegister } from '../../rw-register.ts'
 import { transactionsOf } from '../columns.ts'
@@ -24,9 +29,10 @@ const RUNS = Number(process.env.SCHISM_RUNS ?? 300)
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
 const names = Object.keys(storeLevels) as StoreLevel[]
 
-const historyOf = (database: Database): History => History.from(eventsOf(database))
+const historyOf = (database: DatabaseOptions): History =>
+  History.from(generateDatabaseEvents(database))
 
-const smallHistory = (seed: number, more: Partial<Database> = {}): History => {
+const smallHistory = (seed: number, more: Partial<DatabaseOptions> = {}): History => {
   const randomBelow = seededRandom(~seed)
   return historyOf({
     seed,
@@ -51,7 +57,7 @@ const proofOf = (verdict: Verdict) => (verdict.valid === false ? verdict.anomali
 const isVacuous = (verdict: Verdict): boolean => 'code' in verdict && verdict.code === 'vacuous'
 
 describe('short histories', () => {
-  test.each<[string, Partial<Database>]>([
+  test.each<[string, Partial<DatabaseOptions>]>([
     ['repeated values and deletes', { values: 3 }],
     ['predicate reads', { scans: true }],
     ['repeated values and predicate reads', { values: 4, scans: true }],
@@ -131,7 +137,7 @@ describe('short histories', () => {
 describe('long histories', () => {
   const long = { seed: 1, transactions: 3000, keys: 30 }
 
-  test.each<[StoreLevel, Partial<Database>]>([
+  test.each<[StoreLevel, Partial<DatabaseOptions>]>([
     ['strict-serializable', {}],
     ['strict-serializable', { values: 4 }],
     ['strict-serializable', { scans: true, transactions: 500 }],
@@ -148,7 +154,9 @@ describe('long histories', () => {
       const short = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
       const committed = [...short.operations()].filter(({ outcome }) => outcome === 'ok')
       const planted = committed.map(({ completion }) =>
-        (completion!.value as Step[]).map(([f, key, value]): Step => [f, `p${key}`, value]),
+        (completion!.value as TransactionStep[]).map(
+          ([f, key, value]): TransactionStep => [f, `p${key}`, value],
+        ),
       )
       const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
       const { valid } = rwRegister(level)(history, unlimited)
@@ -162,7 +170,7 @@ describe('long histories', () => {
     'with eight planted transactions that violate %s get a proof by cases that names only eight',
     (level) => {
       const proof = proofOf(
-        rwRegister(level)(historyOf({ ...long, planted: FOUR_CASES }), unlimited),
+        rwRegister(level)(historyOf({ ...long, planted: CYCLE_IN_EVERY_VERSION_ORDER }), unlimited),
       )
       expect(proof?.ops).toHaveLength(8)
       expect(proof?.reasoning?.filter((line) => line.startsWith('Case'))).toEqual([
@@ -173,7 +181,7 @@ describe('long histories', () => {
   )
 
   test('with a violation are unknown if the time limit is too short, and invalid with every longer limit', () => {
-    const history = historyOf({ ...long, transactions: 400, planted: FOUR_CASES })
+    const history = historyOf({ ...long, transactions: 400, planted: CYCLE_IN_EVERY_VERSION_ORDER })
     const verdicts = seeds(40).map((polls) => {
       let left = polls
       const exceeded = () => (left-- > 0 ? undefined : 'out of time')
@@ -184,7 +192,7 @@ describe('long histories', () => {
 })
 
 test('a proof lists the premises of each step', () => {
-  const skewed = historiesOf('rw-register').concurrent('wx1wy1', 'rx1wy2', 'ry1wx2')
+  const skewed = createHistoryBuilders('rw-register').concurrent('wx1wy1', 'rx1wy2', 'ry1wx2')
   expect(proofOf(rwRegister('serializable')(skewed, unlimited))).toMatchObject({
     type: 'G2-item',
     reasoning: [
@@ -219,17 +227,19 @@ test.each([
     ['wx1', 'wx2', 'rx1', 'wx2'],
   ],
 ])('the verdict is unknown for %s', (_, check, texts) => {
-  expect(check(historiesOf('rw-register').oneByOne(...texts), unlimited).valid).toBe('unknown')
+  expect(check(createHistoryBuilders('rw-register').oneByOne(...texts), unlimited).valid).toBe(
+    'unknown',
+  )
 })
 
 test('two transactions with unread appends to one key must not overlap under snapshot isolation', () => {
-  const history = historiesOf('list-append').concurrent('ryax1az1', 'rzax2ay1')
+  const history = createHistoryBuilders('list-append').concurrent('ryax1az1', 'rzax2ay1')
   expect(listAppend('prefix')(history, unlimited).valid).toBe(true)
   expect(listAppend('snapshot-isolation')(history, unlimited).valid).toBe(false)
 })
 
 describe('a tolerated anomaly', () => {
-  const { concurrent } = historiesOf('rw-register')
+  const { concurrent } = createHistoryBuilders('rw-register')
   const check = (tolerate: readonly string[], ...texts: readonly string[]) =>
     rwRegister('serializable', [], { tolerate })(concurrent(...texts), unlimited)
   const writeSkew = ['rxwy1', 'rywx1']
@@ -256,7 +266,7 @@ describe('a tolerated anomaly', () => {
       transactions: 300,
       keys: 5,
       snapshots: true,
-      planted: FOUR_CASES,
+      planted: CYCLE_IN_EVERY_VERSION_ORDER,
     })
     expect(
       rwRegister('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited).valid,

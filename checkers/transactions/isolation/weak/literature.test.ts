@@ -2,12 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
-import { by, historiesOf, info } from '../../../testing/transactions.ts'
+import { by, createHistoryBuilders, info } from '../../../testing/transactions.ts'
 import { summarizeVerdict, typesOf } from '../../../testing/verdicts.ts'
 import { listAppend } from '../../list-append.ts'
 import { rwRegister } from '../../rw-register.ts'
 
-const { oneByOne } = historiesOf('rw-register')
+const { oneByOne } = createHistoryBuilders('rw-register')
 
 const known: readonly (readonly [name: string, History, type: string, not: string])[] = [
   [
@@ -101,7 +101,7 @@ test('a long fork violates prefix consistency, but not parallel snapshot isolati
 })
 
 describe('a list read sees the writers of all its elements', () => {
-  const lists = historiesOf('list-append')
+  const lists = createHistoryBuilders('list-append')
 
   test.each([
     [['ax1ay2', 'ax3', 'rx13ry'], 'observed-transaction-vanishes', 'monotonic-atomic-view'],

@@ -6,7 +6,7 @@ import { Legend, Table } from '../elements.tsx'
 import { OperationButton } from '../proof/operation-button.tsx'
 import type { PanelProps } from '../run-data.ts'
 
-export const ElementFates = ({ data: { page }, view }: PanelProps) => {
+export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
   const { totals, rows } = page.fates!
   const found = (Object.keys(totals) as Fate[]).filter((fate) => totals[fate] > 0)
   const all = found.reduce((sum, fate) => sum + totals[fate], 0)

@@ -4,7 +4,7 @@ import type { Panel } from '../run-data.ts'
 import { Timeline } from '../timeline/timeline.tsx'
 import { Branches } from './branches.tsx'
 import { Charts } from './charts.tsx'
-import { ElementFates } from './element-fates.tsx'
+import { ElementTimelines } from './element-fates.tsx'
 import { Errors } from './errors.tsx'
 import { Facts } from './facts.tsx'
 import { Faults } from './faults.tsx'
@@ -36,7 +36,7 @@ export const panels: readonly Panel[] = [
   {
     id: 'fates',
     title: 'Elements',
-    Panel: ElementFates,
+    Panel: ElementTimelines,
     shows: ({ page }) => page.fates !== undefined,
   },
   { id: 'errors', title: 'Errors', Panel: Errors, shows: hasStarted },

@@ -4,8 +4,8 @@ import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { unlimited } from '../../../../checkers/core/checker.ts'
 import { History } from '../../../../checkers/core/history/history.ts'
-import { set } from '../../../../checkers/data-types/set/index.ts'
-import { historiesOf } from '../../../../checkers/testing/transactions.ts'
+import { setChecker } from '../../../../checkers/data-types/set/index.ts'
+import { createHistoryBuilders } from '../../../../checkers/testing/transactions.ts'
 import { listAppend } from '../../../../checkers/transactions/list-append.ts'
 import { makeVerdictRecord } from '../../../../harness/judge/record.ts'
 import { conclude, concludeWith } from '../../../outcome.ts'
@@ -196,7 +196,7 @@ test('the report of a valid etcd run has no proof, and groups its errors', async
 })
 
 test('a transaction cycle is drawn as a graph, with a reason for each edge', async () => {
-  const history = historiesOf('list-append').concurrent('ax1ry1', 'ax2ay1', 'rx12ry1')
+  const history = createHistoryBuilders('list-append').concurrent('ax1ry1', 'ax2ay1', 'rx12ry1')
   const found = listAppend('serializable')(history, unlimited)
   const { run } = sampleRun('set')
   await open({ run, history, verdict: makeVerdictRecord('x', { 'list-append': found }) })
@@ -238,7 +238,10 @@ test('hostile responses and log lines are rendered as text in every panel', asyn
   const index = [...history.operations()].map(({ invoke }) => invoke.index)
   const { run } = sampleRun('set')
   const edge = (from: number, to: number) => ({ from, to, relation: nasty, why: nasty })
-  const verdict = { ...makeVerdictRecord('x', { set: set(history, unlimited) }), notes: [nasty] }
+  const verdict = {
+    ...makeVerdictRecord('x', { set: setChecker(history, unlimited) }),
+    notes: [nasty],
+  }
   const anomaly = {
     type: nasty,
     summary: nasty,

@@ -4,23 +4,26 @@ import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
-import type { Message } from './partitions.ts'
+import type { LogMessage } from './partitions.ts'
 import type { LogOperation } from './records.ts'
 
-export interface Finding {
+export interface LogViolation {
   readonly type: string
-  readonly message: Message
+  readonly message: LogMessage
   /** The operations that prove the violation. */
   readonly operations: readonly LogOperation[]
   /** A human-readable explanation of the proof. */
   readonly why: string
 }
 
-export const toAnomalies = (history: History, findings: readonly Finding[]): readonly Anomaly[] => {
-  const byType = new Map<string, Finding[]>()
-  for (const finding of findings) appendTo(byType, finding.type, finding)
+export const toAnomalies = (
+  history: History,
+  violations: readonly LogViolation[],
+): readonly Anomaly[] => {
+  const byType = new Map<string, LogViolation[]>()
+  for (const violation of violations) appendTo(byType, violation.type, violation)
   return [...byType].map(([type, all]) => {
-    const [{ message, why, operations }] = all as [Finding]
+    const [{ message, why, operations }] = all as [LogViolation]
     const messages = [...new Set(all.map((one) => one.message))]
     const names = messages.map(({ value }) => show(value))
     const summary =
