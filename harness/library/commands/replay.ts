@@ -52,7 +52,7 @@ const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Re
     ({ verdict, folder }) =>
       folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
   )
-  const { folder, isChanged } = recorded
+  const { folder, isChanged, anomaly } = recorded
   const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
   const findDifferences = (from: string | undefined) =>
     ended.flatMap((one) => describeDivergence(recorded.run, from!, one) ?? [])
@@ -60,8 +60,18 @@ const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Re
   const identical = ended.length - differences.length
   const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
   const inexact: Reason = { code: 'infrastructure', message: 'the replays differ from each other' }
+  // After a fix the history must differ, so a count of identical histories would read like a failure.
+  const isGone =
+    hasHistory &&
+    anomaly !== undefined &&
+    differences.length > 0 &&
+    ended.every(({ verdict }) => verdict.outcome === 'valid')
+  const headline = isGone ? `the recorded violation (${anomaly}) no longer reproduces` : total
   return {
-    lines: [...(ended.length > (hasHistory ? 0 : 1) ? [total] : []), ...differences.slice(0, 1)],
+    lines: [
+      ...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []),
+      ...differences.slice(0, 1),
+    ],
     json: { identical },
     reasons: findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
   }
