@@ -68,10 +68,7 @@ const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Re
     ended.every(({ verdict }) => verdict.outcome === 'valid')
   const headline = isGone ? `the recorded violation (${anomaly}) no longer reproduces` : total
   return {
-    lines: [
-      ...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []),
-      ...differences.slice(0, 1),
-    ],
+    lines: [...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []), ...differences.slice(0, 1)],
     json: { identical },
     reasons: findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
   }
