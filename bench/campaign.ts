@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- campaign [SYSTEM BUG]`: counts the runs until the first violation, with a campaign's choice of seeds and
- * with random seeds. Each of the twenty repetitions starts with nothing learned.
+ * `npm run bench -- campaign [SYSTEM BUG]`: compares a campaign's seed selection with random seeds, by counting the runs
+ * until the first violation. Each of the twenty repetitions starts a fresh campaign.
  */
 
 import { loadCatalog } from '../harness/catalog.ts'
@@ -12,20 +12,21 @@ import { median, table } from './measure.ts'
 const REPETITIONS = 20
 const [system = 'leases', bug = 'LE1'] = process.argv.slice(3)
 const catalog = await loadCatalog()
-const draw = (seed: number) =>
+const planSeed = (seed: number) =>
   drawRun({ system, cluster: 'sim', options: { bug }, timeLimitS: 10 }, seed, catalog)
 
 const countRandom = async (from: number): Promise<number> => {
   for (let runs = 1; ; runs++)
-    if ((await runInMemory(draw(from + runs), catalog)).verdict.outcome === 'violation') return runs
+    if ((await runInMemory(planSeed(from + runs), catalog)).verdict.outcome === 'violation')
+      return runs
 }
 
 const countChosen = async (nextSeed: number): Promise<number> => {
   const knowledge = { nextSeed, traits: {}, situations: [] }
-  const chooser = new SeedChooser(knowledge, (seed) => listTraits(draw(seed)))
+  const chooser = new SeedChooser(knowledge, (seed) => listTraits(planSeed(seed)))
   for (let runs = 1; ; runs++) {
     const { seed, traits } = chooser.choose()
-    const { verdict, situations } = await runInMemory(draw(seed), catalog)
+    const { verdict, situations } = await runInMemory(planSeed(seed), catalog)
     if (verdict.outcome === 'violation') return runs
     chooser.learn(traits, situations, 0)
   }

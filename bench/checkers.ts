@@ -1,5 +1,5 @@
 /**
- * Times the checkers: `npm run bench -- checkers [MOST OPERATIONS] [CHECKER…]`.
+ * Times the checkers: `npm run bench -- checkers [MAX_OPERATIONS] [CHECKER…]`.
  *
  * `cpu ms` is the median CPU time of five rounds in a warm process, excluding loading. The baseline, measured in the same
  * run, is the minimum work of any checker: one scan of each event's type, process and value.
@@ -47,8 +47,15 @@ const subjects: readonly Subject[] = [
     service: registers({ keys: 1000, lag: 200 }),
     load: { clients: 20 },
     checkers: [
-      ...['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'],
-      ...['causal', 'causal-convergence', 'causal-memory', 'pram', 'sequential'],
+      'read-your-writes',
+      'monotonic-reads',
+      'monotonic-writes',
+      'writes-follow-reads',
+      'causal',
+      'causal-convergence',
+      'causal-memory',
+      'pram',
+      'sequential',
     ],
   },
   {
@@ -60,27 +67,29 @@ const subjects: readonly Subject[] = [
   },
 ]
 
-const historyOf = ({ service, load }: Subject, operations: number): History => {
+const generateHistory = ({ service, load }: Subject, operations: number): History => {
   const builder = new HistoryBuilder()
   simulate({ ...load, operations }, service, (event) => builder.add(event))
   return builder.build()
 }
 
 const scan = (history: History): number => {
-  const { type, process: who, value } = history.columns
+  const { type, process: processes, value } = history.columns
   let invoked = 0
   for (let at = 0; at < history.length; at++)
-    if (type[at] === INVOKE && who[at]! >= 0 && value.at(at) !== undefined) invoked++
+    if (type[at] === INVOKE && processes[at]! >= 0 && value.at(at) !== undefined) invoked++
   return invoked
 }
 
 const { checkers, models } = await loadCatalog()
-const [most = '1000000', ...asked] = process.argv.slice(3)
-for (const operations of sizes.filter((size) => size <= Number(most))) {
+const [maxOperations = '1000000', ...requested] = process.argv.slice(3)
+for (const operations of sizes.filter((size) => size <= Number(maxOperations))) {
   const rows = subjects.flatMap((subject) => {
-    const names = subject.checkers.filter((name) => asked.length === 0 || asked.includes(name))
+    const names = subject.checkers.filter(
+      (name) => requested.length === 0 || requested.includes(name),
+    )
     if (names.length === 0) return []
-    const history = historyOf(subject, operations)
+    const history = generateHistory(subject, operations)
     const base = median(repeated(ROUNDS, () => scan(history)))
     return names.map((name) => {
       const { check, against } = checkers.get(name)!

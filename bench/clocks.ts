@@ -10,7 +10,7 @@ import { withCluster } from './cluster.ts'
 import { median, startCpuClock, table } from './measure.ts'
 
 const ROUNDS = 15
-const WATCHED_MS = 5000
+const SAMPLE_MS = 5000
 const anHour = { kind: 'jump', ms: 3_600_000 } as const
 
 /** GETs per second over 50 connections, with `pipeline` commands sent at a time. */
@@ -19,8 +19,17 @@ const throughput = async (cluster: RunningCluster, pipeline: number): Promise<nu
   const count = 20_000 * (pipeline === 1 ? 1 : 10)
   const printed = await cluster.exec('r2', [
     'redis-benchmark',
-    ...['-h', address, '-t', 'get', '-c', '50', '-n', String(count)],
-    ...['-P', String(pipeline), '--csv'],
+    '-h',
+    address,
+    '-t',
+    'get',
+    '-c',
+    '50',
+    '-n',
+    String(count),
+    '-P',
+    String(pipeline),
+    '--csv',
   ])
   const rate = /^"GET","([\d.]+)"/m.exec(printed)?.[1]
   if (rate === undefined) throw new Error(`redis-benchmark printed ${printed}`)
@@ -30,8 +39,8 @@ const throughput = async (cluster: RunningCluster, pipeline: number): Promise<nu
 /** The CPU usage of this process, in percent of one core. */
 const busyPercent = async (): Promise<number> => {
   const cpuSeconds = startCpuClock()
-  await setTimeout(WATCHED_MS)
-  return (cpuSeconds() / (WATCHED_MS / 1000)) * 100
+  await setTimeout(SAMPLE_MS)
+  return (cpuSeconds() / (SAMPLE_MS / 1000)) * 100
 }
 
 const system = (await loadCatalog()).systems.get('redis-sentinel')!
@@ -39,17 +48,18 @@ await withCluster('redis-sentinel', system, system.sizes.default, {}, async (clu
   const clocks = cluster.clocks!
   const rows = []
   for (const pipeline of [1, 16]) {
-    const rounds: { right: number; shifted: number }[] = []
+    const rounds: { unshifted: number; shifted: number }[] = []
     for (let round = 0; round < ROUNDS; round++) {
-      const right = await throughput(cluster, pipeline)
+      const unshifted = await throughput(cluster, pipeline)
       await clocks.set(['r1'], anHour)
-      rounds.push({ right, shifted: await throughput(cluster, pipeline) })
+      rounds.push({ unshifted, shifted: await throughput(cluster, pipeline) })
       await clocks.clear('jump')
     }
     rows.push([
-      ...[pipeline, median(rounds.map(({ shifted }) => shifted))],
-      ...[median(rounds.map(({ right }) => right))],
-      median(rounds.map(({ right, shifted }) => shifted / right)),
+      pipeline,
+      median(rounds.map(({ shifted }) => shifted)),
+      median(rounds.map(({ unshifted }) => unshifted)),
+      median(rounds.map(({ unshifted, shifted }) => shifted / unshifted)),
     ])
   }
   console.log(table(['pipelined', 'shifted GET/s', 'right GET/s', 'ratio'], rows))

@@ -1,10 +1,10 @@
 /**
- * Times the complete isolation checker on register transactions: valid histories, histories with lagging reads, and
- * histories with a violation whose proof needs four cases. Each row runs in its own process. Times are CPU seconds,
+ * Times the complete (search-based) isolation checker on register transactions. The histories are valid, have lagging reads,
+ * or contain a violation whose proof needs a four-way case split. Each row runs in its own process. Times are CPU seconds,
  * excluding loading, for the first check and for the best of four.
  *
- * `npm run bench -- complete-isolation [MOST] [PEER]`. MOST is the maximum number of transactions (default 1,000,000). PEER
- * is another checker to compare with, on up to 100,000 transactions: a module that exports `transactionsOf(events)` and
+ * `npm run bench -- complete-isolation [MAX] [PEER]`. MAX is the maximum number of transactions (default 1,000,000). PEER is
+ * another checker to compare with, on up to 100,000 transactions: a module that exports `transactionsOf(events)` and
  * `decide(transactions, level)`, which returns `{ holds }`.
  */
 import { resolve } from 'node:path'
@@ -25,7 +25,7 @@ interface Row {
   readonly database: DatabaseOptions
 }
 
-interface Measured {
+interface Measurement {
   readonly valid: unknown
   readonly first: number
   readonly best: number
@@ -37,7 +37,7 @@ interface Peer {
   decide(transactions: unknown, level: string): { readonly holds: boolean | undefined }
 }
 
-const PEER_MOST = 100_000
+const PEER_MAX_TRANSACTIONS = 100_000
 
 const kinds: readonly (readonly [name: string, level: string, Partial<DatabaseOptions>])[] = [
   ['valid', 'strict-serializable', {}],
@@ -59,7 +59,7 @@ const rows: readonly Row[] = kinds.flatMap(([name, level, more]) =>
   ),
 )
 
-const measure = async ({ level, database }: Row, peerPath?: string): Promise<Measured> => {
+const measure = async ({ level, database }: Row, peerPath?: string): Promise<Measurement> => {
   const check =
     peerPath === undefined
       ? prepareOwn(level, database)
@@ -86,19 +86,28 @@ const preparePeer = async (
   return () => peer.decide(transactions, level).holds
 }
 
-const main = (most: number, peer: string | undefined): void => {
-  const apart = (row: Row, path?: string): Measured =>
+const main = (maxTransactions: number, peer: string | undefined): void => {
+  const measureInChild = (row: Row, path?: string): Measurement =>
     runInChildProcess(import.meta.filename, 'measure', JSON.stringify({ row, path }))
   const lines = rows
-    .filter(({ database }) => database.transactions <= most)
+    .filter(({ database }) => database.transactions <= maxTransactions)
     .map((row) => {
       const { transactions } = row.database
-      const { valid, first, best, megabytes } = apart(row)
-      const other = peer === undefined || transactions > PEER_MOST ? undefined : apart(row, peer)
+      const { valid, first, best, megabytes } = measureInChild(row)
+      const other =
+        peer === undefined || transactions > PEER_MAX_TRANSACTIONS
+          ? undefined
+          : measureInChild(row, peer)
       if (other?.valid === !valid) throw new Error(`the peer disagrees on ${JSON.stringify(row)}`)
-      const own = [String(valid), first, best, (best / transactions) * 1e6, Math.round(megabytes)]
+      const ownCells = [
+        String(valid),
+        first,
+        best,
+        (best / transactions) * 1e6,
+        Math.round(megabytes),
+      ]
       const compared = other === undefined ? ['', ''] : [other.first / first, other.best / best]
-      return [row.name, row.level, transactions, ...own, ...compared]
+      return [row.name, row.level, transactions, ...ownCells, ...compared]
     })
   const headings = [
     'history',
@@ -115,8 +124,8 @@ const main = (most: number, peer: string | undefined): void => {
   console.log(table(headings, lines))
 }
 
-const [way, input, peer] = process.argv.slice(2)
-if (way === 'measure') {
+const [mode, input, peer] = process.argv.slice(2)
+if (mode === 'measure') {
   const { row, path } = JSON.parse(input!) as { readonly row: Row; readonly path?: string }
   console.log(JSON.stringify(await measure(row, path)))
 } else main(Number(input ?? 1_000_000), peer)

@@ -27,24 +27,24 @@ const READY_MS = 120_000
 
 const main = async (): Promise<void> => {
   const { systems, faults } = await loadCatalog()
-  const asked = process.argv.slice(2).filter((word) => faults.has(word))
-  const names = asked.length > 0 ? asked : [...faults.keys()]
+  const requested = process.argv.slice(2).filter((argument) => faults.has(argument))
+  const names = requested.length > 0 ? requested : [...faults.keys()]
   const system = systems.get('etcd')!
   const topology = topologyOf(system, NODES)
   const needs = Object.fromEntries(
-    names.map((name) => [name, needsOf(faults.get(name)!, topology)]),
+    names.map((name) => [name, listNeeds(faults.get(name)!, topology)]),
   )
   await withCluster('etcd', system, NODES, needs, async (cluster) => {
     const rows: (number | string)[][] = []
     for (const name of names)
-      rows.push([name, ...(await timed(cluster, faults.get(name)!, topology))])
+      rows.push([name, ...(await timeFault(cluster, faults.get(name)!, topology))])
     console.log(table(['fault', 'median ms', 'slowest ms', 'healed ms', 'rounds'], rows))
-    if (process.argv.includes('--write')) keep(rows)
+    if (process.argv.includes('--write')) saveMedians(rows)
   })
 }
 
 /** Updates the saved medians (ms) of the measured faults, and keeps the other entries. */
-const keep = (rows: readonly (readonly (number | string)[])[]): void => {
+const saveMedians = (rows: readonly (readonly (number | string)[])[]): void => {
   const file = join(process.cwd(), 'docs', 'fault-latency.json')
   const before = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
   const measured = rows.flatMap(([name, ms]) =>
@@ -55,16 +55,16 @@ const keep = (rows: readonly (readonly (number | string)[])[]): void => {
   writeFileSync(file, `${JSON.stringify(sorted, null, 2)}\n`)
 }
 
-const plansOf = (fault: Fault, topology: Topology): readonly Json[] =>
+const generatePlans = (fault: Fault, topology: Topology): readonly Json[] =>
   Array.from({ length: ROUNDS }, (_, round) => fault.plan(topology, random(round), round))
 
-/** The abilities that a fault and its generated plans require. */
-const needsOf = (fault: Fault, topology: Topology): Fault['needs'] => [
+/** Lists the cluster features that a fault and its generated plans require. */
+const listNeeds = (fault: Fault, topology: Topology): Fault['needs'] => [
   ...fault.needs,
-  ...plansOf(fault, topology).flatMap((plan) => fault.needsFor?.(plan) ?? []),
+  ...generatePlans(fault, topology).flatMap((plan) => fault.needsFor?.(plan) ?? []),
 ]
 
-const timed = async (
+const timeFault = async (
   cluster: RunningCluster,
   fault: Fault,
   topology: Topology,
@@ -72,7 +72,7 @@ const timed = async (
   const installs: number[] = []
   const heals: number[] = []
   try {
-    for (const plan of plansOf(fault, topology)) {
+    for (const plan of generatePlans(fault, topology)) {
       const began = monotonicMs()
       try {
         await fault.inject(cluster, plan)

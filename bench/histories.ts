@@ -14,7 +14,7 @@ export const randomOf = (seed: number): Random => {
 
 export interface Service {
   /** Chooses the next operation of a client. */
-  draw(client: number): Call
+  nextCall(client: number): Call
   /** Applies an operation and returns its completion. */
   perform(call: Call, client: number): { readonly type: 'ok' | 'fail'; readonly value: unknown }
 }
@@ -27,14 +27,17 @@ export interface Load {
   readonly seed?: number
 }
 
-/** Passes each event to `emit`. An operation takes effect at a random moment between its invocation and its completion. */
+/**
+ * Simulates concurrent clients of a service, and passes each history event to `emit`. An operation takes effect at a random
+ * moment between its invocation and its completion.
+ */
 export const simulate = (
   { operations, clients, unknownPerMille = 0, seed = 7 }: Load,
-  serviceOf: (random: Random) => Service,
+  createService: (random: Random) => Service,
   emit: (event: EventInput) => void,
 ): void => {
   const random = randomOf(seed)
-  const service = serviceOf(random)
+  const service = createService(random)
   const processes = Array.from({ length: clients }, (_, client) => client)
   const open = new Map<number, { call: Call; answer?: ReturnType<Service['perform']> }>()
   let time = 0
@@ -44,7 +47,7 @@ export const simulate = (
     time += 1000 + random(100_000)
     const shared = { process: processes[client]!, time }
     if (running === undefined) {
-      const call = service.draw(client)
+      const call = service.nextCall(client)
       open.set(client, { call })
       emit({ ...shared, ...call, type: 'invoke' })
       continue
@@ -68,7 +71,7 @@ interface Registers {
   readonly lag?: number
 }
 
-/** Read/write registers. Without `lag`, clients also use compare-and-set. */
+/** Simulates read/write registers. Without `lag`, clients also use compare-and-set. */
 export const registers =
   ({ keys, values, lag }: Registers) =>
   (random: Random): Service => {
@@ -76,7 +79,7 @@ export const registers =
     const log: (readonly [key: unknown, value: unknown])[] = []
     const replicas = new Map<number, { applied: number; readonly state: Map<unknown, unknown> }>()
     let written = 0
-    const drawValue = (): number => (values === undefined ? ++written : random(values))
+    const nextValue = (): number => (values === undefined ? ++written : random(values))
     const replicaOf = (client: number, behind: number): ReadonlyMap<unknown, unknown> => {
       const replica = replicas.get(client) ?? { applied: 0, state: new Map() }
       replicas.set(client, replica)
@@ -84,10 +87,10 @@ export const registers =
       return replica.state
     }
     return {
-      draw: () => {
+      nextCall: () => {
         const key = random(keys)
         const f = ['read', 'write', lag === undefined ? 'cas' : 'write'][random(3)]!
-        const value = f === 'read' ? null : drawValue()
+        const value = f === 'read' ? null : nextValue()
         return { f, key, value: f === 'cas' ? [current.get(key) ?? null, value] : value }
       },
       perform: ({ f, key, value }, client) => {
@@ -101,7 +104,7 @@ export const registers =
         current.set(key, to)
         if (lag !== undefined) {
           log.push([key, to])
-          // A client reads its own writes.
+          // Bring the writer's replica up to date, so that a client reads its own writes.
           replicaOf(client, 0)
         }
         return { type: 'ok', value }
@@ -109,13 +112,13 @@ export const registers =
     }
   }
 
-/** A queue of unique elements. */
+/** Simulates a FIFO queue of unique elements. */
 export const queue = (random: Random): Service => {
   const elements: number[] = []
   let enqueued = 0
   let head = 0
   return {
-    draw: () =>
+    nextCall: () =>
       random(2) === 0 ? { f: 'enqueue', value: ++enqueued } : { f: 'dequeue', value: null },
     perform: ({ f, value }) => {
       if (f === 'enqueue') elements.push(value as number)

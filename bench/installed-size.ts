@@ -15,7 +15,7 @@ const npm = (...args: readonly string[]): string =>
     encoding: 'utf8',
   })
 
-const partOf = (file: string): string =>
+const findPackage = (file: string): string =>
   /^(schism\/dist\/(node_modules|packed)|@[^/]+\/[^/]+|[^/]+)/.exec(file)![0]
 
 try {
@@ -24,12 +24,12 @@ try {
   npm('install', '--no-audit', '--no-fund', `./${archive}`)
   const installed = join(folder, 'node_modules')
   const files = readdirSync(installed, { recursive: true, encoding: 'utf8' })
-    .map((file) => ({ part: partOf(file), stats: lstatSync(join(installed, file)) }))
+    .map((file) => ({ part: findPackage(file), stats: lstatSync(join(installed, file)) }))
     .filter(({ stats }) => stats.isFile())
-  const measure = (name: string, own: typeof files) => {
-    const bytes = own.reduce((sum, { stats }) => sum + stats.size, 0)
-    const onDisk = own.reduce((sum, { stats }) => sum + stats.blocks * 512, 0)
-    return { name, count: own.length, bytes, onDisk }
+  const measure = (name: string, partFiles: typeof files) => {
+    const bytes = partFiles.reduce((sum, { stats }) => sum + stats.size, 0)
+    const onDisk = partFiles.reduce((sum, { stats }) => sum + stats.blocks * 512, 0)
+    return { name, count: partFiles.length, bytes, onDisk }
   }
   const parts = [...new Set(files.map(({ part }) => part))]
     .map((name) =>

@@ -22,7 +22,7 @@ const THREADS = [1, 5, 64, 1000]
 
 const client: Client = { invoke: async ({ value }) => value, close: async () => {} }
 
-const controller = async (threads: number): Promise<number> => {
+const measureController = async (threads: number): Promise<number> => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-bench-'))
   try {
     const clock = realClock()
@@ -57,7 +57,7 @@ const controller = async (threads: number): Promise<number> => {
   }
 }
 
-const bare = async (threads: number): Promise<number> => {
+const measureBareLoop = async (threads: number): Promise<number> => {
   let left = OPERATIONS
   const begun = monotonicMs()
   const loop = async (): Promise<void> => {
@@ -70,18 +70,18 @@ const bare = async (threads: number): Promise<number> => {
 
 const rows = []
 for (const threads of THREADS) {
-  const ours: number[] = []
-  const theirs: number[] = []
+  const controllerRates: number[] = []
+  const bareRates: number[] = []
   for (let round = 0; round < ROUNDS; round++) {
-    ours.push(await controller(threads))
-    theirs.push(await bare(threads))
+    controllerRates.push(await measureController(threads))
+    bareRates.push(await measureBareLoop(threads))
   }
   rows.push([
     threads,
-    median(ours),
-    1e6 / median(ours),
-    median(theirs),
-    median(ours) / median(theirs),
+    median(controllerRates),
+    1e6 / median(controllerRates),
+    median(bareRates),
+    median(controllerRates) / median(bareRates),
   ])
 }
 console.log(table(['clients', 'controller ops/s', 'µs/op', 'bare loop ops/s', 'ratio'], rows))

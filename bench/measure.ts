@@ -49,14 +49,14 @@ export const table = (
   headings: readonly string[],
   rows: readonly (readonly (number | string)[])[],
 ): string => {
-  const cells = [headings, ...rows.map((row) => row.map(cell))]
+  const cells = [headings, ...rows.map((row) => row.map(formatCell))]
   const widths = headings.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
   return cells
     .map((row) => row.map((text, column) => text.padStart(widths[column]!)).join('   '))
     .join('\n')
 }
 
-const cell = (value: number | string): string =>
+const formatCell = (value: number | string): string =>
   typeof value === 'string'
     ? value
     : Math.abs(value) >= 100 || Number.isInteger(value)

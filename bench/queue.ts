@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- queue`: 300 runs on three workers, of which one is killed halfway while Redis restarts; then the throughput of
- * four workers, compared with `--jobs 2` without a queue. Needs redis-server, and is meant for two cores.
+ * `npm run bench -- queue`: tests and times the job queue. First, three workers share 300 runs; halfway through, one worker
+ * is killed and Redis restarts. Then the throughput of four workers is compared with `--jobs 2` without a queue. Needs
+ * redis-server, and is meant for two cores.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -13,13 +14,13 @@ import { median, table } from './measure.ts'
 const RUNS = 800
 const ROUNDS = 5
 const cwd = mkdtempSync(join(tmpdir(), 'schism-bench-'))
-const place = { cwd, env: { TMPDIR: join(cwd, 'tmp') } }
-mkdirSync(place.env.TMPDIR)
+const spawnOptions = { cwd, env: { TMPDIR: join(cwd, 'tmp') } }
+mkdirSync(spawnOptions.env.TMPDIR)
 const queue = await startQueue()
 const startWorkers = (count: number) =>
   Promise.all(
     Array.from({ length: count }, (_, nth) =>
-      queue.startWorker(`w${nth}`, place, '--cluster', 'sim', '--jobs', '1'),
+      queue.startWorker(`w${nth}`, spawnOptions, '--cluster', 'sim', '--jobs', '1'),
     ),
   )
 
@@ -27,7 +28,7 @@ const startWorkers = (count: number) =>
 const hunt = async (runs: number, ...options: readonly string[]): Promise<number> => {
   const begun = performance.now()
   const args = ['hunt', 'raft', '--seeds', `1..${runs}`, '--json', ...options]
-  const { trials } = JSON.parse((await startSchism(args, place).child).stdout)
+  const { trials } = JSON.parse((await startSchism(args, spawnOptions).child).stdout)
   const seeds = trials.map(({ seed }: { seed: number }) => seed)
   assert.deepEqual(
     seeds,
@@ -37,21 +38,21 @@ const hunt = async (runs: number, ...options: readonly string[]): Promise<number
 }
 
 try {
-  const [doomed] = await startWorkers(3)
+  const [victim] = await startWorkers(3)
   const hunted = hunt(300, '--queue', queue.address)
   while (!/:run-1[5-9]\d$/m.test(await queue.ask('keys', 'schism:*:run-*'))) await delay(200)
-  doomed!.child.kill('SIGKILL')
+  victim!.child.kill('SIGKILL')
   await queue.restart()
   await hunted
   await queue.stopWorkers()
   assert.deepEqual(
-    [await queue.ask('keys', 'schism:*-sim:*'), readdirSync(place.env.TMPDIR)],
+    [await queue.ask('keys', 'schism:*-sim:*'), readdirSync(spawnOptions.env.TMPDIR)],
     ['', []],
   )
   console.log('300 runs, one worker killed, Redis restarted: 300 results, each once, nothing left')
 
   await startWorkers(4)
-  // Workers are long-lived, so their first command, which includes warm-up, is reported separately.
+  // Report the first hunt separately, because it includes the warm-up of the workers.
   console.log(
     `first command of the workers: ${(await hunt(RUNS, '--queue', queue.address)).toFixed(1)} runs/s`,
   )

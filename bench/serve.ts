@@ -29,9 +29,11 @@ const main = async (): Promise<void> => {
     open.rows()
     const again = await measure(() => open.rows())
     const every = await measure(() => listRuns(store).map(({ folder }) => readRow(folder)))
-    const first = await measure(() => firstAnswer(store))
-    const row = (what: string, { ms, cpuMs }: Took) => [
-      ...[what, ms, cpuMs],
+    const first = await measure(() => fetchFirstTable(store))
+    const row = (subject: string, { ms, cpuMs }: Timing) => [
+      subject,
+      ms,
+      cpuMs,
       `${(every.cpuMs / cpuMs).toFixed(1)}×`,
     ]
     console.log(
@@ -55,16 +57,16 @@ const main = async (): Promise<void> => {
 }
 
 /** Wall-clock time and CPU time, in ms. */
-interface Took {
+interface Timing {
   readonly ms: number
   readonly cpuMs: number
 }
 
-const measure = async (what: () => unknown): Promise<Took> => {
-  const rounds: Took[] = []
+const measure = async (subject: () => unknown): Promise<Timing> => {
+  const rounds: Timing[] = []
   for (let round = 0; round < ROUNDS; round++) {
     const [begun, cpuSeconds] = [performance.now(), startCpuClock()]
-    await what()
+    await subject()
     rounds.push({ ms: performance.now() - begun, cpuMs: cpuSeconds() * 1000 })
   }
   return {
@@ -74,7 +76,7 @@ const measure = async (what: () => unknown): Promise<Took> => {
 }
 
 /** Starts a server and fetches the data for the page's first table. */
-const firstAnswer = async (store: string): Promise<void> => {
+const fetchFirstTable = async (store: string): Promise<void> => {
   const index = new RunIndex(store)
   const budget = { timeoutMs: 60_000, memoryBytes: 1e9 }
   const at = { store, host: '127.0.0.1', port: 0, changes: 'refused' } as const

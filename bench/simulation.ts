@@ -15,17 +15,17 @@ import { runInMemory, type SimulatedRun } from '../harness/run/simulate.ts'
 import { median, startCpuClock, table } from './measure.ts'
 
 const SYSTEM = 'raft'
-/** Operations per second. Hunts choose 30, 100 or 300, and `schism test` defaults to 200. */
+/** The rates to measure, in operations per second. Hunts choose 30, 100 or 300, and `schism test` defaults to 200. */
 const RATES = [30, 100, 200]
 const ROUNDS = 5
-/** In simulated seconds. */
+/** The length of a fixed-rate run and of a hunt's run, in simulated seconds. */
 const RUN_S = 60
 const HUNT_S = 10
-/** Per round. */
+/** The number of fixed-rate runs and of hunt runs in each round. */
 const RUNS = 6
 const TRIALS = 60
 /** The number of pending events in the bare loop, about the same as in a real run. */
-const WAITING = 30
+const PENDING_EVENTS = 30
 
 const catalog = await loadCatalog()
 const target: Hunt = { system: SYSTEM, cluster: 'sim', options: {}, timeLimitS: HUNT_S }
@@ -33,20 +33,20 @@ const target: Hunt = { system: SYSTEM, cluster: 'sim', options: {}, timeLimitS: 
 const main = async (): Promise<void> => {
   const runs = []
   for (const rate of RATES) {
-    const rounds = await measured((seed) => steady(rate, seed), RUNS)
-    runs.push([rate, ...(await rowOf(rounds, (round) => round.simulatedS / round.cpuS))])
+    const rounds = await measureRounds((seed) => runSteadyLoad(rate, seed), RUNS)
+    runs.push([rate, ...(await summarizeRounds(rounds, (round) => round.simulatedS / round.cpuS))])
   }
-  console.log(table([`${RUN_S} s, operations/s`, 'times real time', ...SHARED], runs))
-  const hunts = await measured(
+  console.log(table([`${RUN_S} s, operations/s`, 'times real time', ...SHARED_COLUMNS], runs))
+  const hunts = await measureRounds(
     (seed) => runInMemory(drawRun(target, seed, catalog), catalog),
     TRIALS,
   )
-  const row = await rowOf(hunts, (round) => (TRIALS * 60) / round.cpuS)
-  console.log(`\n${table(['hunt', 'runs a minute a core', ...SHARED], [[SYSTEM, ...row]])}`)
+  const row = await summarizeRounds(hunts, (round) => (TRIALS * 60) / round.cpuS)
+  console.log(`\n${table(['hunt', 'runs a minute a core', ...SHARED_COLUMNS], [[SYSTEM, ...row]])}`)
 }
 
 /** The columns that both tables share. */
-const SHARED = ['steps a simulated second', 'µs a step', 'bare loop µs a step', 'ratio']
+const SHARED_COLUMNS = ['steps a simulated second', 'µs a step', 'bare loop µs a step', 'ratio']
 
 interface Round {
   readonly cpuS: number
@@ -55,7 +55,7 @@ interface Round {
 }
 
 /** Times rounds of `trials` runs with consecutive seeds, and discards the first round as warm-up. */
-const measured = async (
+const measureRounds = async (
   trial: (seed: number) => Promise<SimulatedRun>,
   trials: number,
 ): Promise<readonly Round[]> => {
@@ -74,7 +74,7 @@ const measured = async (
   return rounds.slice(1)
 }
 
-const rowOf = async (
+const summarizeRounds = async (
   rounds: readonly Round[],
   speed: (round: Round) => number,
 ): Promise<readonly number[]> => {
@@ -85,7 +85,7 @@ const rowOf = async (
 }
 
 /** A run at a fixed rate, without faults. */
-const steady = (rate: number, seed: number): Promise<SimulatedRun> =>
+const runSteadyLoad = (rate: number, seed: number): Promise<SimulatedRun> =>
   runInMemory(
     planRun(
       {
@@ -122,7 +122,7 @@ const bareLoopUs = async (steps: number): Promise<number> => {
       resolve()
       scheduler.stir()
     }
-    for (let one = 0; one < WAITING; one++) scheduler.at(one, step)
+    for (let one = 0; one < PENDING_EVENTS; one++) scheduler.at(one, step)
   })
   const cpuSeconds = startCpuClock()
   await scheduler.run(over)

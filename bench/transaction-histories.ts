@@ -20,15 +20,15 @@ export type Model = 'list-append' | 'rw-register'
 const CLIENTS = 20
 const KEYS = 10
 const WRITES_PER_KEY = 256
-const MOST_STEPS = 4
+const MAX_STEPS = 4
 const FAILED_PER_MILLE = 20
 const UNKNOWN_PER_MILLE = 5
-/** The limit on lag: in list elements for `lagging`, and in commits for `stale`. */
+/** How far a read may lag: in list elements for the database `lagging`, and in commits for `stale`. */
 const LAG = 16
 
 type Step = readonly [f: string, key: number, value: unknown]
 
-interface Running {
+interface ActiveTransaction {
   readonly process: number
   readonly steps: readonly Step[]
   readonly done: Step[]
@@ -53,9 +53,9 @@ export const run = (
 
 class Simulation {
   private readonly random = randomOf(7)
-  private readonly clients: (Running | undefined)[] = Array.from({ length: CLIENTS })
-  private readonly names = Array.from({ length: CLIENTS }, (_, client) => client)
-  private readonly live = Array.from({ length: KEYS }, (_, key) => ({ key, written: 0 }))
+  private readonly clients: (ActiveTransaction | undefined)[] = Array.from({ length: CLIENTS })
+  private readonly processes = Array.from({ length: CLIENTS }, (_, client) => client)
+  private readonly activeKeys = Array.from({ length: KEYS }, (_, key) => ({ key, written: 0 }))
   private nextKey = KEYS
   /** The elements of each key, with their logical commit times. */
   private readonly elements = new Map<
@@ -92,9 +92,9 @@ class Simulation {
   }
 
   private begin(client: number): void {
-    const process = this.names[client]!
-    const steps = Array.from({ length: 1 + this.random(MOST_STEPS) }, () => this.draw())
-    this.tell('invoke', process, steps)
+    const process = this.processes[client]!
+    const steps = Array.from({ length: 1 + this.random(MAX_STEPS) }, () => this.nextStep())
+    this.emitEvent('invoke', process, steps)
     const copies = new Map<number, readonly number[]>()
     this.clients[client] = {
       process,
@@ -106,14 +106,14 @@ class Simulation {
     }
   }
 
-  private advance(client: number, running: Running): void {
+  private advance(client: number, running: ActiveTransaction): void {
     if (this.random(1000) < FAILED_PER_MILLE) {
       running.outcome = 'fail'
       return
     }
     if (this.database === 'none') {
       const step = running.steps[running.done.length]!
-      running.done.push(this.bare(running, step))
+      running.done.push(this.runWithoutIsolation(running, step))
       if (running.done.length < running.steps.length) return
     } else if (!this.commit(client, running)) {
       running.outcome = 'fail'
@@ -122,18 +122,18 @@ class Simulation {
     running.outcome = this.random(1000) < UNKNOWN_PER_MILLE ? 'info' : 'ok'
   }
 
-  private end(client: number, { outcome, process, done, steps }: Running): void {
+  private end(client: number, { outcome, process, done, steps }: ActiveTransaction): void {
     this.clients[client] = undefined
-    if (outcome === 'info') this.names[client]! += CLIENTS
-    this.tell(outcome!, process, outcome === 'ok' ? done : steps)
+    if (outcome === 'info') this.processes[client]! += CLIENTS
+    this.emitEvent(outcome!, process, outcome === 'ok' ? done : steps)
   }
 
-  private tell(type: EventInput['type'], process: number, value: readonly Step[]): void {
+  private emitEvent(type: EventInput['type'], process: number, value: readonly Step[]): void {
     this.emit({ type, process, time: this.time, f: 'txn', value })
   }
 
   /** Runs all micro-operations atomically. Returns false on a write-write conflict under snapshot isolation. */
-  private commit(client: number, running: Running): boolean {
+  private commit(client: number, running: ActiveTransaction): boolean {
     const isWrite = ([f]: Step): boolean => f !== 'r'
     const written = running.steps.filter(isWrite).map(([, key]) => key)
     const read = this.readMoment(client, running, written.length > 0)
@@ -148,7 +148,7 @@ class Simulation {
     return true
   }
 
-  private readMoment(client: number, { begun }: Running, writes: boolean): number {
+  private readMoment(client: number, { begun }: ActiveTransaction, writes: boolean): number {
     if (this.database === 'snapshot') return begun
     if (this.database !== 'stale' || writes) return this.moment
     return Math.max(this.seen[client]!, this.moment - this.random(LAG))
@@ -183,7 +183,7 @@ class Simulation {
   }
 
   /** Runs one micro-operation without concurrency control. An append may build on a stale copy, which loses updates. */
-  private bare({ copies }: Running, [f, key, value]: Step): Step {
+  private runWithoutIsolation({ copies }: ActiveTransaction, [f, key, value]: Step): Step {
     const known = this.elements.get(key)?.values ?? []
     if (f === 'r') {
       copies.set(key, known)
@@ -195,13 +195,13 @@ class Simulation {
     return [f, key, value]
   }
 
-  private draw(): Step {
-    // Each key is drawn twice as often as the one before it.
-    const place = KEYS - 1 - Math.min(KEYS - 1, Math.clz32(this.random(2 ** 31)) - 1)
-    const { key } = this.live[place]!
+  private nextStep(): Step {
+    // Keys follow an exponential distribution: each key is picked twice as often as the previous key.
+    const slot = KEYS - 1 - Math.min(KEYS - 1, Math.clz32(this.random(2 ** 31)) - 1)
+    const { key } = this.activeKeys[slot]!
     if (this.random(2) === 0) return ['r', key, null]
-    const value = ++this.live[place]!.written
-    if (value === WRITES_PER_KEY) this.live[place] = { key: this.nextKey++, written: 0 }
+    const value = ++this.activeKeys[slot]!.written
+    if (value === WRITES_PER_KEY) this.activeKeys[slot] = { key: this.nextKey++, written: 0 }
     return [this.model === 'list-append' ? 'append' : 'w', key, value]
   }
 }

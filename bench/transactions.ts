@@ -1,6 +1,6 @@
 /**
  * Times the isolation checkers on histories from `transaction-histories.ts`, to show that time grows linearly with length,
- * and how much anomalous histories cost. `npm run bench -- transactions [MOST]`, where MOST is the maximum number of
+ * and how much anomalous histories cost. `npm run bench -- transactions [MAX]`, where MAX is the maximum number of
  * transactions (default 3,000,000).
  *
  * Each row runs in its own process, so that peak memory reflects one history. Times are CPU seconds, for the first check and
@@ -21,8 +21,11 @@ import { readHistory } from '../results/formats/read.ts'
 import { repeated, runInChildProcess, table, timed, writeLines } from './measure.ts'
 import { type Database, type Model, run } from './transaction-histories.ts'
 
-/** Histories of at least this length are checked three times. Shorter ones get ten rounds to warm up the JIT, as Elle's JVM was. */
-const LONG = 1_000_000
+/**
+ * Histories of at least this length are checked three times. Shorter ones are checked ten times to warm up the JIT, because
+ * Elle's times are also from a warm JVM.
+ */
+const LONG_HISTORY = 1_000_000
 
 interface Row {
   readonly name: string
@@ -38,7 +41,7 @@ interface Row {
 }
 
 const lengths = [10_000, 100_000, 1_000_000, 3_000_000]
-/** Elle's seconds at these lengths. */
+/** Elle's recorded time in seconds for each entry of `lengths`. */
 const elle: Readonly<Record<Model, readonly (number | undefined)[]>> = {
   'list-append': [0.53, 3.9, 74],
   'rw-register': [0.53, 3.1, 57.8],
@@ -99,7 +102,7 @@ const rows: readonly Row[] = [
   ...lists(100_000, { snapshots: 9.4, 'snapshots, for SI': 7.6 }),
 ]
 
-interface Measured {
+interface Measurement {
   readonly not: string
   readonly read: number
   readonly columns: number
@@ -109,45 +112,63 @@ interface Measured {
 }
 
 const headings = [
-  ...['model', 'history', 'transactions', 'weakest broken', 'read s', 'first s', 'best s'],
-  ...['µs each', 'Elle s', 'Elle ÷', '÷ columns', 'peak MB'],
+  'model',
+  'history',
+  'transactions',
+  'weakest broken',
+  'read s',
+  'first s',
+  'best s',
+  'µs each',
+  'Elle s',
+  'Elle ÷',
+  '÷ columns',
+  'peak MB',
 ]
 
-const main = (most: number): void => {
+const main = (maxTransactions: number): void => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-transactions-'))
   try {
     const lines = rows
-      .filter(({ transactions }) => transactions <= most)
-      .map((row) => rowOf(row, measuredApart(row, folder)))
+      .filter(({ transactions }) => transactions <= maxTransactions)
+      .map((row) => formatRow(row, measureInChild(row, folder)))
     console.log(table(headings, lines))
   } finally {
     rmSync(folder, { recursive: true })
   }
 }
 
-const rowOf = (
+const formatRow = (
   { model, name, transactions, elleSeconds }: Row,
-  { not, read, columns, first, best, megabytes }: Measured,
+  { not, read, columns, first, best, megabytes }: Measurement,
 ): (string | number)[] => [
-  ...[model, name, transactions, not, read, first, best, (best / transactions) * 1e6],
+  model,
+  name,
+  transactions,
+  not,
+  read,
+  first,
+  best,
+  (best / transactions) * 1e6,
   ...(elleSeconds === undefined ? ['', ''] : [elleSeconds, elleSeconds / (read + best)]),
-  ...[best / columns, Math.round(megabytes)],
+  best / columns,
+  Math.round(megabytes),
 ]
 
-/** Runs this file again for one measurement. */
-const measuredApart = (row: Row, folder: string): Measured => {
+/** Measures one row in a child process, which runs this same file. */
+const measureInChild = (row: Row, folder: string): Measurement => {
   const path = join(folder, 'history.jsonl')
   if (row.file === true) write(row, path)
   return runInChildProcess(import.meta.filename, 'measure', JSON.stringify({ row, path }))
 }
 
-const measure = (row: Row, path: string): Measured => {
+const measure = (row: Row, path: string): Measurement => {
   const [read, history] = timed(() =>
     row.file === true ? readHistory(path).history : simulated(row),
   )
   const { isolation } = row.model === 'list-append' ? listAppend : rwRegister
   const check = isolation.at(row.level ?? 'strict-serializable', row.sources ?? [])!
-  const rounds = row.transactions < LONG ? 10 : 3
+  const rounds = row.transactions < LONG_HISTORY ? 10 : 3
   const [first, verdict] = timed(() => check(history, unlimited))
   const checks = repeated(rounds - 1, () => check(history, unlimited))
   const columns = repeated(rounds, () => transactionsOf(history, row.model))
@@ -174,8 +195,8 @@ const write = ({ database, model, transactions }: Row, path: string): void => {
   console.error(`${transactions} transactions: ${Math.round(statSync(path).size / 1e6)} MB`)
 }
 
-const [way, input] = process.argv.slice(2)
-if (way === 'measure' && input !== undefined) {
+const [mode, input] = process.argv.slice(2)
+if (mode === 'measure' && input !== undefined) {
   const { row, path } = JSON.parse(input) as { readonly row: Row; readonly path: string }
   console.log(JSON.stringify(measure(row, path)))
 } else main(Number(process.argv[3] ?? 3_000_000))

@@ -53,21 +53,22 @@ const open = async (browser: Browser, path: string): Promise<Measures> => {
   await page.goto(`file://${path}`)
   await page.waitForSelector('.timeline canvas[style*="height"]')
   const timelineSeconds = (performance.now() - begun) / 1000
-  const still = await cpuSeconds(browser)
+  const cpuAtLoad = await cpuSeconds(browser)
   const paint = await page.evaluate<number>(
     `performance.getEntriesByName('first-contentful-paint')[0].startTime / 1000`,
   )
-  const pan = await frames(page, { deltaX: 25 })
+  const pan = await measureFrames(page, { deltaX: 25 })
   const panned = await cpuSeconds(browser)
-  const zoom = await frames(page, { deltaY: -60 })
+  const zoom = await measureFrames(page, { deltaY: -60 })
   await page.close()
   return {
     'first paint s': paint,
     'timeline s': timelineSeconds,
-    // Summed over all browser processes. On a shared machine, this is more reliable than wall-clock time.
-    'until then cpu s': still - before,
+    // The CPU time of all browser processes until the timeline appears. On a shared machine, it is more reliable than
+    // wall-clock time.
+    'until then cpu s': cpuAtLoad - before,
     'pan ms': median(pan),
-    'pan cpu ms': ((panned - still) * 1000) / FRAMES,
+    'pan cpu ms': ((panned - cpuAtLoad) * 1000) / FRAMES,
     'zoom ms': median(zoom),
   }
 }
@@ -80,13 +81,16 @@ const cpuSeconds = async (browser: Browser): Promise<number> => {
 }
 
 /** Sends a wheel event in every frame, and returns the frame times in ms. */
-const frames = (page: Page, wheel: Readonly<Record<string, number>>): Promise<readonly number[]> =>
+const measureFrames = (
+  page: Page,
+  wheel: Readonly<Record<string, number>>,
+): Promise<readonly number[]> =>
   page.evaluate<readonly number[]>(`new Promise((done) => {
     const canvas = document.querySelector('.timeline-frame canvas')
     const wheel = { ...${JSON.stringify(wheel)}, ctrlKey: true, bubbles: true, cancelable: true }
     const box = canvas.getBoundingClientRect()
     const at = { clientX: box.left + box.width / 2, clientY: box.top + box.height / 2 }
-    // Half of the run is in view, so that there is room to pan.
+    // Zoom in to about half of the run first, so that there is room to pan.
     if (wheel.deltaX) canvas.dispatchEvent(new WheelEvent('wheel', { ...wheel, ...at, deltaX: 0, deltaY: -400 }))
     const times = []
     const step = (time) => {
@@ -99,8 +103,8 @@ const frames = (page: Page, wheel: Readonly<Record<string, number>>): Promise<re
   })`)
 
 /** Generates one report. This runs in its own process, so that peak memory reflects this report alone. */
-const make = async (kind: Kind, operations: number, path: string): Promise<Measures> => {
-  const history = historyOf(kind, operations)
+const generateReport = async (kind: Kind, operations: number, path: string): Promise<Measures> => {
+  const history = generateHistory(kind, operations)
   const cpuSeconds = startCpuClock()
   writeFileSync(path, await htmlReport({ run: undefined, verdict, history }))
   return { 'make cpu s': cpuSeconds(), 'peak MB': process.resourceUsage().maxRSS / 1e3 }
@@ -121,7 +125,7 @@ const verdict: VerdictRecord = {
 const lists = (random: Random): Service => {
   let appended = 0
   return {
-    draw: () => {
+    nextCall: () => {
       const key = random(100)
       const value = [
         ['r', key, null],
@@ -137,7 +141,7 @@ const lists = (random: Random): Service => {
   }
 }
 
-const historyOf = (kind: Kind, operations: number): History => {
+const generateHistory = (kind: Kind, operations: number): History => {
   const builder = new HistoryBuilder()
   const service = kind === 'registers' ? registers({ keys: 100 }) : lists
   const load = { operations, clients: CLIENTS, unknownPerMille: 1 }
@@ -148,5 +152,5 @@ const historyOf = (kind: Kind, operations: number): History => {
 const [kind, operations, path] = process.argv.slice(2)
 const found = kinds.find((one) => one === kind)
 if (found !== undefined && path !== undefined)
-  console.log(JSON.stringify(await make(found, Number(operations), path)))
+  console.log(JSON.stringify(await generateReport(found, Number(operations), path)))
 else await main()

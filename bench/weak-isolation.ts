@@ -1,6 +1,6 @@
 /**
- * Times the weak isolation checkers on generated, causally consistent histories: `npm run bench -- weak-isolation [MOST]`,
- * where MOST is the maximum number of transactions (default 3,000,000).
+ * Times the weak isolation checkers on generated, causally consistent histories: `npm run bench -- weak-isolation [MAX]`,
+ * where MAX is the maximum number of transactions (default 3,000,000).
  *
  * The comparison is with AWDIT (Rust), which needed 7 GB to check causal consistency of a million transactions of 8
  * operations in 50 sessions. AWDIT's read committed corresponds to our monotonic atomic view with session order. The
@@ -20,7 +20,7 @@ import { table, timed } from './measure.ts'
 
 const rounds = 3
 /** No further round starts once this much CPU time is spent. */
-const patienceSeconds = 6
+const budgetSeconds = 6
 const OPERATIONS = 8
 const SESSIONS = 50
 const KEYS = 10_000
@@ -47,24 +47,40 @@ const kinds = {
 type Kind = keyof typeof kinds
 
 const headings = [
-  ...['transactions', 'history', 'level', 'verdict', 'cpu s', 'µs each'],
-  ...['AWDIT s', 'AWDIT ÷', '÷ columns', 'MB'],
+  'transactions',
+  'history',
+  'level',
+  'verdict',
+  'cpu s',
+  'µs each',
+  'AWDIT s',
+  'AWDIT ÷',
+  '÷ columns',
+  'MB',
 ]
 
 const main = (): void => {
-  const most = Number(process.argv[3] ?? 3_000_000)
-  for (const size of [10_000, 100_000, 1_000_000, 3_000_000].filter((one) => one <= most))
+  const maxTransactions = Number(process.argv[3] ?? 3_000_000)
+  for (const size of [10_000, 100_000, 1_000_000, 3_000_000].filter(
+    (one) => one <= maxTransactions,
+  ))
     for (const kind of Object.keys(kinds) as Kind[])
-      console.log(`${table(headings, judged(size, kind))}\n`)
+      console.log(`${table(headings, measureLevels(size, kind))}\n`)
 }
 
-const judged = (size: number, kind: Kind): (string | number)[][] => {
-  const history = replicated(size, kind)
+const measureLevels = (size: number, kind: Kind): (string | number)[][] => {
+  const history = generateHistory(size, kind)
   const columns = measure(() => String(transactionsOf(history, 'rw-register').size))
-  const row = (name: string, { seconds, megabytes, result }: Measured, peer?: number) => [
-    ...[size, kind, name, result, seconds, (seconds / size) * 1e6],
+  const row = (name: string, { seconds, megabytes, result }: Measurement, peer?: number) => [
+    size,
+    kind,
+    name,
+    result,
+    seconds,
+    (seconds / size) * 1e6,
     ...(peer === undefined ? ['', ''] : [peer, peer / seconds]),
-    ...[seconds / columns.seconds, Math.round(megabytes)],
+    seconds / columns.seconds,
+    Math.round(megabytes),
   ]
   return [
     row('columns alone', columns),
@@ -79,14 +95,14 @@ const judged = (size: number, kind: Kind): (string | number)[][] => {
   ]
 }
 
-interface Measured {
+interface Measurement {
   readonly seconds: number
   readonly megabytes: number
   readonly result: string
 }
 
-const measure = (work: (limits: Limits) => string): Measured => {
-  let least = Number.POSITIVE_INFINITY
+const measure = (work: (limits: Limits) => string): Measurement => {
+  let min = Number.POSITIVE_INFINITY
   let highest = 0
   const limits: Limits = {
     ...unlimited,
@@ -97,25 +113,28 @@ const measure = (work: (limits: Limits) => string): Measured => {
   }
   let result = ''
   let spent = 0
-  for (let round = 0; round < rounds && spent < patienceSeconds; round++) {
+  for (let round = 0; round < rounds && spent < budgetSeconds; round++) {
     globalThis.gc?.()
     const [seconds, found] = timed(() => work(limits))
     result = found
-    least = Math.min(least, seconds)
+    min = Math.min(min, seconds)
     spent += seconds
   }
-  return { seconds: least, megabytes: highest / 1e6, result }
+  return { seconds: min, megabytes: highest / 1e6, result }
 }
 
 /**
  * Simulates one replica per session. Each replica applies a shared log of transactions with a lag below `lag`, and applies
  * its own session's transactions immediately. The write that is latest in the log wins. Half of the operations are writes.
  */
-const replicated = (size: number, kind: Kind): History => {
+const generateHistory = (size: number, kind: Kind): History => {
   const { lag } = kinds[kind]
-  const named = naming(size, kind)
-  const below = randomOf(7)
-  /** The keys that each transaction wrote. The nth write (from 1) of transaction t has the position `t * OPERATIONS + n`. */
+  const toValue = createValueMapper(size, kind)
+  const randomBelow = randomOf(7)
+  /**
+   * The keys that each transaction wrote. Writes are numbered: write n (from 1) of transaction t has position `t * OPERATIONS
+   * + n`.
+   */
   const log: number[][] = []
   const applied = new Int32Array(SESSIONS)
   const state = Array.from({ length: SESSIONS }, () => new Int32Array(KEYS))
@@ -126,55 +145,58 @@ const replicated = (size: number, kind: Kind): History => {
   }
   const builder = new HistoryBuilder()
   for (let transaction = 0; transaction < size; transaction++) {
-    const process = below(SESSIONS)
-    const until = transaction - below(lag)
+    const process = randomBelow(SESSIONS)
+    const until = transaction - randomBelow(lag)
     for (; applied[process]! < until; applied[process]!++) apply(process, applied[process]!)
-    const asked: [string, number, number | null][] = []
+    const invoked: [string, number, number | null][] = []
     const done: [string, number, number | null][] = []
-    const own: number[] = []
+    const writtenKeys: number[] = []
     const used = new Set<number>()
     while (done.length < OPERATIONS) {
-      const key = below(KEYS)
+      const key = randomBelow(KEYS)
       if (used.has(key)) continue
       used.add(key)
-      if (below(2) === 0) {
-        const value = transaction * OPERATIONS + own.push(key)
-        const written = named(value, key)
-        asked.push(['w', key, written])
+      if (randomBelow(2) === 0) {
+        const value = transaction * OPERATIONS + writtenKeys.push(key)
+        const written = toValue(value, key)
+        invoked.push(['w', key, written])
         done.push(['w', key, written])
       } else {
         const held = state[process]![key]!
-        asked.push(['r', key, null])
-        done.push(['r', key, held === 0 ? null : named(held, key)])
+        invoked.push(['r', key, null])
+        done.push(['r', key, held === 0 ? null : toValue(held, key)])
       }
     }
-    log.push(own)
+    log.push(writtenKeys)
     apply(process, transaction)
-    builder.add({ process, type: 'invoke', f: 'txn', value: asked })
+    builder.add({ process, type: 'invoke', f: 'txn', value: invoked })
     builder.add({ process, type: 'ok', f: 'txn', value: done })
     // Free the log entries that every replica has applied.
-    if (transaction % 4096 === 0) forget(log, applied)
+    if (transaction % 4096 === 0) freeAppliedEntries(log, applied)
   }
   return builder.build()
 }
 
 /** Returns a function that maps a write's position in the log to the value that appears in the history. */
-const naming = (size: number, kind: Kind): ((place: number, key: number) => number) => {
+const createValueMapper = (
+  size: number,
+  kind: Kind,
+): ((position: number, key: number) => number) => {
   const { values } = kinds[kind]
-  if (values === 'counted') return (place) => place
-  // There are few enough positions that the products stay distinct in their top 30 bits.
-  if (values === 'drawn') return (place) => Math.imul(place, 0x9e3779b1) >>> 2
+  if (values === 'counted') return (position) => position
+  // Scramble the position with a multiplicative hash. Positions are small enough that the top 30 bits stay unique.
+  if (values === 'drawn') return (position) => Math.imul(position, 0x9e3779b1) >>> 2
   const counted = new Int32Array(KEYS)
   const known = new Int32Array(size * OPERATIONS + 1)
-  return (place, key) => {
-    if (known[place] === 0) known[place] = ++counted[key]!
-    return known[place]!
+  return (position, key) => {
+    if (known[position] === 0) known[position] = ++counted[key]!
+    return known[position]!
   }
 }
 
-const forget = (log: number[][], applied: Int32Array): void => {
-  const least = applied.reduce((a, b) => Math.min(a, b))
-  for (let at = least - 1; at >= 0 && log[at]!.length > 0; at--) log[at] = []
+const freeAppliedEntries = (log: number[][], applied: Int32Array): void => {
+  const min = applied.reduce((a, b) => Math.min(a, b))
+  for (let at = min - 1; at >= 0 && log[at]!.length > 0; at--) log[at] = []
 }
 
 main()

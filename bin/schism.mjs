@@ -1,15 +1,15 @@
 #!/usr/bin/env node
-// The command's first lines: Node exits with 1 on an uncaught error, which would read as
-// "violation found", so anything that escapes outside a run is a bug of schism's own: 255.
+// The entry point of the `schism` command. It makes an uncaught error outside a run exit with 255, which means a bug in
+// schism. Node's default of 1 would mean "violation found".
 import { existsSync } from 'node:fs'
 
-/** Absent until schism is built and loaded. */
+/** The module that passes uncaught errors to the active runs. It is undefined until schism is built and loaded. */
 let uncaught
 
 process.on('uncaughtException', (error) => {
-  const isTaken = uncaught?.passToRuns(error)
+  const isHandled = uncaught?.passToRuns(error)
   if (process.argv.includes('--verbose') && error instanceof Error) console.error(error.stack)
-  if (isTaken) return
+  if (isHandled) return
   console.error(
     `schism: a bug in schism: ${error instanceof Error ? error.message : String(error)}`,
   )
@@ -18,14 +18,15 @@ process.on('uncaughtException', (error) => {
 process.on('unhandledRejection', (error) => {
   throw error
 })
-// A reader such as `head` may leave early. The command still ends as it would have.
+// Ignore write errors after a reader such as `head` has closed the pipe, so that the command still finishes with its normal
+// exit code.
 for (const output of [process.stdout, process.stderr])
   output.on('error', (error) => {
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error
   })
 
 const entry = new URL('../dist/packed/harness/main.js', import.meta.url)
-// A package comes built; a clone is built when it is first used.
+// Build schism on first use in a git clone. The npm package is already built.
 if (!existsSync(entry)) {
   console.error('schism: first use of this clone: installing its packages and building it')
   const { build } = await import('../scripts/setup.mjs')

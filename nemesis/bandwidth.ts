@@ -6,17 +6,17 @@ import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
 import { compareRoundTrips, type RoundTrip } from './shared/round-trips.ts'
 
-const BYTES = 1400
+const PAYLOAD_BYTES = 1400
 /** The size of one echo request on the wire, including the ICMP, IP and Ethernet headers. */
-const WIRE_BITS = (BYTES + 8 + 20 + 14) * 8
+const WIRE_BITS = (PAYLOAD_BYTES + 8 + 20 + 14) * 8
 /** The link's token bucket lets the first few replies through at full speed, so the measurement skips them. */
-const BUCKET = 8
+const BURST_REPLIES = 8
 /** The minimum number of consecutive replies over which a rate is measured. */
-const STRETCH = 20
+const MIN_WINDOW = 20
 /** Requests are sent at this multiple of the limit. */
-const OFFERED = 3
+const OFFERED_LOAD_FACTOR = 3
 /** A link that is faster than this multiple of the limit counts as unlimited. */
-const UNLIMITED = 1.5
+const UNLIMITED_FACTOR = 1.5
 
 export default defineLinkFault({
   kind: 'rate',
@@ -32,22 +32,22 @@ export default defineLinkFault({
     kbitS: random.pick([256, 1000, 4000]),
   }),
   async check(cluster, { kbitS }, shaped) {
-    const perSecond = (OFFERED * kbitS * 1000) / WIRE_BITS
+    const perSecond = (OFFERED_LOAD_FACTOR * kbitS * 1000) / WIRE_BITS
     const { within, others } = await compareRoundTrips(cluster, shaped, {
       count: Math.ceil(perSecond * (kbitS < 1000 ? 2 : 0.7)),
       gapMs: 1000 / perSecond,
-      bytes: BYTES,
+      bytes: PAYLOAD_BYTES,
       waitMs: 600,
-      most: 5,
+      maxPairs: 5,
     })
-    const limited = within.map(({ replies }) => measureRate(replies.slice(BUCKET)))
+    const limited = within.map(({ replies }) => measureRate(replies.slice(BURST_REPLIES)))
     const unlimited = others.map(({ replies }) => measureFastest(replies))
     const format = (rates: readonly number[]) => rates.map(Math.round).join(', ') || 'none'
     return {
       held:
         (shaped.length === 0 || limited.length > 0) &&
         limited.every((rate) => rate > 0.6 * kbitS && rate < 1.4 * kbitS) &&
-        unlimited.every((rate) => rate > UNLIMITED * kbitS),
+        unlimited.every((rate) => rate > UNLIMITED_FACTOR * kbitS),
       summary: `kbit/s over limited links: ${format(limited)}; over others: ${format(unlimited)}; the limit is ${kbitS}`,
     }
   },
@@ -55,16 +55,19 @@ export default defineLinkFault({
 
 type Replies = RoundTrip['replies']
 
-/** kbit/s from the first reply to the last. */
+/** Returns the throughput between the first reply and the last, in kbit/s. */
 const measureRate = (replies: Replies): number => {
   const [first, last] = [replies[0], replies.at(-1)]
   if (first === undefined || last === undefined || last.atMs <= first.atMs) return 0
   return ((replies.length - 1) * WIRE_BITS) / (last.atMs - first.atMs)
 }
 
-/** The highest rate over a sliding window, in kbit/s. A busy host sends unevenly, but a limited link is slow in every window. */
+/**
+ * Returns the highest throughput in any sliding window of replies, in kbit/s. The average would mislead: a busy host slows
+ * some windows down, whereas a bandwidth limit slows all of them.
+ */
 const measureFastest = (replies: Replies): number => {
-  const length = Math.max(STRETCH, Math.ceil(replies.length / 4))
-  const stretches = replies.slice(0, Math.max(1, replies.length - length + 1))
-  return Math.max(...stretches.map((_, at) => measureRate(replies.slice(at, at + length))))
+  const length = Math.max(MIN_WINDOW, Math.ceil(replies.length / 4))
+  const windows = replies.slice(0, Math.max(1, replies.length - length + 1))
+  return Math.max(...windows.map((_, at) => measureRate(replies.slice(at, at + length))))
 }

@@ -20,27 +20,29 @@ export default defineDamageFault({
     flips: z.int().min(1).max(1000),
   }),
   evidence: 'every changed byte, read back from the file',
-  draw: (draw) => ({ flips: draw.int(1, 50) }),
+  generateFields: (rng) => ({ flips: rng.int(1, 50) }),
   async damage(cluster, node, { glob, seed, flips }) {
     const files = await findFilesToDamage(cluster, node, glob)
-    const draw = random(seed).fork(node)
-    const drawn = Array.from({ length: flips }, () => ({
-      ...drawByte(files, draw),
-      mask: 1 << draw.int(0, 7),
+    const rng = random(seed).fork(node)
+    const candidates = Array.from({ length: flips }, () => ({
+      ...pickRandomByte(files, rng),
+      mask: 1 << rng.int(0, 7),
     }))
     // Keep one flip per byte: flipping the same bit twice would undo the damage.
-    const places = [...new Map(drawn.map((place) => [`${place.path}:${place.at}`, place])).values()]
-    const found = await cluster.disks.read(node, places)
-    const changes = places.flatMap(({ path, at, mask }, place) => {
-      const was = found[place]!
+    const ranges = [
+      ...new Map(candidates.map((flip) => [`${flip.path}:${flip.at}`, flip])).values(),
+    ]
+    const found = await cluster.disks.read(node, ranges)
+    const changes = ranges.flatMap(({ path, at, mask }, index) => {
+      const was = found[index]!
       return was.length === 1 ? [{ path, at, was, content: Buffer.from([was[0]! ^ mask]) }] : []
     })
     return overwriteRanges(cluster, node, changes)
   },
 })
 
-const drawByte = (files: readonly DataFile[], draw: Random): DataPlace => {
-  let at = draw.int(0, files.reduce((sum, { bytes }) => sum + bytes, 0) - 1)
+const pickRandomByte = (files: readonly DataFile[], rng: Random): DataPlace => {
+  let at = rng.int(0, files.reduce((sum, { bytes }) => sum + bytes, 0) - 1)
   for (const { path, bytes } of files) {
     if (at < bytes) return { path, at, bytes: 1 }
     at -= bytes

@@ -7,14 +7,14 @@ import { planTargets } from '../harness/index.ts'
 import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
 
 /** The time between the two clock readings that measure the drift. */
-const WATCH_MS = 300
+const SAMPLE_INTERVAL_MS = 300
 
 export default defineClockFault({
   kind: 'drift',
   summary: 'makes clocks run too fast or too slow',
   schema: z.strictObject({
     ...clockFields,
-    /** Parts per million; 1,000,000 would be twice as fast. */
+    /** The drift in parts per million. At 1,000,000, the clock would run twice as fast. */
     ppm: nonZero(900_000),
   }),
   evidence: 'the speed of every process’s clock, measured over a third of a second',
@@ -26,7 +26,7 @@ export default defineClockFault({
   async observe(cluster, { targets, done: { ppm, skewed } }) {
     const begun = cluster.uptimeMs()
     const before = await cluster.clocks.read(targets)
-    await cluster.sleep(WATCH_MS)
+    await cluster.sleep(SAMPLE_INTERVAL_MS)
     const tookMs = cluster.uptimeMs() - begun
     const after = await cluster.clocks.read(targets)
     const gains = targets.flatMap((node) =>
@@ -36,11 +36,11 @@ export default defineClockFault({
         return [((offsetMs - earlier.offsetMs) / tookMs) * 1e6]
       }),
     )
-    const right = gains.filter((gain) => Math.abs(gain / ppm - 1) < 0.3).length
+    const matching = gains.filter((gain) => Math.abs(gain / ppm - 1) < 0.3).length
     const clocks = await checkClocks(cluster, targets, skewed, true)
     return {
-      held: clocks.held && right === gains.length,
-      summary: `${right} of ${gains.length} processes gain about ${ppm} ppm; ${clocks.summary}`,
+      held: clocks.held && matching === gains.length,
+      summary: `${matching} of ${gains.length} processes gain about ${ppm} ppm; ${clocks.summary}`,
       details: { gains, clocks: clocks.details ?? null },
     }
   },

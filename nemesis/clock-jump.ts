@@ -33,8 +33,8 @@ export default defineClockFault({
 })
 
 /**
- * The first episode targets the primary or, if the system has none, a majority: machines that follow the same bad time
- * server jump together, and then a quorum of leases expires at once.
+ * Picks the nodes whose clocks jump. The first episode targets the primary, or a majority if the system has no primary. A
+ * majority is realistic: machines that follow the same bad time server jump together, so a quorum of leases expires at once.
  */
 const pickTargets = ({ hasPrimaries }: Topology, random: Random, nth: number): Targets => {
   if (nth === 0) return hasPrimaries ? 'primary' : 'majority'

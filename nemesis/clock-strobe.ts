@@ -9,7 +9,7 @@ import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/cl
 const DAY_MS = 86_400_000
 
 /** The longest time that `observe` waits to see both the right and the wrong time. */
-const WATCH_MS = 2500
+const MAX_SAMPLING_MS = 2500
 
 export default defineClockFault({
   kind: 'strobe',
@@ -32,9 +32,9 @@ export default defineClockFault({
     const swings = await measureSwings(cluster, targets, periodMs)
     const clocks = await checkClocks(cluster, targets, skewed, true)
     const flipping = targets.filter((node) => swings[node]! >= Math.abs(ms) * 0.9)
-    const isLong = 2 * periodMs > WATCH_MS
+    const isPeriodTooLong = 2 * periodMs > MAX_SAMPLING_MS
     return {
-      held: clocks.held && (isLong || flipping.length === targets.length),
+      held: clocks.held && (isPeriodTooLong || flipping.length === targets.length),
       summary: `both times seen on ${flipping.length} of ${targets.length} nodes; ${clocks.summary}`,
       details: { swings, clocks: clocks.details ?? null },
     }
@@ -47,7 +47,7 @@ const measureSwings = async (
   nodes: readonly string[],
   periodMs: number,
 ) => {
-  const until = cluster.uptimeMs() + Math.min(2.5 * periodMs + 100, WATCH_MS)
+  const until = cluster.uptimeMs() + Math.min(2.5 * periodMs + 100, MAX_SAMPLING_MS)
   const seen = new Map<string, number[]>(nodes.map((node) => [node, []]))
   while (cluster.uptimeMs() < until) {
     const readings = await cluster.clocks.read(nodes)

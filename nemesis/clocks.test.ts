@@ -25,9 +25,9 @@ describe('plans of clock faults', () => {
   for (const [name, { plan, schema }] of Object.entries(faults)) {
     test(`${name}: generated plans are valid and deterministic`, () => {
       for (let seed = 0; seed < 200; seed++) {
-        const made = plan(topology(seed % 2 === 0), random(seed), seed % 5)
-        expect(schema.safeParse(made).success).toBe(true)
-        expect(plan(topology(seed % 2 === 0), random(seed), seed % 5)).toEqual(made)
+        const generated = plan(topology(seed % 2 === 0), random(seed), seed % 5)
+        expect(schema.safeParse(generated).success).toBe(true)
+        expect(plan(topology(seed % 2 === 0), random(seed), seed % 5)).toEqual(generated)
       }
     })
 

@@ -12,8 +12,8 @@ import {
   overwriteRanges,
 } from './shared/damage.ts'
 
-/** Attempts per requested copy. An attempt changes nothing if source and destination are already equal. */
-const TRIES = 50
+/** How often each requested copy is attempted. An attempt fails if its random source and destination hold the same bytes. */
+const ATTEMPTS_PER_COPY = 50
 
 export default defineDamageFault({
   summary: 'overwrites parts of data files with other parts of the same file',
@@ -25,18 +25,18 @@ export default defineDamageFault({
     bytes: z.int().min(1).max(32_768),
   }),
   evidence: 'every overwritten part, read back from the file',
-  draw: (draw) => ({ chunks: draw.int(1, 5), bytes: draw.pick([512, 4096, 16_384]) }),
+  generateFields: (rng) => ({ chunks: rng.int(1, 5), bytes: rng.pick([512, 4096, 16_384]) }),
   async damage(cluster, node, { glob, seed, chunks, bytes }) {
     const found = await findFilesToDamage(cluster, node, glob)
     const files = found.filter((file) => file.bytes >= 2)
-    const draw = random(seed).fork(node)
+    const rng = random(seed).fork(node)
     const damage: Damage[] = []
     for (
       let tries = 0;
-      files.length > 0 && damage.length < chunks && tries < chunks * TRIES;
+      files.length > 0 && damage.length < chunks && tries < chunks * ATTEMPTS_PER_COPY;
       tries++
     )
-      damage.push(...(await copyPiece(cluster, node, draw.pick(files), bytes, draw)))
+      damage.push(...(await copyRandomChunk(cluster, node, rng.pick(files), bytes, rng)))
     if (damage.length > 0) return damage
     throw new Error(
       `no file that matches ${JSON.stringify(glob)} in ${node} has two different chunks`,
@@ -44,21 +44,21 @@ export default defineDamageFault({
   },
 })
 
-/** @returns no damage if source and destination are equal, or if the file has shrunk */
-const copyPiece = async (
+/** Copies one random chunk within a file. Returns no damage if both ranges hold the same bytes, or if the file has shrunk. */
+const copyRandomChunk = async (
   cluster: ClusterWith<'disks'>,
   node: string,
   { path, bytes: length }: DataFile,
-  most: number,
-  draw: Random,
+  maxBytes: number,
+  rng: Random,
 ): Promise<readonly Damage[]> => {
-  const bytes = Math.min(most, Math.floor(length / 2))
-  const from = draw.int(0, length - bytes)
-  const at = draw.int(0, length - bytes)
-  const [piece, was] = (await cluster.disks.read(node, [
+  const bytes = Math.min(maxBytes, Math.floor(length / 2))
+  const from = rng.int(0, length - bytes)
+  const at = rng.int(0, length - bytes)
+  const [chunk, was] = (await cluster.disks.read(node, [
     { path, at: from, bytes },
     { path, at, bytes },
   ])) as [Buffer, Buffer]
-  if (piece.length < bytes || was.length < bytes || piece.equals(was)) return []
-  return overwriteRanges(cluster, node, [{ path, at, was, content: piece }])
+  if (chunk.length < bytes || was.length < bytes || chunk.equals(was)) return []
+  return overwriteRanges(cluster, node, [{ path, at, was, content: chunk }])
 }

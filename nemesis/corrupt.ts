@@ -26,7 +26,7 @@ export default defineLinkFault({
     const before = await cluster.traffic.badChecksums()
     const trips = await measureRoundTrips(cluster, shaped, { count: 200 })
     const after = await cluster.traffic.badChecksums()
-    const wrong = Object.keys(after).reduce(
+    const badChecksums = Object.keys(after).reduce(
       (sum, name) => sum + after[name]! - (before[name] ?? 0),
       0,
     )
@@ -36,19 +36,19 @@ export default defineLinkFault({
     )
     const lost = damaged.reduce((sum, trip) => sum + Math.round(lossRate(trip) * trip.sent), 0)
     const others = trips.filter(({ ways, replies }) => ways === 0 && replies.length > 0)
-    const worst = Math.max(0, ...others.map(lossRate))
+    const worstOtherLoss = Math.max(0, ...others.map(lossRate))
     const isAsPlanned = damaged.every((trip) =>
       isPlausibleCount(lossRate(trip) * trip.sent, trip.sent, roundTripPercent(percent, trip.ways)),
     )
     const hitsNode = shaped.some(({ to }) => to !== CLIENTS)
     return {
       held:
-        worst <= TOLERATED_LOSS_RATE &&
+        worstOtherLoss <= TOLERATED_LOSS_RATE &&
         isAsPlanned &&
-        (shaped.length === 0 ? wrong === 0 : lost > 0 && (wrong > 0 || !hitsNode)),
+        (shaped.length === 0 ? badChecksums === 0 : lost > 0 && (badChecksums > 0 || !hitsNode)),
       summary:
-        `the nodes’ kernels counted ${wrong} wrong checksums; ${lost} echo requests over ` +
-        `${damaged.length} affected connections had no answer, on others at most ${(100 * worst).toFixed(1)} %`,
+        `the nodes’ kernels counted ${badChecksums} wrong checksums; ${lost} echo requests over ` +
+        `${damaged.length} affected connections had no answer, on others at most ${(100 * worstOtherLoss).toFixed(1)} %`,
     }
   },
 })

@@ -8,14 +8,14 @@ import { type ClusterWith, monotonicMs, planTargets, targets } from '../harness/
 import { countEvidence, defineNodeFault, readStates } from './shared/nodes.ts'
 
 /** How long CPU usage is sampled. This is longer than the timer period of most systems. */
-const WATCH_MS = 300
-const LEAST_CORES = 0.001
+const SAMPLE_MS = 300
+const MIN_CORES = 0.001
 
 export default defineNodeFault({
   summary: 'limits the CPU time of nodes',
   schema: z.union([
     /** An absolute limit; 1 is one full core. */
-    z.strictObject({ targets, cores: z.number().min(LEAST_CORES).max(64) }),
+    z.strictObject({ targets, cores: z.number().min(MIN_CORES).max(64) }),
     /** A limit as a fraction of each node's current usage. */
     z.strictObject({ targets, share: z.number().min(0.01).max(0.99) }),
   ]),
@@ -32,38 +32,38 @@ export default defineNodeFault({
       'cores' in plan
         ? nodes.map(() => plan.cores)
         : (await measureCores(cluster, nodes)).map((cores) =>
-            Math.max(LEAST_CORES, Math.round(cores * plan.share * 1e4) / 1e4),
+            Math.max(MIN_CORES, Math.round(cores * plan.share * 1e4) / 1e4),
           )
     const before = (await readCpu(cluster, nodes)).map(({ throttled }) => throttled)
     await cluster.resources.limitCpu(
-      Object.fromEntries(nodes.map((name, place) => [name, limits[place]!])),
+      Object.fromEntries(nodes.map((name, index) => [name, limits[index]!])),
     )
     return { limits, before }
   },
   async observe(cluster, { targets, done: { limits, before } }) {
     const now = await readCpu(cluster, targets)
     const limited = now.filter(
-      ({ limitCores = 64 }, place) => Math.abs(limitCores - limits[place]!) < LEAST_CORES / 2,
+      ({ limitCores = 64 }, index) => Math.abs(limitCores - limits[index]!) < MIN_CORES / 2,
     ).length
-    const throttled = now.map((use, place) => countSince(use.throttled, before[place]!))
-    const what = `nodes limited to ${limits.join(', ')} cores, throttled ${throttled.join(', ')} times so far`
-    const { held, summary } = countEvidence(limited, targets, what)
+    const throttled = now.map((usage, index) => countSince(usage.throttled, before[index]!))
+    const description = `nodes limited to ${limits.join(', ')} cores, throttled ${throttled.join(', ')} times so far`
+    const { held, summary } = countEvidence(limited, targets, description)
     return { held: held && throttled.some((times) => times > 0), summary }
   },
   heal: async (cluster) => cluster.resources.liftCpu(),
   async healed(cluster, { targets, done: { before } }) {
     const now = await readCpu(cluster, targets)
-    const free = now.filter(({ limitCores }) => limitCores === undefined).length
-    const throttled = now.map((use, place) => countSince(use.throttled, before[place]!))
-    const what = `nodes without a limit, throttled ${throttled.join(', ')} times`
-    return countEvidence(free, targets, what, { throttled })
+    const unlimited = now.filter(({ limitCores }) => limitCores === undefined).length
+    const throttled = now.map((usage, index) => countSince(usage.throttled, before[index]!))
+    const description = `nodes without a limit, throttled ${throttled.join(', ')} times`
+    return countEvidence(unlimited, targets, description, { throttled })
   },
 })
 
 const readCpu = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   Promise.all(nodes.map(async (name) => (await cluster.resources.cpu(name)) ?? { throttled: 0 }))
 
-/** The counter resets when a node restarts. */
+/** Returns how much a counter has grown. A lower value means that the node restarted and the counter began again at 0. */
 const countSince = (now: number, before: number): number => (now < before ? now : now - before)
 
 /** Measures each node's current CPU usage, in cores. */
@@ -73,10 +73,10 @@ const measureCores = async (
 ): Promise<readonly number[]> => {
   const begun = monotonicMs()
   const before = await readStates(cluster, nodes)
-  await cluster.sleep(WATCH_MS)
+  await cluster.sleep(SAMPLE_MS)
   const after = await readStates(cluster, nodes)
   const ms = monotonicMs() - begun
   return after.map(
-    ({ cpuNs = 0 }, place) => Math.max(0, cpuNs - (before[place]!.cpuNs ?? 0)) / 1e6 / ms,
+    ({ cpuNs = 0 }, index) => Math.max(0, cpuNs - (before[index]!.cpuNs ?? 0)) / 1e6 / ms,
   )
 }

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { type ClusterWith, type Processes, planTargets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, readPids, startNodes } from './shared/nodes.ts'
 
-interface Loop {
+interface CrashLoop {
   crashes: number
   error?: unknown
   readonly stop: AbortController
@@ -14,10 +14,10 @@ interface Loop {
 }
 
 /** The most recent loop of each cluster, keyed by `cluster.processes`. */
-const loops = new WeakMap<Processes, Loop>()
+const loops = new WeakMap<Processes, CrashLoop>()
 
 /** How long a node must stay up after healing to show that the loop has stopped. */
-const STAY_MS = 200
+const MIN_UPTIME_MS = 200
 
 export default defineNodeFault({
   summary: 'kills and restarts nodes repeatedly',
@@ -35,7 +35,7 @@ export default defineNodeFault({
   }),
   async inject(cluster, nodes, { periodMs }) {
     await stopLoop(cluster)
-    const loop: Loop = { crashes: 0, stop: new AbortController() }
+    const loop: CrashLoop = { crashes: 0, stop: new AbortController() }
     loops.set(cluster.processes, loop)
     const before = await readPids(cluster, nodes)
     loop.ended = crashRepeatedly(loop, cluster, nodes, periodMs)
@@ -45,9 +45,9 @@ export default defineNodeFault({
     const { crashes, error } = loops.get(cluster.processes)!
     if (error !== undefined) throw error
     const now = await readPids(cluster, targets)
-    const changed = now.filter((pid, place) => pid !== before[place]).length
-    const what = `processes were killed, again every ${periodMs} ms`
-    const { held, summary } = countEvidence(changed, targets, what)
+    const changed = now.filter((pid, index) => pid !== before[index]).length
+    const description = `processes were killed, again every ${periodMs} ms`
+    const { held, summary } = countEvidence(changed, targets, description)
     return { held: held && crashes > 0, summary }
   },
   async heal(cluster) {
@@ -58,15 +58,15 @@ export default defineNodeFault({
     const { crashes = 0, error } = loops.get(cluster.processes) ?? {}
     if (error !== undefined) throw error
     const before = await readPids(cluster, targets)
-    await cluster.sleep(STAY_MS)
+    await cluster.sleep(MIN_UPTIME_MS)
     const now = await readPids(cluster, targets)
-    const staying = now.filter((pid, place) => pid !== null && pid === before[place]).length
-    return countEvidence(staying, targets, `processes keep running, after ${crashes} kills`)
+    const stillRunning = now.filter((pid, index) => pid !== null && pid === before[index]).length
+    return countEvidence(stillRunning, targets, `processes keep running, after ${crashes} kills`)
   },
 })
 
 const crashRepeatedly = async (
-  loop: Loop,
+  loop: CrashLoop,
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
   periodMs: number,

@@ -8,8 +8,8 @@ import { type ClusterWith, planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, nodeNames, targetsOnly } from './shared/nodes.ts'
 
-/** Repair attempts. A repair fails if something restarts the node meanwhile, because the node keeps the broken file system busy. */
-const REPAIRS = 3
+/** A disk repair is retried because it fails if the node is restarted meanwhile: the node keeps the file system busy. */
+const MAX_REPAIR_ATTEMPTS = 3
 
 export default defineNodeFault({
   summary: 'makes every disk access fail with an I/O error (EIO)',
@@ -25,7 +25,7 @@ export default defineNodeFault({
   observe: async (cluster, { targets }) =>
     countEvidence((await findFailing(cluster, targets)).length, targets, 'disks fail with EIO'),
   async heal(cluster) {
-    for (let repair = 1; repair <= REPAIRS; repair++) {
+    for (let repair = 1; repair <= MAX_REPAIR_ATTEMPTS; repair++) {
       const failing = await findFailing(cluster, nodeNames(cluster))
       if (failing.length === 0) break
       await cluster.processes.kill(failing)
@@ -36,7 +36,7 @@ export default defineNodeFault({
   healed: checkDisksHealed,
 })
 
-/** An unmounted disk counts as failing: its repair stopped halfway. */
+/** Returns the nodes whose disk needs a repair. This includes unmounted disks, which an interrupted repair leaves behind. */
 const findFailing = (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],

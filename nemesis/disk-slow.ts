@@ -13,7 +13,7 @@ export default defineNodeFault({
   summary: 'limits the disk throughput of nodes',
   schema: z.strictObject({
     targets,
-    /** Applies separately to reads and to writes. */
+    /** The throughput limit. It applies separately to reads and to writes. */
     bytesPerSecond: z
       .int()
       .min(16_384)
@@ -43,9 +43,11 @@ const checkRates = async (
   isLimited: boolean,
 ): Promise<Evidence> => {
   const { targets, bytesPerSecond } = done
-  const half = Math.max(16_384, Math.floor(bytesPerSecond / 2))
-  const rates = await Promise.all(targets.map((name) => cluster.disks.writeRate(name, half)))
-  const formatted = rates.map((rate, place) => `${targets[place]} ${Math.round(rate / 1024)}`)
+  const halfSecondBytes = Math.max(16_384, Math.floor(bytesPerSecond / 2))
+  const rates = await Promise.all(
+    targets.map((name) => cluster.disks.writeRate(name, halfSecondBytes)),
+  )
+  const formatted = rates.map((rate, index) => `${targets[index]} ${Math.round(rate / 1024)}`)
   return {
     held: rates.every((rate) => rate <= bytesPerSecond * TOLERANCE === isLimited),
     summary: `KiB/s written: ${formatted.join(', ')}; the limit is ${Math.round(bytesPerSecond / 1024)}`,

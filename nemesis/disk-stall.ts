@@ -12,7 +12,7 @@ export default defineNodeFault({
   schema: targetsOnly,
   needs: ['processes', 'volume'],
   harm: 'may-end-targets',
-  // A process that waits for its disk cannot be killed.
+  // `node` keeps other faults away from the same node, because a process that is blocked on its disk cannot be killed.
   acts: 'node',
   evidence: 'a test write hangs; after healing, it succeeds',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),

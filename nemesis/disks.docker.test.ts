@@ -20,7 +20,7 @@ import loseUnsynced from './lose-unsynced.ts'
 import snapshotRestore from './snapshot-restore.ts'
 import truncate from './truncate.ts'
 
-const never = new AbortController().signal
+const neverAborted = new AbortController().signal
 const targets = ['p1']
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 let cluster: RunningCluster
@@ -35,7 +35,7 @@ beforeAll(async () => {
       needs: { any: ['files', 'volume', 'disk-rate', 'processes', 'freezer'] },
     }),
   )
-  await cluster.awaitReady(60_000, never)
+  await cluster.awaitReady(60_000, neverAborted)
   await sql('CREATE TABLE big (id serial, filling text)')
   await sql('CREATE TABLE element (value bigint PRIMARY KEY)')
 })
@@ -52,7 +52,7 @@ const sql = async (text: string): Promise<string> => {
 }
 
 /** Runs a statement and returns its SQLSTATE or connection error, or undefined if it succeeds. */
-const failureOf = async (text: string): Promise<string | undefined> => {
+const tryStatement = async (text: string): Promise<string | undefined> => {
   try {
     await sql(text)
     return undefined
@@ -62,8 +62,8 @@ const failureOf = async (text: string): Promise<string | undefined> => {
 }
 
 /** Runs `work`, polls for evidence as a real run does, and prints the evidence and the duration of `work`. */
-const shown = async (
-  what: string,
+const runAndPollEvidence = async (
+  label: string,
   work: () => Promise<unknown>,
   ask: () => Promise<Evidence>,
 ): Promise<Evidence> => {
@@ -75,12 +75,12 @@ const shown = async (
     await wait(50)
     evidence = await ask()
   }
-  process.stdout.write(`  ${what}, ${tookMs} ms: ${evidence.summary}\n`)
+  process.stdout.write(`  ${label}, ${tookMs} ms: ${evidence.summary}\n`)
   return evidence
 }
 
-/** Injects a fault, lets `during` look at its effect, and heals it, with evidence for both. */
-const suffer = async <P extends Json, D extends Json>(
+/** Injects a fault, calls `during` while the fault is active, and heals it. Asserts that the evidence confirms both steps. */
+const runEpisode = async <P extends Json, D extends Json>(
   name: string,
   fault: Fault<P, D>,
   plan: P,
@@ -91,14 +91,16 @@ const suffer = async <P extends Json, D extends Json>(
     const inject = async () => {
       injection = await fault.inject(cluster, plan)
     }
-    const observed = await shown(name, inject, () => fault.observe(cluster, injection!))
+    const observed = await runAndPollEvidence(name, inject, () =>
+      fault.observe(cluster, injection!),
+    )
     expect(observed.held).toBe(true)
     await during()
   } finally {
     await fault.heal(cluster)
   }
   // Heal a second time, because healing must be idempotent.
-  const healed = await shown(
+  const healed = await runAndPollEvidence(
     `${name} healed`,
     () => fault.heal(cluster),
     () => fault.healed(cluster, injection!),
@@ -107,13 +109,13 @@ const suffer = async <P extends Json, D extends Json>(
   return injection!
 }
 
-const ready = () => cluster.awaitReady(60_000, never)
+const awaitReady = () => cluster.awaitReady(60_000, neverAborted)
 
 describe('disk faults', () => {
   it('disk-stall: a commit waits until the stall is over', async () => {
     let committed = false
     let waiting: Promise<void> | undefined
-    await suffer('disk-stall', diskStall, { targets }, async () => {
+    await runEpisode('disk-stall', diskStall, { targets }, async () => {
       waiting = sql(`INSERT INTO big (filling) VALUES ('stalled')`).then(() => {
         committed = true
       })
@@ -133,7 +135,7 @@ describe('disk faults', () => {
     }
     const before = await commit()
     let slow = 0
-    await suffer('disk-slow', diskSlow, { targets, bytesPerSecond: 262_144 }, async () => {
+    await runEpisode('disk-slow', diskSlow, { targets, bytesPerSecond: 262_144 }, async () => {
       slow = await commit()
     })
     const after = await commit()
@@ -144,27 +146,27 @@ describe('disk faults', () => {
 
   it('disk-full: writes fail with a disk-full error, and succeed after healing', async () => {
     const filling = `INSERT INTO big (filling) SELECT repeat(md5(n::text), 100) FROM generate_series(1, 20000) n`
-    await suffer('disk-full', diskFull, { targets }, async () => {
-      expect(await failureOf(filling)).toBe('53100')
+    await runEpisode('disk-full', diskFull, { targets }, async () => {
+      expect(await tryStatement(filling)).toBe('53100')
     })
-    await ready()
-    expect(await failureOf(filling)).toBeUndefined()
+    await awaitReady()
+    expect(await tryStatement(filling)).toBeUndefined()
   })
 
   it('disk-error: commits fail, and earlier commits survive', async () => {
     await sql(`INSERT INTO element VALUES (1)`)
-    await suffer('disk-error', diskError, { targets }, async () => {
-      expect(await failureOf('INSERT INTO element VALUES (2)')).toBeDefined()
+    await runEpisode('disk-error', diskError, { targets }, async () => {
+      expect(await tryStatement('INSERT INTO element VALUES (2)')).toBeDefined()
     })
-    await ready()
+    await awaitReady()
     expect(await sql('SELECT count(*) FROM element WHERE value = 1')).toBe('1')
-    expect(await failureOf('INSERT INTO element VALUES (3)')).toBeUndefined()
+    expect(await tryStatement('INSERT INTO element VALUES (3)')).toBeUndefined()
   })
 
   it('lose-unsynced: a server that syncs its commits keeps them', async () => {
     for (let value = 100; value < 120; value++) await sql(`INSERT INTO element VALUES (${value})`)
-    const { done } = await suffer('lose-unsynced', loseUnsynced, { targets })
-    await ready()
+    const { done } = await runEpisode('lose-unsynced', loseUnsynced, { targets })
+    await awaitReady()
     expect(done.losses[0]!.filesBack).toBeGreaterThan(0)
     expect(await sql('SELECT count(*) FROM element WHERE value >= 100')).toBe('20')
   })
@@ -176,15 +178,16 @@ describe('disk faults', () => {
     let isKilled = false
     const writing = (async () => {
       for (let value = 201; !isKilled; value++) {
-        if ((await failureOf(`INSERT INTO element VALUES (${value})`)) === undefined) last = value
+        if ((await tryStatement(`INSERT INTO element VALUES (${value})`)) === undefined)
+          last = value
         await wait(20)
       }
     })()
-    await suffer('snapshot-restore', snapshotRestore, { targets, ageMs: 1000 }, async () => {
+    await runEpisode('snapshot-restore', snapshotRestore, { targets, ageMs: 1000 }, async () => {
       isKilled = true
       await writing
     })
-    await ready()
+    await awaitReady()
     expect(last).toBeGreaterThan(200)
     expect(await sql('SELECT count(*) FROM element WHERE value = 200')).toBe('1')
     expect(await sql(`SELECT count(*) FROM element WHERE value = ${last}`)).toBe('0')
@@ -194,7 +197,7 @@ describe('disk faults', () => {
 describe('damage to files', () => {
   const common = { targets, seed: 1, killFirst: true } as const
   /** Creates a table of 100 rows on 100 pages, flushes it to disk, and returns the path of its file. */
-  const table = async (name: string): Promise<string> => {
+  const createTable = async (name: string): Promise<string> => {
     await sql(`CREATE TABLE ${name} (id int, filling text)`)
     await sql(`ALTER TABLE ${name} ALTER filling SET STORAGE PLAIN`)
     await sql(
@@ -205,29 +208,29 @@ describe('damage to files', () => {
   }
 
   it('truncate: rows at the end of a table are gone', async () => {
-    const glob = await table('cut')
+    const glob = await createTable('cut')
     const plan = { ...common, glob, files: 1, bytes: 65_536 }
-    const { done } = await suffer('truncate', truncate, plan)
-    await ready()
+    const { done } = await runEpisode('truncate', truncate, plan)
+    await awaitReady()
     const lost = Math.ceil(done.damage[0]!.bytes / 8192)
     expect(lost).toBeGreaterThan(0)
     expect(await sql('SELECT count(*) FROM cut')).toBe(String(100 - lost))
   })
 
-  it('copy-chunk: a table no longer holds what was written', async () => {
-    const glob = await table('copied')
-    await suffer('copy-chunk', copyChunk, { ...common, glob, chunks: 3, bytes: 16_384 })
-    await ready()
-    const sound = 'SELECT count(*) FROM copied WHERE filling = repeat(md5(id::text), 200)'
-    const found = (await failureOf(sound)) ?? (await sql(sound))
+  it('copy-chunk: some rows of a table are corrupted or unreadable', async () => {
+    const glob = await createTable('copied')
+    await runEpisode('copy-chunk', copyChunk, { ...common, glob, chunks: 3, bytes: 16_384 })
+    await awaitReady()
+    const countIntactRows = 'SELECT count(*) FROM copied WHERE filling = repeat(md5(id::text), 200)'
+    const found = (await tryStatement(countIntactRows)) ?? (await sql(countIntactRows))
     expect(found).not.toBe('100')
   })
 
   it('bitflip: the server finds its control file damaged and does not start', async () => {
     const plan = { ...common, glob: 'postgres/global/pg_control', flips: 400 }
-    const { done } = await suffer('bitflip', bitflip, plan)
+    const { done } = await runEpisode('bitflip', bitflip, plan)
     expect(done.damage.length).toBeGreaterThan(300)
-    await expect(ready()).rejects.toThrow(/incorrect checksum in control file|p1 .*ended/)
+    await expect(awaitReady()).rejects.toThrow(/incorrect checksum in control file|p1 .*ended/)
   })
 
   it('a glob that matches nothing fails with an error that lists existing files', async () => {

@@ -24,16 +24,16 @@ const faults = {
 } as unknown as Readonly<Record<string, Fault>>
 
 const topology = (size: number): Topology => ({
-  members: Array.from({ length: size }, (_, place) => ({
-    name: `n${place + 1}`,
+  members: Array.from({ length: size }, (_, index) => ({
+    name: `n${index + 1}`,
     role: 'server',
     serves: true,
   })),
   hasPrimaries: size % 2 === 1,
 })
 
-describe.each(Object.entries(faults))('plans of %s', (_, fault) => {
-  test('are valid, repeatable, name only members and are not refused', () => {
+describe.each(Object.entries(faults))('generated plans of %s', (_, fault) => {
+  test('match the schema, are deterministic, name only existing nodes and are never rejected', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
@@ -51,7 +51,7 @@ describe.each(Object.entries(faults))('plans of %s', (_, fault) => {
   })
 })
 
-test('the first power failure hits all nodes at once', () => {
+test('the first generated lose-unsynced plan targets all nodes', () => {
   expect(loseUnsynced.plan(topology(3), random(1), 0)).toEqual({ targets: 'all' })
 })
 

@@ -15,27 +15,27 @@ export default defineNodeFault({
   }),
   needs: ['fds', 'processes'],
   harm: 'may-end-targets',
-  // A node may exit when it runs out of file descriptors.
+  // `node` keeps other faults away from the same node, because a node may exit when it runs out of file descriptors.
   acts: 'node',
   evidence: 'the main process’s limit and number of open files, read from the kernel',
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'minority'),
     spare: random.pick([0, 1, 5]),
   }),
-  /** @returns the limits of the main processes before and after */
+  /** @returns the open-file limit of each node's main process, before and after the injection */
   async inject(cluster, nodes, { spare }) {
     const before = await readLimits(cluster, nodes)
     await cluster.resources.limitFds(nodes, spare)
     return { before, limits: await readLimits(cluster, nodes) }
   },
   async observe(cluster, { targets, done: { before, limits } }) {
-    const uses = await readFiles(cluster, targets)
-    const limited = uses.filter(
-      (use, place) =>
-        use !== undefined && use.limit === limits[place] && use.limit < before[place]!,
+    const usages = await readFdUsage(cluster, targets)
+    const limited = usages.filter(
+      (usage, index) =>
+        usage !== undefined && usage.limit === limits[index] && usage.limit < before[index]!,
     ).length
-    const files = uses.map(
-      (use, place) => `${targets[place]} ${use?.open ?? 'no'} of ${use?.limit ?? 'no'} files`,
+    const files = usages.map(
+      (usage, index) => `${targets[index]} ${usage?.open ?? 'no'} of ${usage?.limit ?? 'no'} files`,
     )
     return countEvidence(limited, targets, `nodes limited: ${files.join(', ')}`)
   },
@@ -46,12 +46,12 @@ export default defineNodeFault({
   async healed(cluster, { targets, done }) {
     const limits = await readLimits(cluster, targets)
     // A restarted process has its own limit, so accept any value above the lowered one.
-    const free = limits.filter((limit, place) => limit > done.limits[place]!).length
-    return countEvidence(free, targets, `nodes may open files again: ${limits.join(', ')}`)
+    const unlimited = limits.filter((limit, index) => limit > done.limits[index]!).length
+    return countEvidence(unlimited, targets, `nodes may open files again: ${limits.join(', ')}`)
   },
 })
 
-const readFiles = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
+const readFdUsage = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   Promise.all(nodes.map((name) => cluster.resources.fds(name)))
 const readLimits = async (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
-  (await readFiles(cluster, nodes)).map((use) => use?.limit ?? 0)
+  (await readFdUsage(cluster, nodes)).map((usage) => usage?.limit ?? 0)

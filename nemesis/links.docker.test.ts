@@ -14,7 +14,7 @@ import reorder from './reorder.ts'
 import reset from './reset.ts'
 import slow from './slow.ts'
 
-const never = new AbortController().signal
+const neverAborted = new AbortController().signal
 const faults = { partition, slow, loss, duplicate, reorder, corrupt, bandwidth, reset }
 let cluster: RunningCluster
 beforeAll(async () => {
@@ -28,16 +28,16 @@ beforeAll(async () => {
       Object.entries(faults).map(([name, { needs }]) => [name, [...needs, 'hold' as const]]),
     ),
     progress: () => {},
-    signal: never,
+    signal: neverAborted,
   })
-  await cluster.awaitReady(60_000, never)
+  await cluster.awaitReady(60_000, neverAborted)
 })
 afterAll(() => cluster?.down())
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
 /** The latency of a write at a member in ms, or undefined if it fails or times out. */
-const writeMs = async (node: string, withinMs = 2000, bytes = 1): Promise<number | undefined> => {
+const timeWrite = async (node: string, withinMs = 2000, bytes = 1): Promise<number | undefined> => {
   const { address } = cluster.nodes.find(({ name }) => name === node)!
   const start = performance.now()
   const request = fetch(`http://${address}:2379/v3/kv/put`, {
@@ -53,21 +53,22 @@ const writeMs = async (node: string, withinMs = 2000, bytes = 1): Promise<number
 }
 
 /** The latencies of sequential writes. A failed write counts as 2 s. */
-const writesMs = async (node: string, count: number): Promise<readonly number[]> => {
+const timeWrites = async (node: string, count: number): Promise<readonly number[]> => {
   const times: number[] = []
-  for (let n = 0; n < count; n++) times.push((await writeMs(node)) ?? 2000)
+  for (let n = 0; n < count; n++) times.push((await timeWrite(node)) ?? 2000)
   return times
 }
 
-/** The lowest and highest write latency. A busy host can slow a write down, but never speed it up. */
-const shortest = async (node: string, count = 5) => Math.min(...(await writesMs(node, count)))
-const longest = async (node: string, count: number) => Math.max(...(await writesMs(node, count)))
+/** The lowest latency of `count` writes. Tests use the minimum because a busy host can slow a write down, but never speed it up. */
+const minWriteMs = async (node: string, count = 5) => Math.min(...(await timeWrites(node, count)))
+const maxWriteMs = async (node: string, count: number) =>
+  Math.max(...(await timeWrites(node, count)))
 
 /** Waits until some write is faster than `thanMs`, which shows that the fault is gone. */
-const becomesFaster = (node: string, thanMs: number) =>
-  expect.poll(() => shortest(node), { timeout: 30_000 }).toBeLessThan(thanMs)
+const awaitWriteFasterThan = (node: string, thanMs: number) =>
+  expect.poll(() => minWriteMs(node), { timeout: 30_000 }).toBeLessThan(thanMs)
 
-const leader = async (): Promise<string> => {
+const awaitLeader = async (): Promise<string> => {
   let [found] = await cluster.primaries()
   await expect
     .poll(
@@ -82,159 +83,163 @@ const leader = async (): Promise<string> => {
 }
 
 /** A counter of a member's kernel, from /proc/net/netstat. */
-const kernelCounter = async (node: string, name: string): Promise<number> => {
+const readKernelCounter = async (node: string, name: string): Promise<number> => {
   const lines = (await cluster.exec(node, ['cat', '/proc/net/netstat'])).split('\n')
   const at = lines.findIndex((line) => line.split(' ').includes(name))
   return Number(lines[at + 1]?.split(' ')[lines[at]!.split(' ').indexOf(name)])
 }
 
 /** Injects a fault, waits for its evidence and runs `look`. Always heals, and then waits for evidence of the healing. */
-const during = async <P extends Json, D extends Json>(
+const withFault = async <P extends Json, D extends Json>(
   fault: Fault<P, D>,
   plan: P,
-  look: () => Promise<void>,
+  checkEffect: () => Promise<void>,
 ): Promise<void> => {
   const injection = await fault.inject(
     cluster,
     fault.schema.parse(JSON.parse(JSON.stringify(plan))),
   )
-  const proven = async (ask: typeof fault.observe): Promise<string> => {
+  const describeEvidence = async (ask: typeof fault.observe): Promise<string> => {
     const { held, summary } = await ask(cluster, injection)
     return held ? 'held' : summary
   }
   try {
-    await expect.poll(() => proven(fault.observe), { timeout: 30_000 }).toBe('held')
-    await look()
+    await expect.poll(() => describeEvidence(fault.observe), { timeout: 30_000 }).toBe('held')
+    await checkEffect()
   } finally {
     await fault.heal(cluster)
   }
-  await expect.poll(() => proven(fault.healed), { timeout: 30_000 }).toBe('held')
-  await cluster.awaitReady(60_000, never)
+  await expect.poll(() => describeEvidence(fault.healed), { timeout: 30_000 }).toBe('held')
+  await cluster.awaitReady(60_000, neverAborted)
 }
 
 describe('etcd', () => {
   it('commits slowly over delayed links, and quickly after healing', async () => {
-    const node = await leader()
+    const node = await awaitLeader()
     const plan = { links: { of: [node] }, ms: 60, jitterMs: 6, distribution: 'normal' } as const
-    await during(slow, plan, async () => {
-      // The delay applies in both directions.
-      expect(await shortest(node)).toBeGreaterThan(90)
+    await withFault(slow, plan, async () => {
+      // A commit needs a round trip, so it pays the 60 ms delay twice.
+      expect(await minWriteMs(node)).toBeGreaterThan(90)
     })
-    await becomesFaster(node, 90)
+    await awaitWriteFasterThan(node, 90)
   })
 
-  it('is slow only for the clients of a node whose client links are delayed', async () => {
-    const node = await leader()
+  it('answers slowly at the node whose client links are delayed, and quickly at other nodes', async () => {
+    const node = await awaitLeader()
     const links = { of: [node], with: 'clients' } as const
     const plan = { links, ms: 60, jitterMs: 0, distribution: 'uniform' } as const
-    await during(slow, plan, async () => {
-      expect(await shortest(node)).toBeGreaterThanOrEqual(120)
+    await withFault(slow, plan, async () => {
+      expect(await minWriteMs(node)).toBeGreaterThanOrEqual(120)
       const other = cluster.nodes.find(({ name }) => name !== node)!.name
-      await becomesFaster(other, 120)
+      await awaitWriteFasterThan(other, 120)
     })
   })
 
   it('retransmits packets over lossy links, which slows writes', async () => {
-    const node = await leader()
-    const sentAgain = () => kernelCounter(node, 'TCPLostRetransmit')
-    const before = await sentAgain()
-    await during(loss, { links: { of: [node], with: 'all' }, percent: 30 }, async () => {
-      expect(await longest(node, 12)).toBeGreaterThan(150)
+    const node = await awaitLeader()
+    const countRetransmits = () => readKernelCounter(node, 'TCPLostRetransmit')
+    const before = await countRetransmits()
+    await withFault(loss, { links: { of: [node], with: 'all' }, percent: 30 }, async () => {
+      expect(await maxWriteMs(node, 12)).toBeGreaterThan(150)
     })
-    expect(await sentAgain()).toBeGreaterThan(before)
-    await becomesFaster(node, 150)
+    expect(await countRetransmits()).toBeGreaterThan(before)
+    await awaitWriteFasterThan(node, 150)
   })
 
   it('keeps accepting writes while its kernel counts duplicate packets', async () => {
-    const node = await leader()
-    const before = await kernelCounter(node, 'TCPDSACKOldSent')
-    await during(duplicate, { links: { of: [node] }, percent: 50 }, async () => {
-      expect(await shortest(node, 10)).toBeLessThan(2000)
+    const node = await awaitLeader()
+    const before = await readKernelCounter(node, 'TCPDSACKOldSent')
+    await withFault(duplicate, { links: { of: [node] }, percent: 50 }, async () => {
+      expect(await minWriteMs(node, 10)).toBeLessThan(2000)
     })
-    expect(await kernelCounter(node, 'TCPDSACKOldSent')).toBeGreaterThan(before)
+    expect(await readKernelCounter(node, 'TCPDSACKOldSent')).toBeGreaterThan(before)
   })
 
   it('receives TCP segments out of order over links that reorder', async () => {
-    const node = await leader()
-    const before = await kernelCounter(node, 'TCPOFOQueue')
-    await during(
+    const node = await awaitLeader()
+    const before = await readKernelCounter(node, 'TCPOFOQueue')
+    await withFault(
       reorder,
       { links: { of: [node], with: 'all' }, percent: 30, gapMs: 20 },
       async () => {
-        await writesMs(node, 20)
+        await timeWrites(node, 20)
       },
     )
-    expect(await kernelCounter(node, 'TCPOFOQueue')).toBeGreaterThan(before)
+    expect(await readKernelCounter(node, 'TCPOFOQueue')).toBeGreaterThan(before)
   })
 
   it('has slow writes while packets are corrupted', async () => {
-    const node = await leader()
-    await during(corrupt, { links: { of: [node], with: 'all' }, percent: 20 }, async () => {
-      expect(await longest(node, 30)).toBeGreaterThan(150)
+    const node = await awaitLeader()
+    await withFault(corrupt, { links: { of: [node], with: 'all' }, percent: 20 }, async () => {
+      expect(await maxWriteMs(node, 30)).toBeGreaterThan(150)
     })
-    await becomesFaster(node, 150)
+    await awaitWriteFasterThan(node, 150)
   })
 
   it('takes over a second to write a large value with limited bandwidth', async () => {
-    const node = await leader()
+    const node = await awaitLeader()
     const large = 100_000
-    await during(bandwidth, { links: { of: [node], way: 'out' }, kbitS: 512 }, async () => {
-      expect((await writeMs(node, 15_000, large)) ?? 15_000).toBeGreaterThan(1000)
+    await withFault(bandwidth, { links: { of: [node], way: 'out' }, kbitS: 512 }, async () => {
+      expect((await timeWrite(node, 15_000, large)) ?? 15_000).toBeGreaterThan(1000)
     })
-    await cluster.awaitReady(60_000, never)
-    const again = async () => writeMs(await leader(), 5000, large)
+    await cluster.awaitReady(60_000, neverAborted)
+    const again = async () => timeWrite(await awaitLeader(), 5000, large)
     await expect.poll(again, { timeout: 30_000 }).toBeLessThan(1000)
   })
 
   it('accepts writes again after its connections are reset', async () => {
-    await during(reset, { links: { of: 'all' } }, async () => {
-      await expect.poll(async () => writeMs(await leader()), { timeout: 30_000 }).toBeDefined()
+    await withFault(reset, { links: { of: 'all' } }, async () => {
+      await expect
+        .poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 })
+        .toBeDefined()
     })
   })
 
   it('accepts writes at other nodes while one node is cut off from its clients', async () => {
-    const node = await leader()
-    await during(partition, { shape: 'clients', targets: [node] }, async () => {
-      expect(await writeMs(node, 500)).toBeUndefined()
+    const node = await awaitLeader()
+    await withFault(partition, { shape: 'clients', targets: [node] }, async () => {
+      expect(await timeWrite(node, 500)).toBeUndefined()
       const other = cluster.nodes.find(({ name }) => name !== node)!.name
-      await expect.poll(() => writeMs(other), { timeout: 30_000 }).toBeDefined()
+      await expect.poll(() => timeWrite(other), { timeout: 30_000 }).toBeDefined()
     })
   })
 
-  it('accepts writes after the held packets of an old leader arrive all at once', async () => {
-    const old = await leader()
-    await during(partition, { shape: 'isolate', targets: [old], hold: true }, async () => {
-      expect(await writeMs(old, 500)).toBeUndefined()
+  it('accepts writes after healing delivers the queued packets of an isolated former leader', async () => {
+    const old = await awaitLeader()
+    await withFault(partition, { shape: 'isolate', targets: [old], hold: true }, async () => {
+      expect(await timeWrite(old, 500)).toBeUndefined()
       await expect
         .poll(async () => (await cluster.primaries()).some((name) => name !== old), {
           timeout: 30_000,
         })
         .toBe(true)
     })
-    await expect.poll(async () => writeMs(await leader()), { timeout: 30_000 }).toBeDefined()
+    await expect.poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 }).toBeDefined()
   })
 
-  it('is partitioned as the latest plan says, whether the previous one held or dropped packets', async () => {
+  it('gets only the newer of two overlapping partitions, whether the older one queued or dropped packets', async () => {
     const [one, other] = cluster.nodes.map(({ name }) => name) as [string, string]
     const held = { shape: 'isolate', targets: [one], hold: true } as const
-    await during(partition, held, () =>
-      during(partition, { shape: 'isolate', targets: [other] }, async () => {}),
+    await withFault(partition, held, () =>
+      withFault(partition, { shape: 'isolate', targets: [other] }, async () => {}),
     )
-    await during(partition, { shape: 'isolate', targets: [other] }, () =>
-      during(partition, held, async () => {}),
+    await withFault(partition, { shape: 'isolate', targets: [other] }, () =>
+      withFault(partition, held, async () => {}),
     )
   })
 
   it('accepts writes while one link from the leader is cut in one direction', async () => {
-    const from = await leader()
+    const from = await awaitLeader()
     const to = cluster.nodes.find(({ name }) => name !== from)!.name
-    await during(partition, { shape: 'link', from, to, way: 'one' }, async () => {
-      await expect.poll(async () => writeMs(await leader()), { timeout: 30_000 }).toBeDefined()
+    await withFault(partition, { shape: 'link', from, to, way: 'one' }, async () => {
+      await expect
+        .poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 })
+        .toBeDefined()
     })
   })
 
   it('can be partitioned with random-halves and minority-third', async () => {
     for (const shape of ['random-halves', 'minority-third'] as const)
-      await during(partition, { shape }, async () => {})
+      await withFault(partition, { shape }, async () => {})
   })
 })

@@ -11,14 +11,14 @@ import postgres from '../systems/sql/postgres/index.ts'
 import loseUnsynced from './lose-unsynced.ts'
 
 const ADDS = 200
-const never = new AbortController().signal
+const neverAborted = new AbortController().signal
 const signal = () => AbortSignal.timeout(10_000)
 
-const open = (system: System, cluster: RunningCluster, options: OptionValues) =>
+const openSetClient = (system: System, cluster: RunningCluster, options: OptionValues) =>
   system.clients.set!({ cluster, node: cluster.nodes.find(({ serves }) => serves)!, options })
 
 /** How many of the acknowledged adds are still there after all nodes have lost their power. */
-const survive = async (
+const countSurvivingAdds = async (
   systemName: string,
   system: System,
   options: OptionValues,
@@ -27,9 +27,9 @@ const survive = async (
   const nodes = system.sizes.default
   const counts = { acknowledged: 0, kept: 0 }
   await withCluster({ systemName, system, options, nodes, needs }, async (cluster) => {
-    await cluster.awaitReady(60_000, never)
+    await cluster.awaitReady(60_000, neverAborted)
     const added: unknown[] = []
-    const writer = await open(system, cluster, options)
+    const writer = await openSetClient(system, cluster, options)
     for (let value = 0; value < ADDS; value++)
       added.push(await writer.invoke({ f: 'add', value }, signal()))
 
@@ -38,9 +38,9 @@ const survive = async (
     expect(evidence, evidence.summary).toMatchObject({ held: true })
     await loseUnsynced.heal(cluster)
     await writer.close()
-    await cluster.awaitReady(60_000, never)
+    await cluster.awaitReady(60_000, neverAborted)
 
-    const reader = await open(system, cluster, options)
+    const reader = await openSetClient(system, cluster, options)
     const found = (await reader.invoke({ f: 'read', value: null }, signal())) as unknown[]
     await reader.close()
     counts.acknowledged = added.length
@@ -53,12 +53,12 @@ const survive = async (
 }
 
 /**
- * Whether one of three power failures loses an acknowledged add. A single one may lose nothing: the kernel may write back
- * dirty pages at any time, and does so whenever any process of the host calls `sync`.
+ * Whether an acknowledged add is lost in any of three power failures. One attempt is not enough, because the kernel may have
+ * flushed the dirty pages by chance, for example when another process on the host calls `sync`.
  */
-const losesAdds = async (...test: Parameters<typeof survive>): Promise<boolean> => {
+const losesAdds = async (...test: Parameters<typeof countSurvivingAdds>): Promise<boolean> => {
   for (let attempt = 0; attempt < 3; attempt++) {
-    const { acknowledged, kept } = await survive(...test)
+    const { acknowledged, kept } = await countSurvivingAdds(...test)
     if (kept < acknowledged) return true
   }
   return false
@@ -73,7 +73,7 @@ describe('after a power failure of all nodes', () => {
   })
 
   it('PostgreSQL with fsync=on has kept every acknowledged row', async () => {
-    const { acknowledged, kept } = await survive('postgres', postgres, { fsync: 'on' })
+    const { acknowledged, kept } = await countSurvivingAdds('postgres', postgres, { fsync: 'on' })
     expect(kept).toBe(acknowledged)
   })
 

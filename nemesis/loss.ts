@@ -29,23 +29,25 @@ export default defineLinkFault({
   }),
   async check(cluster, { percent, burst = 1 }, shaped) {
     const { others } = await compareRoundTrips(cluster, shaped, { count: 100 })
-    const worst = Math.max(0, ...others.map(lossRate))
+    const worstOtherLoss = Math.max(0, ...others.map(lossRate))
     const counts = await cluster.traffic.counts('loss')
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const lost = counts.reduce((sum, count) => sum + count.touched, 0)
     const planned = (packets * percent) / 100
-    // Each link may be in the middle of a burst, once for IPv4 and once for IPv6.
-    const unfinished = burst > 1 ? 2 * burst * shaped.length : 1
+    // Allow for two unfinished bursts per link: one for IPv4 and one for IPv6.
+    const burstTolerance = burst > 1 ? 2 * burst * shaped.length : 1
     const isAsPlanned =
       packets > 0 &&
       (lost > 0 || planned < 5) &&
-      (isPlausibleCount(lost, packets, percent, burst) || Math.abs(lost - planned) <= unfinished)
+      (isPlausibleCount(lost, packets, percent, burst) ||
+        Math.abs(lost - planned) <= burstTolerance)
     return {
       held:
-        worst <= TOLERATED_LOSS_RATE && (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
+        worstOtherLoss <= TOLERATED_LOSS_RATE &&
+        (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
       summary:
         `the kernel dropped ${lost} of ${packets} packets over ${shaped.length} links (planned: ${percent} %); ` +
-        `${others.length} other connections lost at most ${(100 * worst).toFixed(1)} %`,
+        `${others.length} other connections lost at most ${(100 * worstOtherLoss).toFixed(1)} %`,
     }
   },
 })

@@ -11,7 +11,7 @@ const MB = 2 ** 20
 /** Headroom for memory that a node allocates while its limit is being set. */
 const OOM_SPARE_MB = 2
 /** The smallest limit that container engines accept. */
-const LEAST_BYTES = 6 * MB
+const MIN_LIMIT_BYTES = 6 * MB
 
 const spareMb = z.number().min(0).max(1_000_000)
 
@@ -62,10 +62,12 @@ export default defineNodeFault({
     await cluster.processes.start(killed.flat())
   },
   async healed(cluster, { targets }) {
-    const uses = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
-    const free = uses.filter((use) => use !== undefined && use.limit === undefined).length
-    const hits = uses.map((use) => use?.hits ?? 0)
-    return countEvidence(free, targets, 'nodes run without a limit', { hits })
+    const usages = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
+    const unlimited = usages.filter(
+      (usage) => usage !== undefined && usage.limit === undefined,
+    ).length
+    const hits = usages.map((usage) => usage?.hits ?? 0)
+    return countEvidence(unlimited, targets, 'nodes run without a limit', { hits })
   },
 })
 
@@ -83,10 +85,10 @@ const checkKilled = async (
   pids: readonly number[],
 ) => {
   const killed = await Promise.all(targets.map((name) => cluster.resources.wasOutOfMemory(name)))
-  const left = await listPids(cluster, targets)
-  const gone = pids.filter((pid) => !left.includes(pid)).length
-  const what = `nodes had a process killed by the kernel; ${gone} of ${pids.length} processes gone`
-  const { held, summary } = countEvidence(killed.filter(Boolean).length, targets, what)
+  const remaining = await listPids(cluster, targets)
+  const gone = pids.filter((pid) => !remaining.includes(pid)).length
+  const description = `nodes had a process killed by the kernel; ${gone} of ${pids.length} processes gone`
+  const { held, summary } = countEvidence(killed.filter(Boolean).length, targets, description)
   return { held: held && gone >= targets.length, summary }
 }
 
@@ -96,14 +98,15 @@ const checkLimited = async (
   kind: string,
   limits: Readonly<Record<string, number>>,
 ) => {
-  const uses = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
-  const limited = uses.filter(
-    (use, place) =>
-      use?.limit !== undefined && use.limit <= Math.max(limits[targets[place]!]!, LEAST_BYTES),
+  const usages = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
+  const limited = usages.filter(
+    (usage, index) =>
+      usage?.limit !== undefined &&
+      usage.limit <= Math.max(limits[targets[index]!]!, MIN_LIMIT_BYTES),
   ).length
-  const formatted = uses.map(
-    (use, place) =>
-      `${targets[place]} ${formatMb(use?.used)} of ${formatMb(use?.limit)} MiB, hit the limit ${use?.hits ?? 0} times`,
+  const formatted = usages.map(
+    (usage, index) =>
+      `${targets[index]} ${formatMb(usage?.used)} of ${formatMb(usage?.limit)} MiB, hit the limit ${usage?.hits ?? 0} times`,
   )
   return countEvidence(limited, targets, `nodes under ${kind}: ${formatted.join(', ')}`)
 }

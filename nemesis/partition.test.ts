@@ -4,8 +4,8 @@ import { random, type Topology } from '../harness/index.ts'
 import partition, { computeGrudge, type PartitionPlan } from './partition.ts'
 
 const topology = (size: number, hasPrimaries = true): Topology => ({
-  members: Array.from({ length: size }, (_, place) => ({
-    name: `n${place + 1}`,
+  members: Array.from({ length: size }, (_, index) => ({
+    name: `n${index + 1}`,
     role: 'server',
     serves: true,
   })),
@@ -13,7 +13,7 @@ const topology = (size: number, hasPrimaries = true): Topology => ({
 })
 const names = (size: number) => topology(size).members.map(({ name }) => name)
 
-describe('shapes', () => {
+describe('partition shapes', () => {
   test('isolating a node cuts its links in both directions, and no other links', () => {
     expect(computeGrudge({ shape: 'isolate', targets: ['n1'] }, names(3))).toEqual({
       n1: ['n2', 'n3'],
@@ -22,14 +22,14 @@ describe('shapes', () => {
     })
   })
 
-  test('cutting the link between a node and its own role isolates it, but not from itself', () => {
+  test('cutting the link from n1 to the role "server" isolates n1 from all other servers', () => {
     const plan = { shape: 'link', from: 'n1', to: 'server' } as const
     expect(computeGrudge(plan, names(3), topology(3).members)).toEqual(
       computeGrudge({ shape: 'isolate', targets: ['n1'] }, names(3)),
     )
   })
 
-  test('apart also cuts the targets off from each other', () => {
+  test('the shape "apart" cuts the targets off from the other nodes and from each other', () => {
     expect(computeGrudge({ shape: 'apart', targets: ['n1', 'n2'] }, names(4))).toEqual({
       n1: ['n2', 'n3', 'n4'],
       n2: ['n1', 'n3', 'n4'],
@@ -56,14 +56,14 @@ describe('shapes', () => {
     expect(computeGrudge(plan, names(3))).toEqual({ n1: ['n3'], n3: ['n1'] })
   })
 
-  test('the clients shape cuts the targets off from clients only', () => {
+  test('the shape "clients" cuts the targets off from clients only', () => {
     expect(computeGrudge({ shape: 'clients', targets: ['n1'] }, names(3))).toEqual({
       n1: ['clients'],
       clients: ['n1'],
     })
   })
 
-  test('one link is cut in both directions, or in one', () => {
+  test('the shape "link" cuts both directions by default, and only one with way "one"', () => {
     const link = { shape: 'link', from: 'n1', to: 'n2' } as const
     expect(computeGrudge(link, names(3))).toEqual({ n1: ['n2'], n2: ['n1'] })
     expect(computeGrudge({ ...link, way: 'one' }, names(3))).toEqual({ n2: ['n1'] })
@@ -76,7 +76,7 @@ describe('shapes', () => {
     expect(refuses({ shape: 'clients', targets: ['n1'] }, topology(1))).toBeUndefined()
   })
 
-  test('only a plan with hold needs the ability to hold packets', () => {
+  test('a plan requires packet queueing from the cluster only if it sets "hold"', () => {
     expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'], hold: true })).toEqual(['hold'])
     expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'] })).toEqual([])
   })
@@ -96,7 +96,7 @@ describe('shapes', () => {
   })
 })
 
-describe('plans', () => {
+describe('partition plans', () => {
   test('the first plan isolates the primary if there is one', () => {
     expect(partition.plan(topology(5), random(1), 0)).toEqual({
       shape: 'isolate',

@@ -45,7 +45,10 @@ const schema = z.discriminatedUnion('shape', [
   z.strictObject({ shape: z.enum(['random-halves', 'minority-third']) }),
   /** Separates two sides, but `middle` can still reach both. */
   z.strictObject({ shape: z.literal('bridge'), left: names, middle: z.string(), right: names }),
-  /** Arranges the nodes in a ring in this order. Each node sees only its neighbours, which form a different majority for each. */
+  /**
+   * Arranges the nodes in a ring in this order. Each node can reach only its nearest neighbours, so every node sees a
+   * different majority.
+   */
   z.strictObject({ shape: z.literal('majorities-ring'), order: names }),
   /** Cuts the targets off from clients, but not from other nodes. */
   z.strictObject({ shape: z.literal('clients'), targets }),
@@ -59,14 +62,14 @@ const schema = z.discriminatedUnion('shape', [
 ])
 export type PartitionPlan = z.infer<typeof schema>
 
-/** The links that were cut, or held. */
-type Done = {
+/** The record of an injected partition: `grudge` lists the links that drop packets, and `held` the links that queue them. */
+type InstalledPartition = {
   readonly shape: string
   readonly grudge: Grudge
   readonly held?: readonly Link[]
 }
 
-export default defineFault<PartitionPlan, Done, 'partition'>({
+export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
   summary:
     'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
   schema,
@@ -92,10 +95,10 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     const all = ends.map(({ name }) => name)
     const resolved = await resolvePlan(cluster, plan)
     const grudge = computeGrudge(resolved, all, ends)
-    const hit = 'targets' in resolved ? namesIn(resolved) : Object.keys(grudge)
+    const hit = 'targets' in resolved ? listTargets(resolved) : Object.keys(grudge)
     const targets = all.filter((name) => hit.includes(name))
     if (resolved.shape !== 'isolate' || resolved.hold !== true) {
-      // The episode that this one replaces may have held packets.
+      // Also release queued packets, in case this partition replaces one with `hold`.
       await Promise.all([cluster.network.setGrudge(grudge), cluster.traffic?.clear('hold')])
       return { targets, done: { ...resolved, grudge } }
     }
@@ -104,12 +107,12 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     )
     await Promise.all([
       cluster.network.clear(),
-      withTraffic(cluster).traffic.shape(held, { kind: 'hold' }),
+      requireTraffic(cluster).traffic.shape(held, { kind: 'hold' }),
     ])
     return { targets, done: { ...resolved, grudge: {}, held } }
   },
   async observe(cluster, { done: { held, grudge } }) {
-    if (held !== undefined) return checkHeld(withTraffic(cluster), held)
+    if (held !== undefined) return checkHeld(requireTraffic(cluster), held)
     const evidence = await checkCuts(cluster, grudge)
     if (cutsLinks(grudge)) return evidence
     return { ...evidence, summary: 'this shape cuts no link of the cluster', changesNothing: true }
@@ -119,19 +122,22 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     return 'the cut links carried no traffic, so the system could not notice the partition'
   },
   async heal(cluster) {
-    // A cluster without `traffic` cannot have held packets.
+    // `traffic` is optional here: a cluster without it never queued any packets.
     await Promise.all([cluster.network.clear(), cluster.traffic?.clear('hold')])
   },
   async healed(cluster, { done: { held } }) {
     const evidence = await checkCuts(cluster, {})
     if (held === undefined || !evidence.held) return evidence
-    const trips = await measureRoundTrips(withTraffic(cluster), held.slice(0, 1), { count: 5 })
+    const trips = await measureRoundTrips(requireTraffic(cluster), held.slice(0, 1), { count: 5 })
     return { ...evidence, held: trips.every(({ replies }) => replies.length > 0) }
   },
 })
 
-/** Only plans with `hold` need `traffic`, so it is requested in `needsFor` rather than `needs`, and the type does not include it. */
-const withTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
+/**
+ * Narrows the cluster's type to include `traffic`, or throws. The fault's own type lacks `traffic`, because only plans with
+ * `hold` request it.
+ */
+const requireTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
   if (cluster.traffic === undefined) throw new Error('this cluster cannot hold packets')
   return cluster as ClusterWith<'traffic'>
 }
@@ -161,7 +167,8 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
   const [first = '', second = ''] = all
   const one = [first]
   if (nth === 0 && hasPrimaries) return { shape: 'isolate', targets: 'primary' }
-  // Workers do not talk to each other, so most of the usual shapes would cut only idle links.
+  // In an application made of services, prefer to cut a service off from a dependency. Replicas of a service rarely talk to
+  // each other, so the usual shapes would cut only idle links.
   if (dependencies.length > 0 && (nth === 0 || random.int(1, 3) > 1))
     return cutDependency(topology, random, nth)
   if (all.length === 1) return { shape: 'clients', targets: one }
@@ -172,7 +179,8 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
     { shape: 'deaf', targets: hasPrimaries ? 'primary' : one },
     { shape: 'mute', targets: hasPrimaries ? 'primary' : one },
   ]
-  // A short run has only one partition, and gossip would route around the other shapes.
+  // For Maelstrom programs, start with a full split. A short run has only one partition, and gossip would route around a
+  // partial one.
   if (nth === 0 && hasMaelstromFaults) return random.pick(shapes.slice(0, 2))
   if (hasPrimaries) shapes.push({ shape: 'isolate', targets: 'primary' })
   if (all.length >= 3) {
@@ -188,8 +196,8 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
 }
 
 /**
- * Cuts a service, or one of its nodes, off from a service that it calls. Some dependencies only set the start order and
- * carry no traffic, so the first episode isolates a whole node, which is sure to cut a link in use.
+ * Plans a partition between a service, or one of its nodes, and a service that it calls. The first episode isolates a whole
+ * node instead, because some dependencies only set the start order and carry no traffic.
  */
 const cutDependency = (topology: Topology, random: Random, nth: number): PartitionPlan => {
   const { members, dependencies = [] } = topology
@@ -231,46 +239,46 @@ export const computeGrudge = (
   members: readonly Member[] = [],
 ): Grudge => {
   const expand = (names: readonly string[]) => expandNames(names, members)
-  const alone = namesIn(plan)
+  const targetNames = listTargets(plan)
   switch (plan.shape) {
     case 'isolate':
     case 'deaf':
     case 'mute': {
-      const rest = all.filter((name) => !alone.includes(name))
-      const deaf = plan.shape === 'mute' ? {} : drops(alone, rest)
-      return plan.shape === 'deaf' ? deaf : { ...deaf, ...drops(rest, alone) }
+      const rest = all.filter((name) => !targetNames.includes(name))
+      const deaf = plan.shape === 'mute' ? {} : dropPackets(targetNames, rest)
+      return plan.shape === 'deaf' ? deaf : { ...deaf, ...dropPackets(rest, targetNames) }
     }
     case 'apart': {
       const others = (name: string) => all.filter((other) => other !== name)
       return Object.fromEntries(
-        all.map((name) => [name, alone.includes(name) ? others(name) : alone]),
+        all.map((name) => [name, targetNames.includes(name) ? others(name) : targetNames]),
       )
     }
     case 'clients':
-      return { ...drops(alone, [CLIENTS]), [CLIENTS]: alone }
+      return { ...dropPackets(targetNames, [CLIENTS]), [CLIENTS]: targetNames }
     case 'link':
-      return separate(expand([plan.to]), expand([plan.from]), plan.way)
-    // `resolvePlan` turns these into halves.
+      return separateSides(expand([plan.to]), expand([plan.from]), plan.way)
+    // These shapes do not occur here, because `resolvePlan` has replaced them with `halves`.
     case 'random-halves':
     case 'minority-third':
       return {}
     case 'halves':
     case 'bridge':
-      return separate(expand(plan.left), expand(plan.right))
+      return separateSides(expand(plan.left), expand(plan.right))
     case 'majorities-ring':
-      return ring(expand(plan.order))
+      return computeRingGrudge(expand(plan.order))
   }
 }
 
 /** The node names in a resolved plan's `targets`, if it has any. */
-const namesIn = (plan: PartitionPlan): readonly string[] =>
+const listTargets = (plan: PartitionPlan): readonly string[] =>
   'targets' in plan ? (plan.targets as readonly string[]) : []
 
-const drops = (receivers: readonly string[], senders: readonly string[]): Grudge =>
+const dropPackets = (receivers: readonly string[], senders: readonly string[]): Grudge =>
   senders.length === 0 ? {} : Object.fromEntries(receivers.map((name) => [name, senders]))
 
-/** Cuts two sides apart. They may overlap, as `worker-1` and `worker` do, but a node is never cut off from itself. */
-const separate = (
+/** Returns the grudge that separates two groups of nodes. The groups may overlap, but a node is never cut off from itself. */
+const separateSides = (
   receivers: readonly string[],
   senders: readonly string[],
   way: 'one' | 'both' = 'both',
@@ -289,7 +297,7 @@ const separate = (
  * with them, and drops packets from the rest. With five nodes, n1 sees n5 and n2, and n2 sees n1 and n3: both see a
  * majority, but not the same one. Takes O(n²) time for n nodes.
  */
-const ring = (order: readonly string[]): Grudge => {
+const computeRingGrudge = (order: readonly string[]): Grudge => {
   const { length } = order
   const reach = Math.ceil(Math.floor(length / 2) / 2)
   const distance = (a: number, b: number): number => {
@@ -321,7 +329,7 @@ const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promi
   }
 }
 
-/** Checks that echo requests get no reply over held links, and do get one over all other links. */
+/** Checks that pings get no reply over the links that queue packets (`held`), and do get a reply over all other links. */
 const checkHeld = async (
   cluster: ClusterWith<'traffic'>,
   held: readonly Link[],

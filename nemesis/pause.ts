@@ -30,7 +30,7 @@ const pattern = z
   })
 
 /** The time between two readings of CPU time. It is longer than an idle server sleeps between ticks. */
-const WATCH_MS = 150
+const SAMPLE_INTERVAL_MS = 150
 
 export default defineNodeFault({
   summary: 'pauses processes, then resumes them',
@@ -52,7 +52,7 @@ export default defineNodeFault({
   async inject(cluster, nodes, { process }): Promise<{ readonly pids?: readonly number[] }> {
     const all = nodeNames(cluster)
     if (process === undefined) {
-      // Nodes that an earlier episode froze resume at the same moment.
+      // Resume all other nodes at the same moment, because this pause replaces any earlier one.
       const others = all.filter((name) => !nodes.includes(name))
       await Promise.all([
         cluster.processes.pause(nodes),
@@ -69,7 +69,7 @@ export default defineNodeFault({
       throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)
     const pids = found.map(({ pid }) => pid)
     await cluster.processes.signal(pids, 'SIGSTOP')
-    // Resume last, so that a process that both episodes stop does not run in between.
+    // End the earlier pause only now, so that a process targeted by both pauses does not run in between.
     await cluster.processes.resume(all)
     await continueProcesses(cluster, pids)
     return { pids }
@@ -85,12 +85,13 @@ export default defineNodeFault({
   async healed(cluster, { targets }) {
     const states = await readStates(cluster, targets)
     const running = states.filter(({ state }) => state === 'running').length
-    // A node that was paused during startup may only now find earlier file damage and exit.
+    // Do not expect a node with damaged files to run. If it was paused during startup, it may find the damage only now and
+    // exit.
     const damaged = running < targets.length ? await findDamaged(cluster) : []
-    const able = targets.filter(
+    const expectedToRun = targets.filter(
       (name, nth) => states[nth]!.state !== 'gone' || !damaged.includes(name),
     )
-    const { held, summary } = countEvidence(running, able, 'nodes run again')
+    const { held, summary } = countEvidence(running, expectedToRun, 'nodes run again')
     const isAnyStopped = (await listProcesses(cluster, targets)).some(({ isStopped }) => isStopped)
     return { held: held && !isAnyStopped, summary }
   },
@@ -118,12 +119,12 @@ const checkFrozen = async (
   targets: readonly string[],
 ): Promise<Evidence> => {
   const before = await readStates(cluster, targets)
-  await cluster.sleep(WATCH_MS)
+  await cluster.sleep(SAMPLE_INTERVAL_MS)
   const frozen = (await readStates(cluster, targets)).filter(
-    ({ state, cpuNs }, place) => state === 'paused' && cpuNs === before[place]!.cpuNs,
+    ({ state, cpuNs }, index) => state === 'paused' && cpuNs === before[index]!.cpuNs,
   ).length
   const how = before[0]?.cpuNs === undefined ? 'stopped for' : 'no CPU time in'
-  return countEvidence(frozen, targets, `nodes frozen: ${how} ${WATCH_MS} ms`)
+  return countEvidence(frozen, targets, `nodes frozen: ${how} ${SAMPLE_INTERVAL_MS} ms`)
 }
 
 const checkStopped = async (

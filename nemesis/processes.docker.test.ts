@@ -22,7 +22,7 @@ import shrink from './shrink.ts'
 import stop from './stop.ts'
 import wipe from './wipe.ts'
 
-const never = new AbortController().signal
+const neverAborted = new AbortController().signal
 let cluster: RunningCluster
 beforeAll(async () => {
   cluster = await dockerCluster.up({
@@ -33,9 +33,9 @@ beforeAll(async () => {
     options: readOwnOptions(etcd, {}),
     needs: { grow: ['membership', 'spare'], cpu: ['cpu'], memory: ['memory'], fds: ['fds'] },
     progress: () => {},
-    signal: never,
+    signal: neverAborted,
   })
-  await cluster.awaitReady(60_000, never)
+  await cluster.awaitReady(60_000, neverAborted)
 })
 afterAll(() => cluster?.down())
 
@@ -43,7 +43,7 @@ const addressOf = (name: string) => cluster.nodes.find((node) => node.name === n
 const b64 = (text: string) => Buffer.from(text).toString('base64')
 
 /** Whether a member acknowledges a write on a new connection within `withinMs`. */
-const writes = async (name: string, withinMs = 1000): Promise<boolean> => {
+const canWrite = async (name: string, withinMs = 1000): Promise<boolean> => {
   const url = `http://${addressOf(name)}:2379/v3/kv/put`
   const body = JSON.stringify({ key: b64('k'), value: b64('v') })
   const headers = { connection: 'close' }
@@ -60,7 +60,7 @@ const writes = async (name: string, withinMs = 1000): Promise<boolean> => {
 }
 
 /** Opens `count` concurrent keep-alive connections, and returns how many get a response. */
-const connections = async (name: string, count: number): Promise<number> => {
+const countAcceptedConnections = async (name: string, count: number): Promise<number> => {
   const agents = Array.from({ length: count }, () => new Agent({ keepAlive: true }))
   const answers = agents.map(
     (agent) =>
@@ -82,7 +82,7 @@ const connections = async (name: string, count: number): Promise<number> => {
 }
 
 /** Injects a fault, waits for its evidence, runs `effect`, heals, and waits until the cluster is ready again. */
-const episode = async <P extends Json, D extends Json>(
+const runEpisode = async <P extends Json, D extends Json>(
   name: string,
   fault: Fault<P, D>,
   plan: P,
@@ -90,11 +90,13 @@ const episode = async <P extends Json, D extends Json>(
 ): Promise<void> => {
   expect(fault.schema.safeParse(plan).success).toBe(true)
   const begun = performance.now()
-  // Pass a copy of the cluster, as the injector does for each injection.
+  // Pass a copy of the cluster object, as a real run does, so that the fault cannot rely on the object's identity.
   const injection = await fault.inject({ ...cluster }, plan)
   const installed = performance.now()
-  await expect.poll(() => fault.observe(cluster, injection), patience).toMatchObject({ held: true })
-  const said = (await fault.observe(cluster, injection)).summary
+  await expect
+    .poll(() => fault.observe(cluster, injection), pollOptions)
+    .toMatchObject({ held: true })
+  const summary = (await fault.observe(cluster, injection)).summary
   try {
     await effect(injection.targets, injection.done)
   } catch (error) {
@@ -104,56 +106,63 @@ const episode = async <P extends Json, D extends Json>(
   const healing = performance.now()
   await fault.heal(cluster)
   const healed = performance.now()
-  await expect.poll(() => fault.healed(cluster, injection), patience).toMatchObject({ held: true })
+  await expect
+    .poll(() => fault.healed(cluster, injection), pollOptions)
+    .toMatchObject({ held: true })
   await fault.heal(cluster)
-  await cluster.awaitReady(60_000, never)
+  await cluster.awaitReady(60_000, neverAborted)
   const [install, heal] = [installed - begun, healed - healing].map(Math.round)
   const ready = Math.round(performance.now() - healing)
-  process.stdout.write(`  ${name}: ${install} ms, healed ${heal} ms, serves ${ready} ms: ${said}\n`)
+  process.stdout.write(
+    `  ${name}: ${install} ms, healed ${heal} ms, serves ${ready} ms: ${summary}\n`,
+  )
 }
-const patience = { timeout: 30_000, interval: 50 }
-const serves = (name: string) => expect.poll(() => writes(name), patience).toBe(true)
+const pollOptions = { timeout: 30_000, interval: 50 }
+const awaitWritable = (name: string) => expect.poll(() => canWrite(name), pollOptions).toBe(true)
 
 describe('processes of etcd', () => {
   it('exit gracefully on SIGTERM', () =>
-    episode('stop', stop, { targets: ['n1'], graceMs: 10_000 }, async (_, done) => {
+    runEpisode('stop', stop, { targets: ['n1'], graceMs: 10_000 }, async (_, done) => {
       expect(done.endings.map(({ by }) => by)).toEqual(['itself'])
-      expect(await writes('n1', 300)).toBe(false)
-      await serves('n2')
+      expect(await canWrite('n1', 300)).toBe(false)
+      await awaitWritable('n2')
     }))
 
   it('can be paused individually, selected by command line', () =>
-    episode('SIGSTOP', pause, { targets: ['n1'], process: '^etcd --name=n1' }, async () => {
-      expect(await writes('n1', 300)).toBe(false)
+    runEpisode('SIGSTOP', pause, { targets: ['n1'], process: '^etcd --name=n1' }, async () => {
+      expect(await canWrite('n1', 300)).toBe(false)
     }))
 
-  it('cannot be paused with a pattern that matches none of them', async () => {
+  it('make the pause fault fail if none of them matches its pattern', async () => {
     const plan = { targets: ['n1'], process: 'no such thing' }
     await expect(pause.inject(cluster, plan)).rejects.toThrow('no process of n1 matches')
   })
 
   it('serve requests again after each step of a rolling restart', () =>
-    episode('restart', restart, { targets: 'all', order: 'rolling', by: 'stop' }, async (_, done) =>
-      expect(done.served).toEqual([true, true, true]),
+    runEpisode(
+      'restart',
+      restart,
+      { targets: 'all', order: 'rolling', by: 'stop' },
+      async (_, done) => expect(done.served).toEqual([true, true, true]),
     ))
 
-  it('crash again and again, until healed', () =>
-    episode('crash-loop', crashLoop, { targets: ['n2'], periodMs: 300 }, async (_, done) => {
+  it('are killed and restarted repeatedly by crash-loop, while the other members keep serving', () =>
+    runEpisode('crash-loop', crashLoop, { targets: ['n2'], periodMs: 300 }, async (_, done) => {
       const pids = new Set<number | null>(done.before)
       await expect
         .poll(
           async () => pids.add((await cluster.processes!.state('n2')).pid ?? null).size,
-          patience,
+          pollOptions,
         )
         .toBeGreaterThan(4)
-      await serves('n1')
+      await awaitWritable('n1')
     }))
 
   it('rejoin as new members after a wipe', async () => {
     const before = await cluster.membership!.view()
-    await episode('wipe', wipe, { targets: ['n3'] }, async () => {
-      await serves('n1')
-      expect(await writes('n3', 300)).toBe(false)
+    await runEpisode('wipe', wipe, { targets: ['n3'] }, async () => {
+      await awaitWritable('n1')
+      expect(await canWrite('n3', 300)).toBe(false)
     })
     const after = await cluster.membership!.view()
     expect(after.members).toEqual(before.members)
@@ -164,16 +173,16 @@ describe('processes of etcd', () => {
 
 describe('etcd under resource limits', () => {
   it('is throttled by a CPU limit below its usage', () =>
-    episode('cpu', cpu, { targets: ['n1', 'n2', 'n3'], share: 0.5 }, async (_, { limits }) => {
+    runEpisode('cpu', cpu, { targets: ['n1', 'n2', 'n3'], share: 0.5 }, async (_, { limits }) => {
       const before = (await cluster.resources!.cpu('n1'))!
       expect(before.limitCores).toBeCloseTo(limits[0]!, 4)
       expect(before.limitCores).toBeLessThan(0.2)
-      await Promise.all(Array.from({ length: 40 }, () => writes('n1')))
+      await Promise.all(Array.from({ length: 40 }, () => canWrite('n1')))
       const throttled = async () => (await cluster.resources!.cpu('n1'))!.throttled
-      await expect.poll(throttled, patience).toBeGreaterThan(before.throttled)
+      await expect.poll(throttled, pollOptions).toBeGreaterThan(before.throttled)
     }))
 
-  it('gives no evidence of a fault when the CPU limit is above its usage', async () => {
+  it('is not throttled by a CPU limit above its usage, so the fault is not confirmed', async () => {
     const injection = await cpu.inject(cluster, { targets: ['n1'], cores: 2 })
     expect(await cpu.observe(cluster, injection)).toMatchObject({ held: false })
     await cpu.heal(cluster)
@@ -185,46 +194,46 @@ describe('etcd under resource limits', () => {
     const { used, needed } = (await cluster.resources!.memory('n2'))!
     expect(used).toBeGreaterThan(needed + 50e6)
     const plan = { kind: 'pressure', targets: ['n2'], spareMb: 16 } as const
-    await episode('memory pressure', memory, plan, async () => {
+    await runEpisode('memory pressure', memory, plan, async () => {
       expect((await cluster.resources!.memory('n2'))!.used).toBeLessThan(needed + 20e6)
-      await serves('n2')
+      await awaitWritable('n2')
     })
     await cluster.exec('n2', ['rm', '/data/ballast'])
   })
 
   it('loses a member to the OOM killer, and keeps serving', () =>
-    episode('memory oom', memory, { kind: 'oom', targets: ['n2'] }, async () => {
+    runEpisode('memory oom', memory, { kind: 'oom', targets: ['n2'] }, async () => {
       expect((await cluster.processes!.state('n2')).state).toBe('gone')
-      await serves('n1')
+      await awaitWritable('n1')
     }))
 
   it('stops accepting connections when it runs out of file descriptors', () =>
-    episode('fds', fds, { targets: ['n1'], spare: 3 }, async () => {
+    runEpisode('fds', fds, { targets: ['n1'], spare: 3 }, async () => {
       // Some connections succeed, because etcd has closed earlier ones since the limit was set.
-      expect(await connections('n1', 200)).toBeLessThan(150)
-      await expect.poll(() => connections('n2', 200), patience).toBe(200)
+      expect(await countAcceptedConnections('n1', 200)).toBeLessThan(150)
+      await expect.poll(() => countAcceptedConnections('n2', 200), pollOptions).toBe(200)
     }))
 })
 
 describe('members of etcd', () => {
-  it('are removed and added again', () =>
-    episode('shrink', shrink, { targets: 'primary' }, async ([removed]) => {
+  it('are removed by shrink and added again on healing, unless the removal would leave no majority', () =>
+    runEpisode('shrink', shrink, { targets: 'primary' }, async ([removed]) => {
       expect((await cluster.processes!.state(removed!)).state).toBe('gone')
       await kill.heal(cluster)
       expect((await cluster.processes!.state(removed!)).state).toBe('gone')
       const rest = cluster.nodes.map(({ name }) => name).filter((name) => name !== removed)
       expect((await cluster.membership!.view()).members).toEqual(rest)
       expect(await cluster.membership!.outside()).toEqual([removed, 'n4'])
-      await serves(rest[0]!)
+      await awaitWritable(rest[0]!)
       const more = shrink.inject(cluster, { targets: [rest[0]!] })
       await expect(more).rejects.toThrow(`removing ${rest[0]} would leave no majority`)
     }))
 
-  it('are replaced by new ones', () =>
-    episode('replace', replace, { targets: ['n2'] }, () => serves('n2')))
+  it('accept writes again after the replace fault', () =>
+    runEpisode('replace', replace, { targets: ['n2'] }, () => awaitWritable('n2')))
 
-  it('can be joined by a spare node', () =>
-    episode('grow', grow, { count: 1 }, async (targets) => {
+  it('are joined by the spare node after the grow fault', () =>
+    runEpisode('grow', grow, { count: 1 }, async (targets) => {
       expect(targets).toEqual(['n4'])
       const keys = await cluster.exec('n4', ['ls', '/data/etcd/member'])
       expect(keys).toContain('wal')

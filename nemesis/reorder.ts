@@ -29,13 +29,17 @@ export default defineLinkFault({
   async check(cluster, { percent, gapMs }, shaped) {
     const options = { count: 150, gapMs: 3, waitMs: 2 * gapMs + 500 }
     const { within, others } = await compareRoundTrips(cluster, shaped, options)
-    // Two different processes time the delay, so it may appear slightly shorter.
+    // A reply counts as late from 90 % of the delay, because one process applies the delay and another one measures it.
     const countLate = (trips: readonly RoundTrip[]): number =>
       trips.flatMap(({ replies }) => replies.filter(({ ms }) => ms >= 0.9 * gapMs)).length
-    const overtaken = within.reduce((sum, trip) => sum + onlyOvertaken(trip).replies.length, 0)
+    const overtaken = within.reduce(
+      (sum, trip) => sum + keepOvertakenReplies(trip).replies.length,
+      0,
+    )
     const answers = others.reduce((sum, { replies }) => sum + replies.length, 0)
-    // A busy machine also delays replies, but keeps their order.
-    const lateElsewhere = countLate(others.map(onlyOvertaken))
+    // On unaffected links, count only late replies that were also overtaken. A busy host delays replies too, but keeps their
+    // order.
+    const lateElsewhere = countLate(others.map(keepOvertakenReplies))
     const isAsPlanned = within.every((trip) => {
       const { length } = trip.replies
       const expected = roundTripPercent(percent, trip.ways)
@@ -60,7 +64,7 @@ export default defineLinkFault({
 })
 
 /** Keeps only the replies that arrived after the reply to a later request. */
-const onlyOvertaken = (trip: RoundTrip): RoundTrip => {
+const keepOvertakenReplies = (trip: RoundTrip): RoundTrip => {
   let latest = -1
   const replies = trip.replies.filter(({ sequence }) => {
     const isOvertaken = sequence < latest

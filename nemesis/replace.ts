@@ -39,12 +39,12 @@ export default defineNodeFault({
     const lists = Object.values(views)
     const agree = lists.filter((list) =>
       targets.every(
-        (name, place) => list.members.includes(name) && list.identities[name] !== before[place],
+        (name, index) => list.members.includes(name) && list.identities[name] !== before[index],
       ),
     )
     const changes = targets.map(
-      (name, place) =>
-        `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[place]}`,
+      (name, index) =>
+        `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[index]}`,
     )
     return {
       held: agree.length === lists.length,

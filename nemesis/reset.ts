@@ -7,13 +7,17 @@ import type { Link } from '../harness/index.ts'
 import { defineFault } from '../harness/index.ts'
 import { type Links, linkChecks, links, planLinks, resolveLinks } from './shared/links.ts'
 
-interface Done {
+interface ResetRecord {
   readonly shaped: readonly Link[]
   /** The two ends of each connection that was reset. */
   readonly cut: readonly string[]
 }
 
-export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[K] }, 'reset'>({
+export default defineFault<
+  { readonly links: Links },
+  { [K in keyof ResetRecord]: ResetRecord[K] },
+  'reset'
+>({
   summary: 'resets TCP connections',
   schema: z.strictObject({ links }),
   ...linkChecks,
@@ -21,7 +25,8 @@ export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[
   evidence: 'the kernel no longer lists the connections',
   plan: (topology, random, nth) => {
     const found = planLinks(topology, random, nth)
-    // A reset always affects both directions, and a single pair of nodes may have no open connection.
+    // Widen the random links to all links of their nodes. A reset always affects both directions, and a single pair of nodes
+    // may have no open connection.
     return { links: 'of' in found ? { of: found.of, with: found.with ?? 'nodes' } : { of: 'all' } }
   },
   async inject(cluster, plan) {
@@ -30,10 +35,10 @@ export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[
   },
   async observe(cluster, { done: { shaped, cut } }) {
     const open = await cluster.traffic.connections(shaped)
-    const left = cut.filter((connection) => open.includes(connection)).length
+    const stillOpen = cut.filter((connection) => open.includes(connection)).length
     return {
-      held: cut.length > 0 && left === 0,
-      summary: `${cut.length - left} of ${cut.length} connections reset; ${open.length - left} new ones`,
+      held: cut.length > 0 && stillOpen === 0,
+      summary: `${cut.length - stillOpen} of ${cut.length} connections reset; ${open.length - stillOpen} new ones`,
     }
   },
   // There is nothing to heal: new connections were never blocked.

@@ -15,7 +15,7 @@ import {
 
 const GRACE_MS = 10_000
 /** How long a rolling restart waits for the system to serve before it restarts the next node. */
-const SERVE_MS = 10_000
+const READY_TIMEOUT_MS = 10_000
 
 export default defineNodeFault({
   summary: 'restarts nodes one after the other, or all at once',
@@ -48,22 +48,22 @@ export default defineNodeFault({
   },
   async observe(cluster, { targets, done: { before, served } }) {
     const pids = await readPids(cluster, targets)
-    const others = pids.filter((pid, place) => pid !== null && pid !== before[place]).length
-    const waits = served.filter(Boolean).length
-    const what = `nodes run as a new process; the system served again after ${waits} of ${served.length} steps`
-    return countEvidence(others, targets, what, { pids })
+    const restarted = pids.filter((pid, index) => pid !== null && pid !== before[index]).length
+    const servedCount = served.filter(Boolean).length
+    const description = `nodes run as a new process; the system served again after ${servedCount} of ${served.length} steps`
+    return countEvidence(restarted, targets, description, { pids })
   },
   heal: startNodes,
   healed: checkRunning,
 })
 
 /**
- * Whether the system became ready in time, or null if it has no readiness check. A timeout is no error: another fault may
- * cause it.
+ * Waits for the system to become ready, and returns whether it did. Returns null if the system has no readiness check. A
+ * timeout does not throw, because another active fault may be the cause.
  */
 const awaitService = async (cluster: Cluster): Promise<boolean | null> => {
   if (cluster.awaitReady === undefined) return null
-  return cluster.awaitReady(SERVE_MS, new AbortController().signal).then(
+  return cluster.awaitReady(READY_TIMEOUT_MS, new AbortController().signal).then(
     () => true,
     () => false,
   )

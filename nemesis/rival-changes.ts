@@ -20,11 +20,11 @@ const schema = z.strictObject({
   periodMs: z.number().int().min(10).max(60_000),
 })
 
-/** Stops a cluster's retry loops. Keyed by `cluster.membership`. */
+/** For each cluster, a function that stops retrying its removal requests. The key is `cluster.membership`. */
 const stopRequests = new WeakMap<Membership, () => Promise<unknown>>()
 
-/** Healing restores the membership up to `RESTORES` times, and waits `SETTLE_MS` after each for changes still in flight. */
-const RESTORES = 100
+/** Healing may have to restore the membership several times, because a requested removal can still take effect afterwards. */
+const MAX_RESTORE_ATTEMPTS = 100
 const SETTLE_MS = 300
 
 export default defineFault<
@@ -50,7 +50,7 @@ export default defineFault<
     const names = random.shuffle(members.map(({ name }) => name))
     const half = Math.ceil(names.length / 2)
     const [left, right] = [names.slice(0, half), names.slice(half)]
-    // Either the leader of each half gets one change, or the same leader gets both.
+    // Either send each change to one half of the nodes, or send both changes to all nodes so that a single leader gets both.
     const areAllAsked = random.int(0, 1) === 1
     return {
       changes: [
@@ -63,7 +63,7 @@ export default defineFault<
   async inject(cluster, { changes, periodMs }) {
     await stopRequests.get(cluster.membership)?.()
     const stop = new AbortController()
-    // Every node in `via` adds a listener to this signal.
+    // Disable Node's listener leak warning: every retry loop adds a listener to this signal.
     setMaxListeners(0, stop.signal)
     const ended = Promise.all(
       changes.flatMap(({ via, remove }) =>
@@ -79,18 +79,20 @@ export default defineFault<
   },
   async observe(cluster, { targets }) {
     const views = Object.entries((await cluster.membership.view()).views)
-    const without = views.find(([, { members }]) => targets.some((name) => !members.includes(name)))
+    const changedView = views.find(([, { members }]) =>
+      targets.some((name) => !members.includes(name)),
+    )
     return {
-      held: without !== undefined,
+      held: changedView !== undefined,
       summary:
-        without === undefined
+        changedView === undefined
           ? `all ${views.length} nodes that answer list all members`
-          : `${without[0]} lists ${without[1].members.join(', ')}`,
+          : `${changedView[0]} lists ${changedView[1].members.join(', ')}`,
     }
   },
   async heal(cluster) {
     await stopRequests.get(cluster.membership)?.()
-    for (let restore = 0; restore < RESTORES; restore++) {
+    for (let restore = 0; restore < MAX_RESTORE_ATTEMPTS; restore++) {
       await cluster.membership.restore()
       await cluster.sleep(SETTLE_MS)
       if ((await membershipHealing.healed(cluster)).held) return

@@ -15,7 +15,7 @@ export default defineLinkFault({
       links,
       /** The delay in each direction. */
       ms: z.number().min(5).max(60_000),
-      /** Half the range for the uniform distribution; otherwise the standard deviation. */
+      /** How much the delay varies: half the range of a uniform distribution, or the standard deviation of the others. */
       jitterMs: z.number().min(0),
       distribution: z.enum(['uniform', 'normal', 'pareto']),
     })
@@ -40,12 +40,13 @@ export default defineLinkFault({
       gapMs: 5,
       waitMs,
     })
-    // A busy host can lengthen a delay but never shorten it. The median of a few packets also varies with the jitter.
-    const least = 0.9 * ms - 0.5 * jitterMs - 1
+    // The lower bound is tight, because a busy host can only lengthen a delay. It leaves room for the jitter, which also moves
+    // the median of a few packets.
+    const minDelayMs = 0.9 * ms - 0.5 * jitterMs - 1
     const isAsPlanned = (trip: RoundTrip): boolean => {
       const median = medianMs(trip)
-      if (trip.ways === 0) return median < Math.max(least, 3)
-      return median >= trip.ways * least && median <= 2 * trip.ways * (ms + jitterMs) + 50
+      if (trip.ways === 0) return median < Math.max(minDelayMs, 3)
+      return median >= trip.ways * minDelayMs && median <= 2 * trip.ways * (ms + jitterMs) + 50
     }
     const wrong = [...within, ...others].filter((trip) => !isAsPlanned(trip))
     return {

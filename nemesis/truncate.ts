@@ -22,20 +22,20 @@ export default defineDamageFault({
     bytes: z.int().min(1).max(65_536),
   }),
   evidence: 'every file has the planned length',
-  draw: (draw) => ({ files: draw.int(1, 3), bytes: draw.pick([64, 1024, 16_384]) }),
+  generateFields: (rng) => ({ files: rng.int(1, 3), bytes: rng.pick([64, 1024, 16_384]) }),
   async damage(cluster, node, { glob, seed, files, bytes }) {
-    const draw = random(seed).fork(node)
-    const chosen = draw.shuffle(await findFilesToDamage(cluster, node, glob)).slice(0, files)
-    const places = chosen.map(({ path, bytes: length }) => {
-      const cut = draw.int(1, Math.min(bytes, length))
+    const rng = random(seed).fork(node)
+    const chosen = rng.shuffle(await findFilesToDamage(cluster, node, glob)).slice(0, files)
+    const ranges = chosen.map(({ path, bytes: length }) => {
+      const cut = rng.int(1, Math.min(bytes, length))
       return { path, at: length - cut, bytes: cut }
     })
-    const found = await cluster.disks.read(node, places)
-    const damage = places.map(async ({ path, at, bytes }, place): Promise<Damage[]> => {
+    const found = await cluster.disks.read(node, ranges)
+    const damage = ranges.map(async ({ path, at, bytes }, index): Promise<Damage[]> => {
       const length = await cluster.disks.truncate(node, path, at)
-      // The node itself has removed or shortened the file meanwhile.
+      // Report no damage if the node has removed or shortened the file in the meantime.
       if (length === undefined) return []
-      const was = fingerprint(found[place]!)
+      const was = fingerprint(found[index]!)
       return [{ node, path, at, bytes, was, is: '', took: length === at }]
     })
     return (await Promise.all(damage)).flat()

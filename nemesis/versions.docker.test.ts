@@ -35,7 +35,7 @@ test('an interrupted upgrade leaves two versions, and healing finishes it', asyn
     expect(await bytesOf(cluster, 'n1')).toBeGreaterThan(before)
     const folder = mkdtempSync(join(tmpdir(), 'schism-logs-'))
     await cluster.saveLogs(folder)
-    // Once for each version.
+    // The saved log covers both versions, so it has two start lines.
     expect(readFileSync(join(folder, 'n1.log'), 'utf8').match(/start/g)).toHaveLength(2)
     rmSync(folder, { recursive: true })
   })

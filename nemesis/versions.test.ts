@@ -1,4 +1,4 @@
-/** Which versions `upgrade` and `downgrade` choose. `versions.docker.test.ts` shows their effect on containers. */
+/** Tests which versions `upgrade` and `downgrade` choose. `versions.docker.test.ts` tests their effect on containers. */
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
 import type { Cluster } from '../harness/index.ts'
@@ -28,7 +28,7 @@ test('a run has no more upgrades than there are later versions', () => {
   expect(() => plan({ systemVersion: 'n2=3.3' })).toThrow('choose one of 3.4.23, 3.5.16, 3.5.30')
 })
 
-test("the user's image has no known version, and is not replaced", () => {
+test('a custom image is recorded as version custom-image, and cannot be combined with upgrades', () => {
   const { systemVersion } = plan({ image: 'n2=own:1', faults: [] })
   expect(systemVersion).toBe('n1=3.4.23,n2=custom-image,n3=3.4.23')
   expect(() => plan({ image: 'own:1' })).toThrow('would replace --image own:1')
@@ -38,7 +38,7 @@ test.each([
   ['upgrade', upgrade, ['a 2'], ['a 2', 'a 3']],
   ['downgrade', downgrade, ['b 2'], ['b 2', 'a 2']],
 ])(
-  '%s of a mixed cluster moves nodes in one direction and skips no version',
+  '%s of a mixed-version cluster moves nodes in one direction and skips no version',
   async (_, fault, injected, healed) => {
     const running: Record<string, string> = { a: '1', b: '3' }
     const changes: string[] = []

@@ -41,11 +41,14 @@ describe('a wipe', () => {
     ['sentinel', topology(3, 3), true],
     ['one', topology(1), true],
     ['primary', topology(2), true],
-  ])('of %j is allowed only if it hits a minority of each role', (targets, of, refused) => {
-    expect(isRefused(targets, of)).toBe(refused)
-  })
+  ])(
+    'of the targets %j is allowed only if they are a minority of each role',
+    (targets, of, refused) => {
+      expect(isRefused(targets, of)).toBe(refused)
+    },
+  )
 
-  it('that is rejected reports the count and the limit, and `force` overrides it', () => {
+  it('of too many nodes is rejected with their count and the limit, unless the plan sets "force"', () => {
     expect(wipe.refuses!({ targets: 'all' }, topology(3))).toBe(
       'would delete the data of 3 of 3 nodes (server), but a majority needs its data ' +
         '(at most 1 may lose it): choose fewer, or set "force": true',
@@ -74,13 +77,13 @@ describe('a wipe', () => {
 })
 
 describe('the first wipe', () => {
-  it('hits the primary, unless that could be the only node of its role', () => {
+  it('targets the primary, unless the primary could be the only node of its role', () => {
     expect(wipe.plan(topology(3), random(1), 0)).toEqual({ targets: 'primary' })
     expect(wipe.refuses!(wipe.plan(topology(3, 1), random(1), 0), topology(3, 1))).toBeUndefined()
   })
 })
 
-describe('at the moment of a wipe, a majority keeps its data', () => {
+describe('injecting a wipe', () => {
   /** A three-node cluster in which only `voters` report a member list. */
   const cluster = (voters?: readonly string[]) => {
     const wiped: string[] = []
@@ -106,14 +109,14 @@ describe('at the moment of a wipe, a majority keeps its data', () => {
     return { wiped, cluster: { ...testCluster(3), ...parts } as unknown as Cluster }
   }
 
-  it('when both an old and a new leader claim to lead', async () => {
+  it('wipes only one node if both an old and a new leader claim to lead', async () => {
     const { wiped, cluster: two } = cluster()
     expect(await wipe.inject(two, { targets: 'primary' })).toMatchObject({ targets: ['n1'] })
     expect(wiped).toEqual(['n1'])
   })
 
-  // Found by a hunt: all three replicas of an object lost their disks before the first one was restored.
-  it('when a previously wiped node is running but the system is not ready', async () => {
+  // Regression test: all three replicas of an object were once wiped before the first replica had been restored.
+  it('fails after an earlier wipe until the system is ready again', async () => {
     const { wiped, cluster: one } = cluster()
     let isReady = false
     const awaitReady = async () => {
@@ -128,13 +131,13 @@ describe('at the moment of a wipe, a majority keeps its data', () => {
     expect(wiped).toEqual(['n1', 'n2'])
   })
 
-  it('when another node has damaged files', async () => {
+  it('fails if another node has damaged files and no intact majority would remain', async () => {
     const disks = { damaged: async () => ['n3'] } as unknown as NonNullable<Cluster['disks']>
     const wiping = wipe.inject({ ...cluster().cluster, disks }, { targets: ['n2'] })
     await expect(wiping).rejects.toThrow('no majority would keep its data without n2')
   })
 
-  it('when a node that was wiped before cannot vote yet', async () => {
+  it('fails until a previously wiped node can vote again', async () => {
     const { wiped, cluster: recovering } = cluster(['n1', 'n2'])
     const second = wipe.inject(recovering, { targets: ['n1'] })
     await expect(second).rejects.toThrow('no majority would keep its data without n1')

@@ -50,18 +50,18 @@ export default defineNodeFault({
     return { targets: [random.pick(allowed.length > 0 ? allowed : topology.members).name] }
   },
   choose: async (cluster, wanted, { force }) =>
-    force === true ? wanted : waitForVoters(cluster, wanted),
+    force === true ? wanted : waitForSafeTargets(cluster, wanted),
   async inject(cluster, targets, { force }) {
     const { membership, processes } = cluster
-    const lose = async (): Promise<void> => {
+    const killAndWipe = async (): Promise<void> => {
       // Check again: another node may have been removed in the meantime.
-      if (force !== true && (await findSpare(cluster, targets)).length < targets.length)
-        throw noMajority(targets)
+      if (force !== true && (await pickSafeTargets(cluster, targets)).length < targets.length)
+        throw noMajorityError(targets)
       await processes.kill(targets)
       await processes.wipe(targets)
-      restoring.set(processes, new Set([...(restoring.get(processes) ?? []), ...targets]))
+      recentlyWiped.set(processes, new Set([...(recentlyWiped.get(processes) ?? []), ...targets]))
     }
-    await (membership === undefined ? lose() : membership.inTurn(lose))
+    await (membership === undefined ? killAndWipe() : membership.inTurn(killAndWipe))
   },
   async observe(cluster, { targets }) {
     const gone = await countInState(cluster, targets, 'gone')
@@ -79,43 +79,43 @@ export default defineNodeFault({
   healed: checkRunning,
 })
 
-/** How long to wait until enough nodes have their data. */
-const VOTERS_MS = 10_000
+/** How long a wipe waits for previously wiped nodes to recover their data. */
+const MAJORITY_TIMEOUT_MS = 10_000
 const POLL_MS = 50
 
 /**
- * Waits until at least one target can be wiped while a majority keeps its data, and returns the targets that can. The plan
- * alone cannot guarantee this: `primary` may match both an old and a new leader, and a previously wiped node may still be
- * empty.
+ * Waits until at least one target can be wiped while a majority keeps its data, and returns the targets that are safe to
+ * wipe. Checking the plan is not enough: `primary` may match both an old and a new leader, and a previously wiped node may
+ * still be empty.
  * @throws Error on timeout
  */
-const waitForVoters = async (
+const waitForSafeTargets = async (
   cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
   // In containers each poll is slow, so limit the elapsed time as well.
-  const deadline = cluster.uptimeMs() + 2 * VOTERS_MS
+  const deadline = cluster.uptimeMs() + 2 * MAJORITY_TIMEOUT_MS
   for (
     let waitedMs = 0;
-    waitedMs < VOTERS_MS && cluster.uptimeMs() < deadline;
+    waitedMs < MAJORITY_TIMEOUT_MS && cluster.uptimeMs() < deadline;
     waitedMs += POLL_MS
   ) {
-    const targets = await findSpare(cluster, wanted)
+    const targets = await pickSafeTargets(cluster, wanted)
     if (targets.length > 0) return targets
     await cluster.sleep(POLL_MS)
   }
-  throw noMajority(wanted)
+  throw noMajorityError(wanted)
 }
 
-const noMajority = (without: readonly string[]): Error =>
+const noMajorityError = (without: readonly string[]): Error =>
   new Error(`no majority would keep its data without ${without.join(', ')}`)
 
 /** Greedily picks nodes from `wanted` that can all be wiped now without losing a majority. */
-const findSpare = async (
+const pickSafeTargets = async (
   cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
-  const lost = new Set([...(await findLost(cluster)), ...(await findDamaged(cluster))])
+  const lost = new Set([...(await findNonVoters(cluster)), ...(await findDamaged(cluster))])
   const targets: string[] = []
   for (const name of wanted)
     if (
@@ -126,13 +126,19 @@ const findSpare = async (
   return targets
 }
 
-/** For each cluster, the nodes wiped since the system was last ready. Only consulted if the system has no membership. */
-const restoring = new WeakMap<NonNullable<Cluster['processes']>, Set<string>>()
+/**
+ * For each cluster, the nodes wiped since the system was last ready. For a system that does not report its members, these
+ * nodes are assumed to lack their data.
+ */
+const recentlyWiped = new WeakMap<NonNullable<Cluster['processes']>, Set<string>>()
 /** The timeout of the readiness check. */
 const READY_MS = 200
 
-/** The nodes that cannot vote: they have not rejoined yet or, if the system has no membership, may still lack their data. */
-const findLost = async (cluster: ClusterWith<'processes'>): Promise<readonly string[]> => {
+/**
+ * Returns the nodes that do not count towards a majority. If the system reports its members, these are the nodes that have
+ * not rejoined. Otherwise, they are the wiped nodes that may still lack their data.
+ */
+const findNonVoters = async (cluster: ClusterWith<'processes'>): Promise<readonly string[]> => {
   const { nodes, membership, processes } = cluster
   const names = nodes.map(({ name }) => name)
   if (membership !== undefined) {
@@ -142,7 +148,7 @@ const findLost = async (cluster: ClusterWith<'processes'>): Promise<readonly str
     )
     return names.filter((name) => !(name in views))
   }
-  const lacking = restoring.get(processes) ?? new Set()
+  const lacking = recentlyWiped.get(processes) ?? new Set()
   if (lacking.size > 0)
     await cluster.awaitReady?.(READY_MS, new AbortController().signal).then(
       () => lacking.clear(),
@@ -161,12 +167,12 @@ const refuseMajority = (
 ): string | undefined => {
   for (const role of new Set(members.map((member) => member.role))) {
     const nodes = members.filter((member) => member.role === role).length
-    const most = Math.min(spareDisks, Math.floor((nodes - 1) / 2))
+    const maxWiped = Math.min(spareDisks, Math.floor((nodes - 1) / 2))
     const hit = maxTargetCount(wanted, members, role)
-    if (hit > most)
+    if (hit > maxWiped)
       return (
         `would delete the data of ${hit} of ${nodes} nodes (${role}), but a majority needs its data ` +
-        `(at most ${most} may lose it): choose fewer, or set "force": true`
+        `(at most ${maxWiped} may lose it): choose fewer, or set "force": true`
       )
   }
   return undefined

@@ -8,7 +8,7 @@ import { join, sep } from 'node:path'
 import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
 
-/** With forward slashes, also on Windows. */
+/** Lists the paths under a folder recursively. The paths use forward slashes, even on Windows. */
 const listFiles = (folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((file) => file.replaceAll(sep, '/'))
 

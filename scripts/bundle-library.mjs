@@ -29,7 +29,7 @@ const withoutReports = {
 }
 
 /** Points `import.meta.dirname` at each module's original folder in `dist/`, where the report's page is stored. */
-const withPlainFolders = {
+const withOriginalDirnames = {
   name: 'with-plain-folders',
   transform: {
     filter: { code: 'import.meta.dirname' },
@@ -51,7 +51,7 @@ await bundle(
     input: { ...input, jest: join(library, 'matchers/jest.js') },
     platform: 'node',
     external: ['fast-check', 'vite'],
-    plugins: [withPlainFolders],
+    plugins: [withOriginalDirnames],
   },
   {
     format: 'cjs',

@@ -9,7 +9,8 @@ cd "$project"
 npm init -y >/dev/null
 npm install --silent "./$(npm pack --silent "$root")"
 schism=node_modules/schism/bin/schism.mjs
-# The two hosts have no way out, so this machine builds all images. The base image is Debian 13, as in the Dockerfile.
+# This machine builds all images, because the two hosts have no internet access. The base image is Debian 13, as in the
+# Dockerfile.
 node $schism test etcd --nodes 3 --time-limit 2 --quiet >/dev/null
 node --input-type=module -e "
   const docker = '$project/node_modules/schism/dist/harness/cluster/docker'

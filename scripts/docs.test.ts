@@ -8,7 +8,7 @@ test.each(pages)('docs/%s is up to date (update with npx tsx scripts/docs.ts)', 
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
 
-test('docs/reference/checkers.md states whether each checker is complete', async () => {
+test('docs/reference/checkers.md lists every checker in its table of which checkers are complete', async () => {
   const [section = ''] = COMPLETENESS.exec(readPage('reference/checkers.md')) ?? []
   const cells = [...section.matchAll(/^\| (`[^|]+) \| \w/gm)].map(([, names]) => names!)
   const rows = cells.flatMap((names) => names.replaceAll('`', '').split(', '))
@@ -22,7 +22,7 @@ test('docs/reference/checkers.md has a row for every checker and model', async (
   expect(rows.toSorted()).toEqual([...checkers.keys(), ...models.keys()].toSorted())
 })
 
-test('docs/reference/faults.md has a valid example of a plan for every fault', async () => {
+test('docs/reference/faults.md has a valid example plan for every fault', async () => {
   const { faults } = await loadCatalog()
   const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w-]+)` \| `(\{.*\})` \|$/gm)]
   expect(rows.map(([, name]) => name).toSorted()).toEqual([...faults.keys()].toSorted())

@@ -40,16 +40,14 @@ const describePlugIns = (catalog: Catalog): string => {
     ...formatTable(
       ['system', 'version', 'what it is', 'workloads'],
       [...catalog.systems].map(([name, system]) => [
-        ...[
-          `\`${name}\``,
-          system.version,
-          system.summary,
-          listWorkloadsWithClient(system, catalog).join(', '),
-        ],
+        `\`${name}\``,
+        system.version,
+        system.summary,
+        listWorkloadsWithClient(system, catalog).join(', '),
       ]),
     ),
     '',
-    // reference-systems.md has the options of the systems that have a program.
+    // Skip the reference systems (those with a `program`), whose options are listed in reference-systems.md.
     ...foldOptions('systems', catalog.systems, ({ program, options }) =>
       program === undefined ? options : undefined,
     ),
@@ -79,15 +77,15 @@ const describeOption = (name: string, option: OptionDeclaration): readonly strin
   describeDefault(option) ?? '',
 ]
 
-/** The options of all plug-ins of one kind. Plug-ins that declare the same option share a row. */
+/** Formats a collapsible table with the options of all plug-ins of one kind. Plug-ins that declare the same option share a row. */
 const foldOptions = <P>(
   kind: string,
   plugIns: ReadonlyMap<string, P>,
-  optionsOf: (plugIn: P) => OptionDeclarations | undefined,
+  getOptions: (plugIn: P) => OptionDeclarations | undefined,
 ): readonly string[] => {
   const rows = new Map<string, { readonly owners: string[]; readonly cells: readonly string[] }>()
   for (const [owner, plugIn] of plugIns)
-    for (const [name, option] of Object.entries(optionsOf(plugIn) ?? {})) {
+    for (const [name, option] of Object.entries(getOptions(plugIn) ?? {})) {
       const cells = describeOption(name, option)
       const row = rows.get(cells.join()) ?? { owners: [], cells }
       row.owners.push(owner)
@@ -118,7 +116,11 @@ const describeFaults = ({ faults }: Catalog): string => {
   return formatTable(
     ['fault', 'what it does', 'verified by', 'needs', 'installed in'],
     [...faults].map(([name, { summary, needs, evidence }]) => [
-      ...[`\`${name}\``, summary, evidence, needs.join(', '), latency(name)],
+      `\`${name}\``,
+      summary,
+      evidence,
+      needs.join(', '),
+      latency(name),
     ]),
   ).join('\n')
 }
@@ -141,14 +143,16 @@ const describeTemplates = ({ templates }: Catalog): string =>
     ),
   ].join('\n')
 
-/** The parameters of a run, as `schism test` and an entry of `schism.config.ts` take them. */
+/** Formats a table of the run parameters, with each one's key in `schism.config.ts` and its option of `schism test`. */
 const describeParameters = (): string =>
   formatTable(
     ['key', 'option of `schism test`', 'meaning', 'default'],
     parameterNames
       .filter((name) => name !== 'seed')
       .map((name) => [
-        ...[`\`${entryName(name)}\``, `\`--${optionName(name)}\``, runParameters[name].summary],
+        `\`${entryName(name)}\``,
+        `\`--${optionName(name)}\``,
+        runParameters[name].summary,
         describeDefault(runParameters[name]) ?? '',
       ]),
   ).join('\n')
@@ -165,7 +169,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
 }
 
 /** Generates the types that make a misspelled name in `schism.config.ts` a compile error. */
-const typesOfNames = ({ workloads, checkers, models }: Catalog): string =>
+const generateNameTypes = ({ workloads, checkers, models }: Catalog): string =>
   [
     '/** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs.ts` */',
     'export type WorkloadName =',
@@ -178,8 +182,11 @@ const typesOfNames = ({ workloads, checkers, models }: Catalog): string =>
     '',
   ].join('\n')
 
-/** A browser cannot scan folders, and a bundler must see each import. */
-const listImports = ({ checkers, models }: Catalog): string => {
+/**
+ * Generates a module that imports every built-in checker and model by path. Browsers and bundlers cannot discover plug-ins by
+ * scanning folders.
+ */
+const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
   const table = (name: string, kind: 'checkers' | 'models', names: Iterable<string>) => [
     `export const ${name} = {`,
     ...[...names].map((name) => {
@@ -196,23 +203,28 @@ const listImports = ({ checkers, models }: Catalog): string => {
   ].join('\n')
 }
 
-const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
-  '../harness/plugin/names.ts': typesOfNames,
-  '../harness/judge/built-in.ts': listImports,
+const fullyGeneratedPages: Readonly<
+  Record<string, (catalog: Catalog) => string | Promise<string>>
+> = {
+  '../harness/plugin/names.ts': generateNameTypes,
+  '../harness/judge/built-in.ts': generateBuiltInImports,
   '../harness/library/cluster/fault-plans.ts': typesOfPlans,
   'reference/commands.md': commandsText,
   'reference/json.md': jsonText,
   'json-schema.json': jsonSchema,
 }
 
-export const pages: readonly string[] = [...Object.keys(tables), ...Object.keys(wholePages)]
+export const pages: readonly string[] = [
+  ...Object.keys(tables),
+  ...Object.keys(fullyGeneratedPages),
+]
 
 export const readPage = (name: string): string => readFileSync(join(folder, name), 'utf8')
 
 /** Returns the up-to-date content of a page, without writing it. */
 export const generatePage = async (name: string, catalog: Catalog): Promise<string> => {
-  const whole = wholePages[name]
-  if (whole !== undefined) return whole(catalog)
+  const generate = fullyGeneratedPages[name]
+  if (generate !== undefined) return generate(catalog)
   const generated = await tables[name]!(catalog)
   return readPage(name).replace(
     /(<!-- tables -->\n)[\s\S]*(<!-- \/tables -->)/,

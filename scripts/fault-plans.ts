@@ -1,6 +1,6 @@
 /**
- * Writes the TypeScript type of each fault's plan from its schema, for `schism/cluster`. The harness may not import
- * faults, not even their types.
+ * Generates the TypeScript type of each fault's plan from its schema, for `schism/cluster`. The types are generated because
+ * code in harness/ is not allowed to import from nemesis/.
  */
 import { z } from 'zod'
 import type { Catalog } from '../harness/catalog.ts'
@@ -22,7 +22,7 @@ const named = new Map([
 
 const quote = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value))
 
-/** @param indent the indentation of the line on which the type begins */
+/** Formats a JSON Schema as a TypeScript type. @param indent the indentation of the line on which the type begins */
 const formatType = (schema: Schema, indent: string): string => {
   const name = named.get(JSON.stringify(schema))
   if (name !== undefined) return name

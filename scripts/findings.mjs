@@ -34,12 +34,12 @@ const write = (folder, name, value) => {
   writeFileSync(join(folder, name), `${JSON.stringify({ version: 1, ...value }, null, 2)}\n`)
 }
 
-const secondsOf = ({ tookMs }) => Math.round(tookMs / 100) / 10
+const elapsedSeconds = ({ tookMs }) => Math.round(tookMs / 100) / 10
 
 const huntBug = async (system, bug) => {
   const folder = join(findings, system, bug)
-  const asked = ['budget', 'shrink', 'jobs'].flatMap((name) => [`--${name}`, values[name]])
-  const document = await schism('hunt', system, '--bug', bug, ...asked, '--keep', findings)
+  const options = ['budget', 'shrink', 'jobs'].flatMap((name) => [`--${name}`, values[name]])
+  const document = await schism('hunt', system, '--bug', bug, ...options, '--keep', findings)
   if (document.finding !== undefined) {
     rmSync(join(folder, 'missed.json'), { force: true })
     const { runs, huntS, after } = document.hunt
@@ -47,24 +47,24 @@ const huntBug = async (system, bug) => {
   }
   rmSync(folder, { recursive: true, force: true })
   const runs = document.trials.length
-  write(folder, 'missed.json', { runs, huntS: secondsOf(document) })
-  return `NOT FOUND in ${runs} runs, ${secondsOf(document)} s`
+  write(folder, 'missed.json', { runs, huntS: elapsedSeconds(document) })
+  return `NOT FOUND in ${runs} runs, ${elapsedSeconds(document)} s`
 }
 
 const huntCorrect = async (system) => {
-  const asked = ['--seeds', values.seeds, '--budget', '1h', '--jobs', values.jobs, '--all']
-  const document = await schism('hunt', system, ...asked)
+  const options = ['--seeds', values.seeds, '--budget', '1h', '--jobs', values.jobs, '--all']
+  const document = await schism('hunt', system, ...options)
   const count = (wanted) => document.trials.filter(({ outcome }) => outcome === wanted).length
   const violations = count('violation')
   const unknown = count('unknown')
   const failed = count('error')
   const runs = document.trials.length
-  const record = { runs, violations, unknown, failed, huntS: secondsOf(document) }
+  const record = { runs, violations, unknown, failed, huntS: elapsedSeconds(document) }
   write(join(findings, system), 'correct.json', record)
   return `${runs} runs, ${violations} violations, ${unknown} unknown, ${failed} failed`
 }
 
-const inContainers = async (system, bug) => {
+const replayInContainers = async (system, bug) => {
   const folder = join(findings, system, bug)
   const document = await schism(
     'replay',
@@ -79,11 +79,11 @@ const inContainers = async (system, bug) => {
   return `in containers ${violations} of ${runs}`
 }
 
-/** The task for one bug, and the files that each mark it as done. */
-const taskOf = (system, bug) => {
+/** Returns the `work` to do for one bug. If any of the files in `done` exists, an earlier invocation has already done the work. */
+const planTask = (system, bug) => {
   const folder = join(findings, system, bug)
   if (values.containers !== undefined)
-    return { work: () => inContainers(system, bug), done: [join(folder, 'containers.json')] }
+    return { work: () => replayInContainers(system, bug), done: [join(folder, 'containers.json')] }
   if (bug === 'none')
     return { work: () => huntCorrect(system), done: [join(findings, system, 'correct.json')] }
   const done = ['plan.json', 'missed.json'].map((name) => join(folder, name))
@@ -104,9 +104,9 @@ for (const one of wanted) {
   }
   const bugs = only === undefined ? system.bugs.filter((bug) => bug !== 'none') : [only]
   for (const bug of bugs) {
-    const { work, done } = taskOf(name, bug)
+    const { work, done } = planTask(name, bug)
     if (!values.again && done.some((path) => existsSync(path))) continue
-    const said = await work().catch((error) => `FAILED: ${error.message}`)
-    console.log(`${name} ${bug}: ${said}`)
+    const summary = await work().catch((error) => `FAILED: ${error.message}`)
+    console.log(`${name} ${bug}: ${summary}`)
   }
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Gets a Debian machine a running Docker engine and what schism needs beside it, from Debian's own
-# packages. Does only what is missing, so it may be run at any time; prints one line a step.
+# Installs and starts Docker on a Debian machine, with the other Debian packages that schism needs. Steps that are already
+# done are skipped, so it is safe to run again. Prints one line per step.
 set -euo pipefail
 
 packages=(docker.io debootstrap iptables nftables iproute2 ca-certificates)
@@ -11,7 +11,7 @@ dockerd_pid=
 say() { printf 'install-docker: %s\n' "$*"; }
 fail() { say "$*" >&2; exit 1; }
 
-# Without the docker command: it may be missing where only the engine is installed.
+# Pings the engine's socket with Perl, because the docker command may be missing where only the engine is installed.
 engine_answers() {
   local socket=${DOCKER_HOST:-unix:///var/run/docker.sock}
   perl -MIO::Socket::UNIX -e '
@@ -28,7 +28,7 @@ install_missing() {
   cgroup_is_mounted || packages+=(cgroupfs-mount)
   local missing=() package
   for package in "${packages[@]}"; do
-    # Another vendor's engine is as good as Debian's, and the two cannot be installed together.
+    # Skip docker.io if any Docker engine is installed. Another vendor's engine works too, and would conflict with Debian's.
     [[ $package == docker.io ]] && { engine_answers || command -v dockerd >/dev/null; } && continue
     is_installed "$package" || missing+=("$package")
   done
@@ -53,14 +53,14 @@ start_engine() {
     say 'mounting the control groups'
     cgroupfs-mount
   fi
-  # The package's own init script may have started it already.
+  # The package's init script may have started dockerd already.
   local pid
   if pid=$(cat /var/run/docker.pid 2>/dev/null) && kill -0 "$pid" 2>/dev/null; then
     say 'dockerd is starting'
     return
   fi
   say "starting dockerd, log in $log"
-  # A session of its own, or it would end with the terminal that started it.
+  # Start dockerd in its own session, so that it outlives this terminal.
   setsid dockerd >>"$log" 2>&1 </dev/null &
   dockerd_pid=$!
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A Docker engine that shares nothing with schism but the kernel, like the engine of Docker Desktop or of another host. It has
+# Starts a Docker engine that shares only the kernel with schism, to imitate Docker Desktop or a remote host. The engine has
 # its own network, processes and root folder, and of this machine's files it sees only the installed programs. This machine's
-# own engine stays as it is. Needs root. The engine has no way out, so "up" gives it the images that it names.
+# own engine stays as it is. Needs root. The new engine has no internet access, so "up" loads the given images into it.
 #
 #   bash scripts/isolated-engine.sh up NAME [IMAGE …]   starts it; prints the variables that reach it by a Unix socket
 #   bash scripts/isolated-engine.sh tls NAME            prints the variables that reach it by TCP with mutual TLS, on loopback
@@ -19,7 +19,7 @@ if [[ $2 == /* ]]; then folder=$2; else folder=/var/tmp/schism-engine-$2; fi
 cgroup=schism-engine-$(cksum <<<"$folder" | cut -d' ' -f1)
 socket=unix://$folder/engine/docker.sock
 
-# Ends the process in a pid file, unless its number has gone to a process that has nothing to do with this engine.
+# Kills the process named in a pid file, unless the pid has been reused by an unrelated process.
 stop() {
   local pid
   pid=$(cat "$1" 2>/dev/null) && grep -qaF "$folder" "/proc/$pid/cmdline" 2>/dev/null || return 0
@@ -33,7 +33,8 @@ down() {
   [[ -e $folder ]] || return 0
   [[ -d $folder/engine ]] || { echo "$folder is not the folder of an engine" >&2; exit 254; }
   stop "$folder/sshd.pid"
-  # The end of the first process of a PID namespace ends all others. Paused ones must be thawed for that.
+  # Killing the init process of the PID namespace kills all other processes in it. Frozen processes die only once they are
+  # thawed.
   stop "$folder/engine.pid"
   for state in $(cgroups -name freezer.state); do echo THAWED >"$state" || true; done
   for _ in $(seq 300); do
@@ -45,7 +46,7 @@ down() {
   exit 1
 }
 
-# The layout is that of the docker:dind image with DOCKER_TLS_CERTDIR.
+# Creates the TLS certificates, in the same layout as the docker:dind image creates under DOCKER_TLS_CERTDIR.
 certificates() {
   local side new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30)
   "${new[@]}" -subj /CN=ca -keyout "$folder/ca-key.pem" -out "$folder/ca.pem"
@@ -58,7 +59,8 @@ certificates() {
   done
 }
 
-# Runs a command with a listening socket of this network as descriptor 3, and writes its port to a file.
+# A Perl program that listens on a free loopback port, writes the port to a file, and runs a command with the socket as
+# descriptor 3.
 listening='
   use IO::Socket::INET;
   $^F = 3;
@@ -69,7 +71,8 @@ listening='
   close $file;
   exec @ARGV if @ARGV'
 
-# The first process of the new namespaces. It becomes the init process, with dockerd as its child.
+# Runs as the first process in the new namespaces. It sets up the root file system, and then becomes init with dockerd as its
+# child.
 inside() {
   local name root=$folder/root
   mount -t tmpfs -o mode=755 root "$root"
@@ -133,7 +136,8 @@ tls() {
   echo "DOCKER_CERT_PATH=$folder/client"
 }
 
-# ssh reads its configuration from the user's real home, so a program of the same name comes first in PATH and names ours.
+# Starts an sshd for the engine. ssh ignores $HOME when it looks for its configuration, so this also puts a wrapper named ssh
+# first in PATH, which passes our configuration file.
 ssh() {
   local keys=$folder/ssh sshd
   sshd=$(type -P sshd) || { echo 'sshd is missing: apt-get install openssh-server' >&2; exit 253; }

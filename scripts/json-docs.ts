@@ -26,17 +26,21 @@ interface Schema {
   readonly const?: unknown
 }
 
-/** The schemas of all documents and of their shared parts, by name. */
-const schemas = (): Readonly<Record<string, Schema>> => {
+/** Returns the JSON Schemas of each command's output and of the parts that several outputs share, by name. */
+const collectSchemas = (): Readonly<Record<string, Schema>> => {
   for (const [id, part] of Object.entries(parts))
     z.globalRegistry.add(part, { ...z.globalRegistry.get(part), id })
-  const made = Object.entries({ ...documents, ...parts }).map(([name, schema]) => {
+  const converted = Object.entries({ ...documents, ...parts }).map(([name, schema]) => {
     const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
     return { name, own, inner: Object.entries($defs ?? {}) }
   })
   // Converting a shared part on its own yields only a `$ref` to its definition, so use the definition instead.
-  const own = made.filter(({ own }) => own.$ref === undefined).map(({ name, own }) => [name, own])
-  const inner = made.flatMap(({ inner }) => inner.map(([name, { id, ...rest }]) => [name, rest]))
+  const own = converted
+    .filter(({ own }) => own.$ref === undefined)
+    .map(({ name, own }) => [name, own])
+  const inner = converted.flatMap(({ inner }) =>
+    inner.map(([name, { id, ...rest }]) => [name, rest]),
+  )
   return Object.fromEntries([...inner, ...own]) as Readonly<Record<string, Schema>>
 }
 
@@ -46,24 +50,24 @@ type Named = Schema & { readonly $schema?: string; readonly id?: string } & {
 
 const OPTIONS = { io: 'input', unrepresentable: 'any' } as const
 
-/** All schemas in one file. The output of a command is defined at `#/$defs/COMMAND`. */
+/** Returns the content of docs/json-schema.json. The output of a command is defined at `#/$defs/COMMAND`. */
 export const jsonSchema = (): string => {
   const $schema = 'https://json-schema.org/draft/2020-12/schema'
   const title = 'output of schism with --json'
-  // The schema for arbitrary JSON has no ID, so zod calls it `__schema0`.
-  const text = JSON.stringify({ $schema, title, $defs: schemas() }, null, 2)
+  // zod names the schema for arbitrary JSON `__schema0`, because it has no ID. It is renamed to `json` below.
+  const text = JSON.stringify({ $schema, title, $defs: collectSchemas() }, null, 2)
   return `${text.replaceAll('__schema0', 'json')}\n`
 }
 
 /** The content of docs/reference/json.md. */
 export const jsonText = (): string => {
-  const all = schemas()
+  const all = collectSchemas()
   const section = (name: string): string => {
     const { description } = all[name]!
-    const says = description === undefined ? '' : `\n${description}\n`
+    const paragraph = description === undefined ? '' : `\n${description}\n`
     const same = Object.keys(documents).find((other) => documents[other] === documents[name])
     if (same !== undefined && same !== name) return `### ${name}\n\nAs \`schism ${same}\`.`
-    return `### ${name}\n${says}\n${fieldTable(all[name]!)}`
+    return `### ${name}\n${paragraph}\n${fieldTable(all[name]!)}`
   }
   return `${[
     '# JSON output',
@@ -72,7 +76,7 @@ export const jsonText = (): string => {
     ...Object.keys(documents).map((name) => section(name).replace('###', '### schism')),
     '## Parts',
     ...Object.keys(parts).map(section),
-    EVENTS,
+    EVENTS_SECTION,
   ].join('\n\n')}\n`
 }
 
@@ -86,7 +90,7 @@ const INTRODUCTION = [
   '`#/$defs/hunt`, …',
 ].join('\n')
 
-const EVENTS = [
+const EVENTS_SECTION = [
   '## Events of schism ci',
   '',
   '`schism ci --events` prints these events while the tests run, one JSON object per line. They are also in `events.ndjson`. Each has',
@@ -108,31 +112,33 @@ const EVENTS = [
 const fieldTable = (schema: Schema): string =>
   formatTable(
     ['field', 'type', 'meaning'],
-    fields(schema, '').map((cells) => cells.map(cell)),
+    listFields(schema, '').map((cells) => cells.map(escapeCell)),
   ).join('\n')
 
-const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
+const escapeCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
 /** One table row for each field of an object, including nested fields, named by its full path. */
-const fields = (schema: Schema, prefix: string): readonly (readonly string[])[] =>
+const listFields = (schema: Schema, prefix: string): readonly (readonly string[])[] =>
   Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const optional = schema.required?.includes(name) ? '' : ', may be absent'
-    const own = [`\`${prefix}${name}\``, typeOf(field) + optional, field.description ?? '']
-    return [own, ...inside(field, `${prefix}${name}`)]
+    const own = [`\`${prefix}${name}\``, describeType(field) + optional, field.description ?? '']
+    return [own, ...listNestedFields(field, `${prefix}${name}`)]
   })
 
-const inside = (field: Schema, path: string): readonly (readonly string[])[] => {
-  if (field.items !== undefined) return inside(field.items, `${path}[]`)
+const listNestedFields = (field: Schema, path: string): readonly (readonly string[])[] => {
+  if (field.items !== undefined) return listNestedFields(field.items, `${path}[]`)
   const either = field.anyOf ?? field.oneOf
-  if (field.prefixItems !== undefined) return inside(field.prefixItems[0]!, `${path}[]`)
+  if (field.prefixItems !== undefined) return listNestedFields(field.prefixItems[0]!, `${path}[]`)
   if (either !== undefined)
-    return either.flatMap((one) => (one.properties === undefined ? [] : inside(one, path)))
+    return either.flatMap((one) =>
+      one.properties === undefined ? [] : listNestedFields(one, path),
+    )
   if (typeof field.additionalProperties === 'object' && field.properties === undefined)
-    return inside(field.additionalProperties, `${path}.*`)
-  return fields(field, `${path}.`)
+    return listNestedFields(field.additionalProperties, `${path}.*`)
+  return listFields(field, `${path}.`)
 }
 
-const typeOf = (schema: Schema): string => {
+const describeType = (schema: Schema): string => {
   const { $ref, type, items, prefixItems, anyOf, oneOf, additionalProperties } = schema
   if ($ref !== undefined) {
     const name = $ref.split('/').at(-1)!
@@ -142,11 +148,11 @@ const typeOf = (schema: Schema): string => {
   if (schema.enum !== undefined)
     return schema.enum.map((one) => `\`${JSON.stringify(one)}\``).join(', ')
   const either = anyOf ?? oneOf
-  if (either !== undefined) return [...new Set(either.map(typeOf))].join(' or ')
-  if (prefixItems !== undefined) return `[${prefixItems.map(typeOf).join(', ')}]`
-  if (items !== undefined) return `list of ${typeOf(items)}`
+  if (either !== undefined) return [...new Set(either.map(describeType))].join(' or ')
+  if (prefixItems !== undefined) return `[${prefixItems.map(describeType).join(', ')}]`
+  if (items !== undefined) return `list of ${describeType(items)}`
   if (type === 'object' && typeof additionalProperties === 'object' && !schema.properties)
-    return `object of ${typeOf(additionalProperties)} by name`
+    return `object of ${describeType(additionalProperties)} by name`
   return [type ?? 'any JSON'].flat().join(' or ')
 }
 
@@ -161,10 +167,10 @@ export const commandsText = async (): Promise<string> => {
     })
     return `## schism ${name}\n\n\`\`\`\n${help.trimEnd()}\n\`\`\``
   })
-  return `${['# Commands', COMMANDS, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
+  return `${['# Commands', COMMANDS_INTRODUCTION, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
 }
 
-const COMMANDS = [
+const COMMANDS_INTRODUCTION = [
   'This page contains the output of `schism --help` and of `schism COMMAND --help`.',
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',

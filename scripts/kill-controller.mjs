@@ -17,13 +17,13 @@ const schism = join(root, 'bin', 'schism.mjs')
 const store = mkdtempSync(join(tmpdir(), 'schism-kill-'))
 
 /** The maximum duration of a run: set-up, 15 s of faults, recovery and teardown. */
-const LIFE_MS = 35_000
+const MAX_RUN_MS = 35_000
 
-const call = (...args) =>
+const runSchism = (...args) =>
   spawnSync(process.execPath, [schism, ...args], { encoding: 'utf8', timeout: 120_000 })
 
 /** The containers, networks and volumes that still have the run's label. */
-const left = (run) =>
+const listLeftovers = (run) =>
   ['container', 'network', 'volume'].flatMap((kind) => {
     const all = kind === 'container' ? ['-a'] : []
     const { stdout } = spawnSync(
@@ -34,9 +34,9 @@ const left = (run) =>
     return stdout.split('\n').filter((line) => line !== '')
   })
 
-const once = async (nth) => {
+const killOneRun = async (nth) => {
   const before = new Set(readdirSync(store))
-  const after = randomInt(200, LIFE_MS)
+  const after = randomInt(200, MAX_RUN_MS)
   const controller = spawn(
     process.execPath,
     [
@@ -55,14 +55,14 @@ const once = async (nth) => {
   controller.kill('SIGKILL')
   await ended
   const run = readdirSync(store).find((name) => name !== 'latest' && !before.has(name))
-  const cleaned = call('clean')
+  const cleaned = runSchism('clean')
   if (cleaned.status !== 0)
     throw new Error(`clean exited with ${cleaned.status}: ${cleaned.stderr}`)
   if (run === undefined) return `killed after ${after} ms, before the run began`
-  const rest = left(run)
+  const rest = listLeftovers(run)
   if (rest.length > 0) throw new Error(`${run}: left behind: ${rest.join(', ')}`)
   if (!existsSync(join(store, run, 'run.json'))) return `killed after ${after} ms, before the plan`
-  const checked = call('check', join(store, run))
+  const checked = runSchism('check', join(store, run))
   if (![0, 1, 2].includes(checked.status))
     throw new Error(`${run}: check exited with ${checked.status}: ${checked.stderr}`)
   const { size } = statSync(join(store, run, 'history.jsonl'))
@@ -71,8 +71,8 @@ const once = async (nth) => {
 
 try {
   // Build the images first. That takes longer than a run, so the first kills would otherwise all hit the build.
-  call('test', 'redis-sentinel', '--time-limit', '1', '--quiet', '--store', store)
-  for (let nth = 1; nth <= times; nth++) console.log(`${nth}/${times}  ${await once(nth)}`)
+  runSchism('test', 'redis-sentinel', '--time-limit', '1', '--quiet', '--store', store)
+  for (let nth = 1; nth <= times; nth++) console.log(`${nth}/${times}  ${await killOneRun(nth)}`)
   console.log(`killed ${times} controllers: nothing left behind, every history judged`)
 } finally {
   rmSync(store, { recursive: true })

@@ -13,11 +13,11 @@ import { parseArgs } from 'node:util'
 import { schism } from './schism.mjs'
 import { root } from './setup.mjs'
 
-/** The isolation outlasts Patroni's leader lease and the time needed to promote a standby. */
+/** Isolates the leader for 20 s, which is longer than Patroni's leader lease plus the time to promote a standby. */
 const longIsolation = '--template isolate-leader-then-heal:for=20,times=1'
 /** Clients cancel a commit that waits more than 500 ms for a standby. */
 const cancelled = '--option replication=synchronous --option cancel-after-ms=500'
-/** Leaves three nodes enough time between kills to choose a bootstrap node and serve again. */
+/** Kills all nodes twice. The 12 s in between let three Galera nodes choose a bootstrap node and serve again. */
 const killAll = '--template kill-all-quickly:up=12,times=2'
 
 /** Many clients read several keys in one snapshot while others commit. The long lease prevents failovers on a busy machine. */
@@ -28,7 +28,7 @@ const someWait = `${longFork} --concurrency 20 --option group-size=4 --option wa
 /** Keeps each list in use long enough that it is still read after a partition heals. */
 const longLists = '--rate 60 --option writes-per-key=2000'
 
-/** Members that miss many writes need a snapshot. */
+/** Partitions etcd under the watch workload. The low snapshot count makes a lagging member catch up from a snapshot. */
 const watches = '--workload watch --faults partition --option snapshot-count=100'
 
 /** Columns: the name, the expected outcome, and the arguments of `schism test`. */
@@ -125,8 +125,8 @@ const checkLevels = async (folder, wanted) => {
   const [, keeps] = /keeps ([\w-]+)/.exec(wanted) ?? []
   const [, breaks] = /breaks ([\w-]+)/.exec(wanted) ?? []
   const at = async (level) => {
-    const words = ['--model', 'list-append', '--consistency', level]
-    return (await schism('check', join(folder, 'history.jsonl'), ...words)).results[0]
+    const options = ['--model', 'list-append', '--consistency', level]
+    return (await schism('check', join(folder, 'history.jsonl'), ...options)).results[0]
   }
   const [kept, broken] = [keeps && (await at(keeps)), breaks && (await at(breaks))]
   const says = [
@@ -137,9 +137,9 @@ const checkLevels = async (folder, wanted) => {
 }
 
 /** A valid run needs at least this many acknowledged operations to count. */
-const ENOUGH = 50
-const isJudged = ({ outcome }, ok) =>
-  outcome === 'violation' || (outcome === 'valid' && ok >= ENOUGH)
+const MIN_OK_OPERATIONS = 50
+const isConclusive = ({ outcome }, ok) =>
+  outcome === 'violation' || (outcome === 'valid' && ok >= MIN_OK_OPERATIONS)
 
 const test = async ({ wanted, args }, seed) => {
   const command = `test ${args} --time-limit ${values['time-limit']} --seed ${seed}`
@@ -151,7 +151,7 @@ const test = async ({ wanted, args }, seed) => {
     .map((line) => JSON.parse(line))
   const events = all.filter(({ process }) => process === 'nemesis')
   const ok = all.filter(({ process, type }) => process !== 'nemesis' && type === 'ok').length
-  const judged = isJudged(verdict, ok)
+  const judged = isConclusive(verdict, ok)
   const leaders = events
     .flatMap(({ value }) => (value.kind === 'primaries' ? [value.primaries] : []))
     .filter((primaries) => primaries.length === 1)

@@ -21,7 +21,7 @@ const formatSource = (source: string): string => {
     : `[${source}](https://github.com/${repository}/issues/${number})`
 }
 
-type Played = readonly [name: string, bug: KnownBug & Required<Pick<KnownBug, 'recorded'>>]
+type ReplayedBug = readonly [name: string, bug: KnownBug & Required<Pick<KnownBug, 'recorded'>>]
 
 const describeMethod = ({ schedule, parameters }: KnownBug): string => {
   if (schedule !== undefined)
@@ -29,31 +29,36 @@ const describeMethod = ({ schedule, parameters }: KnownBug): string => {
   return `random operations, ${parameters.faults ? 'random' : 'no'} faults`
 }
 
-const LONGEST_LINE = 150
-const MOST_STEPS = 24
+const MAX_LINE_LENGTH = 150
+const MAX_STEPS = 24
 
-/** The commands and faults of a plan in their order. */
+/** Lists a plan's commands and faults in chronological order. The middle of a long list is omitted. */
 const listSteps = ({ calls = [], episodes }: Schedule): readonly string[] => {
   const format = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
   const commands = calls.map(({ at, thread, value }) => {
     const { send, expect } = value as { readonly send: unknown; readonly expect?: unknown }
     const answer = expect === undefined ? '' : `   -> must answer ${format(expect)}`
-    return { at, text: `client ${thread}: ${printableLine(format(send), LONGEST_LINE)}${answer}` }
+    return {
+      at,
+      text: `client ${thread}: ${printableLine(format(send), MAX_LINE_LENGTH)}${answer}`,
+    }
   })
   const faults = episodes.map(({ at = Number.MAX_VALUE, when, fault, plan }) => ({
     at,
     text: `fault: ${fault} ${format(plan)}${when === undefined ? '' : ` when ${format(when)}`}`,
   }))
   const steps = [...commands, ...faults].toSorted((a, b) => a.at - b.at).map(({ text }) => text)
-  const more = steps.length - MOST_STEPS
-  return more > 1 ? steps.toSpliced(MOST_STEPS / 2, more, `… ${more} more steps`) : steps
+  const more = steps.length - MAX_STEPS
+  return more > 1 ? steps.toSpliced(MAX_STEPS / 2, more, `… ${more} more steps`) : steps
 }
 
-const describeBug = ([name, bug]: Played): readonly string[] => {
+const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
   const { title, system, schedule, recorded } = bug
   const { affected, control } = recorded
   return [
-    ...['', `### ${name}`, ''],
+    '',
+    `### ${name}`,
+    '',
     `${title[0]!.toUpperCase()}${title.slice(1)}. Source: ${formatSource(bug.source)}. Fixed in: ${bug.fixedIn}.`,
     '',
     '```',
@@ -62,7 +67,8 @@ const describeBug = ([name, bug]: Played): readonly string[] => {
     `  # ${affected.summary}`,
     `npx schism replay ${name} --control`,
     `  # ${system} ${describeControl(bug)}: ${control.violations} of ${control.runs} runs show it`,
-    ...['```', ''],
+    '```',
+    '',
     ...(schedule === undefined
       ? [
           `An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${formatBugOptions(bug)}\``,
@@ -80,7 +86,7 @@ const describeBug = ([name, bug]: Played): readonly string[] => {
 }
 
 export const describeKnownBugs = (): string => {
-  const bugs = [...readKnownBugs(folder)].flatMap(([name, { recorded, ...bug }]): Played[] =>
+  const bugs = [...readKnownBugs(folder)].flatMap(([name, { recorded, ...bug }]): ReplayedBug[] =>
     recorded === undefined ? [] : [[name, { ...bug, recorded }]],
   )
   const quick = bugs.filter(([, { recorded }]) => recorded.affected.foundS! <= 60)
@@ -92,11 +98,15 @@ export const describeKnownBugs = (): string => {
     ...formatTable(
       ['what clients see', 'affected', 'control', 'found by', 'after'],
       bugs.map(([name, bug]) => [
-        ...[`[${bug.title}](#${name})`, `${bug.system} ${bug.affected}`, describeControl(bug)],
-        ...[describeMethod(bug), `${bug.recorded.affected.foundS} s`],
+        `[${bug.title}](#${name})`,
+        `${bug.system} ${bug.affected}`,
+        describeControl(bug),
+        describeMethod(bug),
+        `${bug.recorded.affected.foundS} s`,
       ]),
     ),
-    ...['', '## The bugs and their proofs'],
+    '',
+    '## The bugs and their proofs',
     ...bugs.flatMap(describeBug),
   ].join('\n')
 }

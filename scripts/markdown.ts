@@ -1,6 +1,6 @@
 /** Markdown formatting for the generated documentation. */
 
-/** The lines of a table in Markdown. */
+/** Formats a Markdown table, and returns its lines. */
 export const formatTable = (
   headings: readonly string[],
   rows: readonly (readonly (string | number)[])[],

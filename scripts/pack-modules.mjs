@@ -15,10 +15,11 @@ const dist = fileURLToPath(new URL('../dist', import.meta.url))
 const packed = join(dist, 'packed')
 
 /**
- * A step is a set of modules that are loaded at the same time, with all their imports. Modules that belong to exactly the
- * same steps share a file, so no step loads more than it needs. More steps give more and smaller files.
+ * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their imports.
+ * Modules that belong to exactly the same phases are joined into one file, so no phase loads more than it needs. More phases
+ * give more and smaller files.
  */
-const steps = {
+const loadPhases = {
   start: /^harness\/(command-line|uncaught)$/,
   // Separate from `start`, because chalk must be loaded after the command line has chosen the colours.
   output: /^harness\/(output-guard|cli\/overview)$/,
@@ -32,13 +33,13 @@ const steps = {
   run: /^(harness\/executor\/job-runner|nemesis\/.*)$/,
 }
 
-const nameOf = (file) => relative(dist, file).replaceAll(sep, '/').replace(/\.js$/, '')
+const toModuleName = (file) => relative(dist, file).replaceAll(sep, '/').replace(/\.js$/, '')
 
 const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
   .flatMap((folder) =>
     readdirSync(join(dist, folder), { recursive: true }).map((file) => join(dist, folder, file)),
   )
-  .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(nameOf(file)))
+  .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(toModuleName(file)))
   .toSorted()
 
 /** Whether a module is loaded directly: as the entry point of a process or thread, by a dynamic import, or as a plug-in. */
@@ -46,67 +47,68 @@ const isEntry = ({ importers, dynamicImporters, exports }) =>
   importers.length === 0 || dynamicImporters.length > 0 || exports.includes('default')
 
 /**
- * Maps each file to the steps that load it. Each entry point outside the listed steps becomes its own step. A module's
- * imports belong to all of its steps, so the joined files never import each other in a cycle.
+ * Maps each file to the load phases that need it. An entry point outside `loadPhases` gets a phase of its own. A module's
+ * imports belong to all of the module's phases, so the joined files never import each other in a cycle.
  */
-const findSteps = (infoOf) => {
-  const stepsOf = new Map()
-  const add = (step, first, isWanted) => {
+const assignPhases = (getModuleInfo) => {
+  const phasesByFile = new Map()
+  const add = (phase, first, isWanted) => {
     const loaded = new Set(first)
     for (const file of loaded) {
-      stepsOf.set(file, [...(stepsOf.get(file) ?? []), step])
-      for (const next of infoOf(file).importedIds) if (isWanted.has(next)) loaded.add(next)
+      phasesByFile.set(file, [...(phasesByFile.get(file) ?? []), phase])
+      for (const next of getModuleInfo(file).importedIds) if (isWanted.has(next)) loaded.add(next)
     }
   }
-  for (const [step, pattern] of Object.entries(steps)) {
-    const first = files.filter((file) => pattern.test(nameOf(file)))
+  for (const [phase, pattern] of Object.entries(loadPhases)) {
+    const first = files.filter((file) => pattern.test(toModuleName(file)))
     if (first.length === 0) throw new Error(`no module matches ${pattern}`)
-    add(step, first, new Set(files))
+    add(phase, first, new Set(files))
   }
-  const rest = new Set(files.filter((file) => !stepsOf.has(file)))
-  for (const file of rest) if (isEntry(infoOf(file))) add(nameOf(file), [file], rest)
-  return stepsOf
+  const rest = new Set(files.filter((file) => !phasesByFile.has(file)))
+  for (const file of rest) if (isEntry(getModuleInfo(file))) add(toModuleName(file), [file], rest)
+  return phasesByFile
 }
 
 /** Maps each module to its joined file, which is named after the first module in it. */
 const joinedNames = new Map()
 
 /** The modules that use `import.meta`. */
-const withPaths = new Set()
+const usesImportMeta = new Set()
 
 const schism = {
   name: 'schism',
-  // The rewritten paths are relative to `joined/`, so a module that uses `import.meta` goes there even if it is alone.
+  // Rewrites `import.meta` so that it still names the module's original location. The new paths are relative to `joined/`, so
+  // such a module is always placed in `joined/`, even if it shares its file with no other module.
   transform: {
     filter: { code: 'import.meta.' },
     handler: (code, file) => {
-      withPaths.add(file)
+      usesImportMeta.add(file)
       const url = (path) => `new URL(${JSON.stringify(path)}, import.meta.url)`
       const path = (to) => `toPath(${url(`../../${relative(dist, to).replaceAll(sep, '/')}`)})`
-      const places = {
-        url: `${url(`../${nameOf(file)}.js`)}.href`,
+      const replacements = {
+        url: `${url(`../${toModuleName(file)}.js`)}.href`,
         filename: path(file),
         dirname: path(dirname(file)),
       }
       const replaced = code.replaceAll(
         /(?<!['"`])import\.meta\.(url|filename|dirname)/g,
-        (_, place) => places[place],
+        (_, property) => replacements[property],
       )
       return `import { fileURLToPath as toPath } from 'node:url'\n${replaced}`
     },
   },
   buildEnd() {
     const groups = new Map()
-    for (const [file, all] of findSteps((file) => this.getModuleInfo(file)))
+    for (const [file, all] of assignPhases((file) => this.getModuleInfo(file)))
       groups.set(all.join(), [...(groups.get(all.join()) ?? []), file])
     for (const group of groups.values())
-      if (group.length > 1 || withPaths.has(group[0]))
-        for (const file of group) joinedNames.set(file, nameOf(group[0]).replaceAll('/', '-'))
+      if (group.length > 1 || usesImportMeta.has(group[0]))
+        for (const file of group) joinedNames.set(file, toModuleName(group[0]).replaceAll('/', '-'))
   },
 }
 
 const build = await rolldown({
-  input: Object.fromEntries(files.map((file) => [nameOf(file), file])),
+  input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
   external: (name, from) => from !== undefined && !name.startsWith('.'),
   preserveEntrySignatures: 'allow-extension',
@@ -126,5 +128,5 @@ const { output } = await build.write({
   },
 })
 for (const { fileName, moduleIds } of output)
-  if (!fileName.startsWith('joined/') && moduleIds.some((file) => withPaths.has(file)))
+  if (!fileName.startsWith('joined/') && moduleIds.some((file) => usesImportMeta.has(file)))
     throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)

@@ -10,7 +10,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { dirname, join, relative, sep } from 'node:path'
 import { root } from './setup.mjs'
 
-/** Type packages, modules for the Bare runtime, dockerode's SSH support, and optional native code. */
+/** Packages that are not copied: type packages, modules for the Bare runtime, dockerode's SSH support, and optional native code. */
 const UNUSED_PACKAGE = /^(@types\/.*|bare-.*|ssh2|msgpackr-extract)$/
 const UNUSED_FOLDER = /^(node_modules|tests?|examples?|docs?|benchmarks?|\..*)(\/|$)/
 const UNUSED_FILE = /\.([cm]?ts|map|md|markdown|cc|h|gypi?|node)$|\/\./

@@ -19,8 +19,8 @@ import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
 import { messageOf } from '../harness/errors.ts'
 import { debianReleases } from '../harness/plugin/container.ts'
 
-const [processor = 'amd64'] = process.argv.slice(2)
-const platform = toCondaPlatform(processor)
+const [architecture = 'amd64'] = process.argv.slice(2)
+const platform = toCondaPlatform(architecture)
 const old = readPins()
 const { systems } = await loadCatalog()
 const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
@@ -31,7 +31,7 @@ const listSources = (one: string) => images.flatMap((image) => findSource(image,
 const condaFiles = { ...old.condaFiles }
 
 /** Returns a pin for each name, and looks up only the names that are not in `known`. */
-const complete = async (
+const fillPins = async (
   known: Readonly<Record<string, string>>,
   lookUps: readonly (readonly [name: string, ask: () => Promise<string>])[],
 ): Promise<Record<string, string>> => {
@@ -46,26 +46,26 @@ const complete = async (
   return pins
 }
 
-const askEngine = async (name: string): Promise<string> => {
+const fetchImageDigest = async (name: string): Promise<string> => {
   const abortSignal = AbortSignal.timeout(20_000)
   return (await openEngine().getImage(name).distribution({ abortSignal })).Descriptor.digest
 }
 
-const askNpm = async (name: string): Promise<string> => {
+const fetchNpmIntegrity = async (name: string): Promise<string> => {
   const { stdout } = await execa('npm', ['view', name, 'dist.integrity'])
   if (!stdout.startsWith('sha512-')) throw new Error('the registry has no SHA-512 for it')
   return stdout
 }
 
-const askConda = async (packages: readonly string[], folder: string): Promise<string> => {
-  const places = ['--root-prefix', folder, '--prefix', join(folder, 'unused')]
+const resolveCondaFiles = async (packages: readonly string[], folder: string): Promise<string> => {
+  const prefixOptions = ['--root-prefix', folder, '--prefix', join(folder, 'unused')]
   const options = ['--dry-run', '--json', '--yes', '--no-rc', '--channel', 'conda-forge']
   const { stdout } = await execa('micromamba', [
     'create',
     ...options,
     '--platform',
     platform,
-    ...places,
+    ...prefixOptions,
     ...packages,
   ])
   const files: { subdir: string; fn: string; sha256?: string }[] = JSON.parse(stdout).actions.LINK
@@ -76,23 +76,26 @@ const askConda = async (packages: readonly string[], folder: string): Promise<st
   return files.map(({ subdir, fn }) => `${subdir}/${fn}`).join(' ')
 }
 
-const baseImages = await complete(
+const baseImages = await fillPins(
   old.images,
-  debianReleases.map(nameDebianImage).map((name) => [name, () => askEngine(name)]),
+  debianReleases.map(nameDebianImage).map((name) => [name, () => fetchImageDigest(name)]),
 )
-const npm = await complete(
+const npm = await fillPins(
   old.npm,
   ['amd64', 'arm64']
     .flatMap(listSources)
     .filter((image) => 'npm' in image)
-    .map(({ npm }) => [npm, () => askNpm(npm)]),
+    .map(({ npm }) => [npm, () => fetchNpmIntegrity(npm)]),
 )
 const ownRequests = await withTempFolder((folder) =>
-  complete(
+  fillPins(
     old.condaRequests,
-    listSources(processor)
+    listSources(architecture)
       .filter((image) => 'conda' in image)
-      .map(({ conda }) => [nameCondaRequest(conda, platform), () => askConda(conda, folder)]),
+      .map(({ conda }) => [
+        nameCondaRequest(conda, platform),
+        () => resolveCondaFiles(conda, folder),
+      ]),
   ),
 )
 // Keep the pins of other architectures.

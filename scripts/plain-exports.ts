@@ -4,7 +4,10 @@
  */
 import type { Plugin } from 'vitest/config'
 
-/** The loop uses the exports object as a prototype, which makes V8 switch it to fast properties. */
+/**
+ * Code that is appended to each module. Its second loop uses the exports object as a prototype, which makes V8 switch that
+ * object from dictionary mode to fast properties.
+ */
 const replaceGetters = `
 ;((exports) => {
   for (const name of Object.keys(exports)) Object.defineProperty(exports, name, { value: exports[name], writable: true })

@@ -39,7 +39,7 @@ const bugs = readdirSync(folder)
   .map((file) => file.slice(0, -'.patch'.length))
   .filter((name) => positionals.length === 0 || positionals.some((start) => name.startsWith(start)))
 
-/** A copy of the built package in which one source file is patched. */
+/** Copies the built package to a temporary folder, applies the named bug's patch there, and returns the folder. */
 const plant = (name) => {
   const copy = mkdtempSync(join(tmpdir(), 'schism-planted-'))
   for (const part of ['bin', 'dist', 'package.json', 'scripts', 'systems'])

@@ -16,7 +16,7 @@ const describeLevels = (workload: Workload): string => {
   return levels.join('<br>')
 }
 
-/** Workloads with the same levels share a row. */
+/** Formats the table of workloads and the levels that they check. Workloads with the same levels share a row. */
 export const describePromises = ({ workloads, programWorkloads }: Catalog): string => {
   const rows = new Map<string, string[]>()
   const add = (name: string, workload: Workload): void => {

@@ -20,8 +20,11 @@ const { values, positionals } = parseArgs({
 const folder = join(root, 'corpus', 'known-bugs')
 const all = readdirSync(folder).map((file) => file.replace(/\.json$/, ''))
 
-/** The time in seconds at which the last operation of a proof was invoked, or of the last event if the proof has no operations. */
-const findEnd = (run, ops) => {
+/**
+ * Returns when a violation happened, in seconds: the invocation of the last operation in its proof (`ops`), or the history's
+ * last event if the proof is empty.
+ */
+const findViolationTimeS = (run, ops) => {
   const lines = readFileSync(join(run, 'history.jsonl'), 'utf8').trimEnd().split('\n')
   const { time } = JSON.parse(lines.at(ops.length === 0 ? -1 : Math.max(...ops)))
   return Math.round(time / 1e8) / 10
@@ -29,9 +32,9 @@ const findEnd = (run, ops) => {
 
 const replay = async (name, anomaly, ...more) => {
   const { results } = await schism('replay', name, '--seeds', `1..${values.runs}`, ...more)
-  const showing = results.flatMap(({ input, anomalies }) => {
+  const reproductions = results.flatMap(({ input, anomalies }) => {
     const shown = anomalies.find(({ type }) => type === anomaly)
-    return shown ? [{ foundS: findEnd(input, shown.ops), summary: shown.summary }] : []
+    return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []
   })
   const other = results.find(
     ({ outcome, anomalies }) =>
@@ -39,8 +42,8 @@ const replay = async (name, anomaly, ...more) => {
   )
   return {
     runs: results.length,
-    violations: showing.length,
-    ...showing.toSorted((a, b) => a.foundS - b.foundS)[Math.floor(showing.length / 2)],
+    violations: reproductions.length,
+    ...reproductions.toSorted((a, b) => a.foundS - b.foundS)[Math.floor(reproductions.length / 2)],
     ...(other && { problem: other.anomalies[0]?.summary ?? other.reasons[0].message }),
   }
 }

@@ -28,10 +28,10 @@ export const run = (command, args, options) => {
 }
 
 /**
- * On Windows, npm is a batch file, which only a shell can start. Its output goes to stderr, to keep stdout for the main
- * command.
+ * Runs an npm command. It uses a shell, because npm is a batch file on Windows. The output goes to stderr, to keep stdout
+ * free for the main command.
  */
-const npm = (words) => run(`npm ${words}`, [], { shell: true, stdio: ['ignore', 2, 2] })
+const npm = (command) => run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2] })
 
 const modified = (path) => (existsSync(join(root, path)) ? statSync(join(root, path)).mtimeMs : 0)
 

@@ -1,5 +1,5 @@
 /**
- * Assembles the code that shifts clocks, after a change of its sources. Needs both assemblers
+ * Regenerates the machine code that shifts clocks. Run it after changing the assembly sources. Needs both assemblers
  * (`apt-get install binutils-x86-64-linux-gnu binutils-aarch64-linux-gnu`); a test in a container checks the result.
  *
  *   npx tsx scripts/shims.ts
@@ -35,7 +35,7 @@ const lines = (code: string): string =>
 const shims = Object.entries(sources).map(([name, { file, tools }]) => {
   const command = assembleCommand(join(folder, 'asm', file), tools)
   const { code, labels } = parseShim(execFileSync('sh', ['-c', command], { encoding: 'utf8' }))
-  const places = Object.entries(labels).map(([label, offset]) => `    ${label}: ${offset},`)
-  return `export const ${name}: Shim = {\n  code:\n${lines(code)},\n  labels: {\n${places.join('\n')}\n  },\n}\n`
+  const labelLines = Object.entries(labels).map(([label, offset]) => `    ${label}: ${offset},`)
+  return `export const ${name}: Shim = {\n  code:\n${lines(code)},\n  labels: {\n${labelLines.join('\n')}\n  },\n}\n`
 })
 writeFileSync(join(folder, 'shims.ts'), header + shims.join('\n'))

@@ -10,7 +10,10 @@ const real =
 const simulated =
   'hunt raft --cluster sim --bug RA3 --faults partition --expect violation:stale-read'
 
-/** As a URL, so that the type check does not follow it into the build. */
+/**
+ * The built module that checks whether containers work. It is imported by URL, so that the type checker does not follow it
+ * into dist/.
+ */
 const probe = new URL('../dist/harness/cluster/docker/require-engine.js', import.meta.url)
 
 const schism = (command) => tryToRun(process.execPath, ['bin/schism.mjs', ...command.split(' ')])
@@ -26,7 +29,7 @@ const runContainers = async () => {
   const obstacle = await missing().catch((error) => error.message)
   if (obstacle !== undefined) return simulate(obstacle)
   const exitCode = schism(real)
-  // The run has shown a verdict, or the user has stopped it.
+  // Do not fall back to a simulation if the run reached a verdict (0 or 1) or the user interrupted it (130).
   if ([0, 1, 130].includes(exitCode)) return exitCode
   if (exitCode === 2) return simulate('the run above did not show lost writes this time')
   return simulate(

@@ -21,7 +21,7 @@ import { formatTable } from './markdown.ts'
 const root = join(import.meta.dirname, '..')
 const findings = join(root, 'corpus', 'findings')
 
-/** System → its seeded bugs: id → description. */
+/** For each reference system, the description of each seeded bug by its ID. */
 type SeededBugs = ReadonlyMap<string, Readonly<Record<string, string>>>
 
 const loadBugs = async ({ systems }: Catalog): Promise<SeededBugs> => {
@@ -33,20 +33,20 @@ const loadBugs = async ({ systems }: Catalog): Promise<SeededBugs> => {
   return new Map(await Promise.all(loaded))
 }
 
-/** The finding of one seeded bug. */
-interface Found {
+/** The saved records of the hunt that found one seeded bug. */
+interface BugFinding {
   readonly plan: FindingPlan
   readonly hunt: HuntRecord
   readonly containers: ContainersRecord | undefined
 }
 
-/** A hunt that found nothing. */
-interface Missed {
+/** The number of runs in a hunt. This is all that is saved when a hunt misses a seeded bug. */
+interface HuntCount {
   readonly runs: number
 }
 
-/** A hunt of the correct build. */
-interface CorrectBuild extends Missed {
+/** The results of hunting a reference system with no seeded bug enabled. */
+interface CorrectBuild extends HuntCount {
   readonly violations: number
   readonly unknown: number
   readonly failed: number
@@ -57,14 +57,14 @@ const readRecord = <T>(...path: readonly string[]): T | undefined => {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as T) : undefined
 }
 
-const readFinding = (system: string, bug: string): Found | undefined => {
+const readFinding = (system: string, bug: string): BugFinding | undefined => {
   const plan = readRecord<FindingPlan>(system, bug, findingFiles.plan)
   const hunt = readRecord<HuntRecord>(system, bug, findingFiles.hunt)
   const containers = readRecord<ContainersRecord>(system, bug, findingFiles.containers)
   return plan && hunt && { plan, hunt, containers }
 }
 
-/** The generated part of the page. */
+/** Generates the overview table and one section per system for docs/reference/reference-systems.md. */
 export const describeReferences = async (catalog: Catalog): Promise<string> => {
   const systems = await loadBugs(catalog)
   return [
@@ -95,7 +95,7 @@ export const describeReferences = async (catalog: Catalog): Promise<string> => {
   ].join('\n')
 }
 
-/** `schism list` adds to each summary that there are seeded bugs; on this page all systems have them. */
+/** Returns a system's summary without the suffix "optional seeded bugs", which is true of every system on this page. */
 const describeSystem = ({ summary }: System): string =>
   summary.replace(/; optional seeded bugs$/, '')
 
@@ -132,7 +132,9 @@ const describeReference = (
         `Default: \`${describeDefault(declared)}\`.`,
     )
   return [
-    ...['', `### ${name}`, ''],
+    '',
+    `### ${name}`,
+    '',
     ...[...sources].map((source) => `- Claim: ${models(source)}; ${source}.`),
     `- \`--nodes\`: ${system.sizes.allowed.join(', ')}. Default: ${system.sizes.default}.`,
     ...options,
@@ -141,7 +143,9 @@ const describeReference = (
     ...formatTable(
       ['bug', 'description', 'anomaly', 'violates', 'found in', 'minimized run', 'in containers'],
       Object.entries(bugs).map(([bug, description]) => [
-        ...[`\`${bug}\``, description, ...describeFinding(name, bug)],
+        `\`${bug}\``,
+        description,
+        ...describeFinding(name, bug),
       ]),
     ),
   ]
@@ -159,7 +163,7 @@ const describeCorrectBuild = (name: string): readonly string[] => {
 const describeFinding = (system: string, bug: string): readonly string[] => {
   const found = readFinding(system, bug)
   if (found === undefined) {
-    const missed = readRecord<Missed>(system, bug, 'missed.json')
+    const missed = readRecord<HuntCount>(system, bug, 'missed.json')
     return [missed ? `not found in ${missed.runs} runs` : 'not hunted', '', '', '', '']
   }
   const { plan, hunt, containers } = found

@@ -17,12 +17,12 @@ const times = Number(process.argv[2] ?? 10)
 const store = mkdtempSync(join(tmpdir(), 'schism-two-'))
 const job = `two-controllers-${process.pid}`
 
-/** Long enough for the start of a cluster, some faults and its removal. */
-const LIFE_MS = 15_000
-/** How long to wait for the clean-up. schism does not remove a run from another namespace for a minute. */
-const PATIENCE_MS = 150_000
+/** Each victim is killed within this time, which covers cluster start-up, some faults and teardown. */
+const MAX_RUN_MS = 15_000
+/** How long to retry `schism clean`. It waits a minute before it removes a run that was started in another PID namespace. */
+const CLEANUP_TIMEOUT_MS = 150_000
 
-const startElsewhere = (...args) =>
+const startInNewNamespace = (...args) =>
   execa(
     'unshare',
     [
@@ -37,23 +37,26 @@ const startElsewhere = (...args) =>
   )
 
 const startRun = (seconds) =>
-  startElsewhere(
+  startInNewNamespace(
     ...'test etcd --nodes 3 --workload set --faults pause --rate 5 --quiet'.split(' '),
-    ...['--time-limit', String(seconds), '--store', store],
+    '--time-limit',
+    String(seconds),
+    '--store',
+    store,
   )
 
-const listLeft = async () => {
-  const lists = ['container ls -a', 'network ls', 'volume ls'].map((words) =>
-    execa('docker', [...words.split(' '), '-q', '--filter', `label=schism.job=${job}`]),
+const listLeftovers = async () => {
+  const lists = ['container ls -a', 'network ls', 'volume ls'].map((command) =>
+    execa('docker', [...command.split(' '), '-q', '--filter', `label=schism.job=${job}`]),
   )
   return (await Promise.all(lists)).flatMap(({ stdout }) => stdout.split('\n').filter(Boolean))
 }
 
 try {
-  const survivor = startRun((times * LIFE_MS) / 1000)
+  const survivor = startRun((times * MAX_RUN_MS) / 1000)
   for (let nth = 1; nth <= times; nth++) {
     const victim = startRun(3)
-    const afterMs = randomInt(1000, LIFE_MS)
+    const afterMs = randomInt(1000, MAX_RUN_MS)
     await Promise.race([sleep(afterMs), victim])
     victim.kill('SIGKILL')
     await victim
@@ -61,9 +64,13 @@ try {
   }
   const { exitCode, all } = await survivor
   if (exitCode !== 0) throw new Error(`the other run ended with ${exitCode}:\n${all}`)
-  for (const end = Date.now() + PATIENCE_MS; (await listLeft()).length > 0; await sleep(5000)) {
-    if (Date.now() > end) throw new Error(`left behind: ${(await listLeft()).join(', ')}`)
-    await startElsewhere('clean')
+  for (
+    const end = Date.now() + CLEANUP_TIMEOUT_MS;
+    (await listLeftovers()).length > 0;
+    await sleep(5000)
+  ) {
+    if (Date.now() > end) throw new Error(`left behind: ${(await listLeftovers()).join(', ')}`)
+    await startInNewNamespace('clean')
   }
   console.log('the other run was valid, and nothing is left')
 } finally {

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A Swarm of two hosts on this machine: two more Docker engines, each in its own network namespace. This machine's own engine
-# stays as it is. Needs root. The hosts have no way out, so "up" gives the first one the images that it names.
+# Starts a two-host Swarm on this machine: two more Docker engines, each in its own network namespace. This machine's own engine
+# stays as it is. Needs root. The hosts have no internet access, so "up" loads the given images into host 1.
 #
 #   bash scripts/two-hosts.sh up [IMAGE …]    prints the variables for schism; host 1 (198.19.255.1) manages the Swarm
 #   bash scripts/two-hosts.sh down
@@ -34,7 +34,7 @@ up() {
     ip -n "schism-host$host" -batch - <<<"address add 198.19.255.$host/24 dev eth0
 link set eth0 up
 link set lo up"
-    # Not "ip netns exec": it mounts /sys again, without the control groups.
+    # Use nsenter, because "ip netns exec" would remount /sys without the control groups.
     setsid nsenter "--net=/run/netns/schism-host$host" unshare --uts sh -c 'hostname "$0"; exec "$@"' "host$host" \
       dockerd --data-root "$folder/$host" --exec-root "$run/$host" -H "unix://$run/$host.sock" --pidfile "$run/$host.pid" \
       --containerd-namespace "schism-host$host" --containerd-plugins-namespace "schism-plugins$host" \

@@ -3,7 +3,7 @@
  * lists come from a run under Wine and from reading the code, so they may be incomplete.
  */
 
-/** They use /proc, 127.0.0.2, GNU tar, or the programs for Linux containers. */
+/** Tests that need Linux: they use /proc, 127.0.0.2, GNU tar, or the helper programs for Linux containers. */
 const linuxOnly = [
   'harness/cluster/docker/{engine,node,programs}',
   'harness/cluster/docker/tunnel/tunnel',
@@ -11,7 +11,7 @@ const linuxOnly = [
 ]
 
 const posixOnly = [
-  // They start a POSIX shell, its tools or `#!` scripts, or send signals.
+  // These tests start a POSIX shell, its tools or `#!` scripts, or send signals.
   'harness/cli/{campaign,ci,commands,complete,exit-codes,hunt,workflows}',
   'harness/compose/interpolate',
   'harness/library/{docs,run/run}',
@@ -20,14 +20,14 @@ const posixOnly = [
   'harness/user-systems/{hosts,programs}',
   'systems/protocols/stdio/stdio',
   'results/store',
-  // They make symbolic links or Unix sockets, or read the modes of files.
+  // These tests make symbolic links or Unix sockets, or read the modes of files.
   'harness/cluster/docker/{context,local-files,connection/connection}',
   'harness/compose/rights',
   'harness/minimize/minimize',
   'harness/replay/received',
   'harness/serve/server',
   'results/archive/index',
-  // They expect POSIX paths or quotes, or put a path into source code.
+  // These tests expect POSIX paths or quotes, or put a path into source code.
   'harness/behaviour',
   'harness/cli/{check-etcd-report,secrets,system-options}',
   'harness/cluster/docker/temp-folder',
@@ -35,7 +35,7 @@ const posixOnly = [
   'harness/replay/findings',
   'harness/user-systems/{drivers,misbehaviour,odd-compose-files,resolve}',
   'scripts/{docs,api/api}',
-  // They remove open files, or expect the line ends and socket errors of POSIX.
+  // These tests remove open files, or expect the line ends and socket errors of POSIX.
   'harness/node/{journal,world}',
 ]
 

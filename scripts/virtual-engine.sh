@@ -15,12 +15,14 @@ arch=${1:?amd64 or arm64} folder=${2:?a folder for the machine} port=${3:?a port
 shift 3
 case $arch in
   amd64) qemu=(qemu-system-x86_64 -machine q35 -cpu max) console=ttyS0 ;;
-  # Apple's processors authenticate pointers, and the vDSO uses that. QEMU's own algorithm for it is the fast one.
+  # Enable pointer authentication, as on Apple's processors, because the vDSO uses it. pauth-impdef selects QEMU's faster
+  # algorithm.
   arm64) qemu=(qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve=off,sme=off) console=ttyAMA0 ;;
   *) echo "architecture: found $arch, expected amd64 or arm64" >&2; exit 254 ;;
 esac
 
-# Packages are only unpacked: their installation scripts would need the other processor.
+# Builds the root file system. Packages are only unpacked, because their install scripts would have to run on the guest's
+# architecture.
 make_root() {
   local packages=(base-files dash coreutils mount kmod busybox-static iproute2 iptables docker.io "linux-image-$arch")
   mmdebstrap --variant=extract --architectures="$arch" --include="${packages[*]}" trixie "$root"
@@ -47,7 +49,7 @@ ip link set eth0 up
 ip address add 10.0.2.15/24 dev eth0
 ip route add default via 10.0.2.2
 rm -rf /var/run/docker.pid /var/run/docker
-# dockerd gives a containerd of its own only 15 s to start.
+# Start containerd separately: dockerd would wait only 15 s for it, which is too short under emulation.
 containerd --log-level warn &
 until [ -S /run/containerd/containerd.sock ]; do sleep 1; done
 exec tini-static -- dockerd --containerd /run/containerd/containerd.sock --host tcp://10.0.2.15:2375 --tls=false
@@ -55,7 +57,7 @@ END
   chmod +x "$root/init"
 }
 
-# The initial file system loads the drivers of the disk, and mounts it.
+# Builds the initrd, which loads the disk drivers and mounts the root file system.
 make_initrd() {
   local initrd=$folder/initrd.d count=10
   mkdir -p "$initrd"/{modules,dev,new}

@@ -55,7 +55,7 @@ export default defineWorkload({
       f: 'open',
       value: Object.fromEntries(accounts.map((account) => [account, balance])),
     }
-    const most = options['max-transfer']
+    const maxTransfer = options['max-transfer']
     const bank = createBankChecker(
       {},
       {
@@ -66,7 +66,7 @@ export default defineWorkload({
     return {
       generator: phases(
         untilOk(repeat(open)),
-        calls(stream(random.fork('bank').seed), accounts, most),
+        generateCalls(stream(random.fork('bank').seed), accounts, maxTransfer),
       ),
       final: readByAll([read]),
       checkers: { bank, stats: createStatsChecker({ needs: ['transfer', 'read'] }) },
@@ -74,12 +74,12 @@ export default defineWorkload({
   },
 })
 
-/** Half reads, half transfers between two different accounts. */
-const calls = (chance: Stream, accounts: readonly string[], most: number) =>
-  iterateRandomly<null, BankCall>(chance, null, (draws) => {
-    if (draws.int(0, 1) === 0) return [read, null]
-    const from = draws.int(0, accounts.length - 1)
-    const to = accounts[(from + draws.int(1, accounts.length - 1)) % accounts.length]!
-    const amount = draws.int(1, most)
+/** Generates reads and transfers with equal probability. A transfer is between two different accounts. */
+const generateCalls = (randomStream: Stream, accounts: readonly string[], maxTransfer: number) =>
+  iterateRandomly<null, BankCall>(randomStream, null, (rng) => {
+    if (rng.int(0, 1) === 0) return [read, null]
+    const from = rng.int(0, accounts.length - 1)
+    const to = accounts[(from + rng.int(1, accounts.length - 1)) % accounts.length]!
+    const amount = rng.int(1, maxTransfer)
     return [{ f: 'transfer', value: { from: accounts[from]!, to, amount } }, null]
   })

@@ -25,7 +25,7 @@ import { type BroadcastCall, type Checker, defineWorkload } from '../harness/ind
 import { promiseTable } from './shared/promise-table.ts'
 
 /** One in this many calls is a read. */
-const READS = 12
+const CALLS_PER_READ = 12
 
 export default defineWorkload({
   summary: 'broadcast: does every node deliver every message once, in the promised order?',
@@ -73,7 +73,7 @@ export default defineWorkload({
       createBroadcastChecker({ promise, channel: promise, graceMs }),
     ])
     return {
-      generator: calls(stream(random.fork('broadcast').seed), channels, read),
+      generator: generateCalls(stream(random.fork('broadcast').seed), channels, read),
       final: phases(later(settleNs, all), later(milliseconds(graceMs), all)),
       checkers: {
         ...Object.fromEntries(checkers),
@@ -83,13 +83,13 @@ export default defineWorkload({
   },
 })
 
-const calls = (
-  chance: Stream,
+const generateCalls = (
+  randomStream: Stream,
   channels: readonly BroadcastPromise[],
   read: (channel: BroadcastPromise) => BroadcastCall,
 ) =>
-  iterateRandomly<number, BroadcastCall>(chance, 1, (draws, message) => {
-    const channel = channels[draws.int(0, channels.length - 1)]!
-    if (draws.int(1, READS) === 1) return [read(channel), message]
+  iterateRandomly<number, BroadcastCall>(randomStream, 1, (rng, message) => {
+    const channel = channels[rng.int(0, channels.length - 1)]!
+    if (rng.int(1, CALLS_PER_READ) === 1) return [read(channel), message]
     return [{ f: 'broadcast', key: channel, value: message }, message + 1]
   })

@@ -28,13 +28,13 @@ export default defineWorkload({
   plan(context) {
     const { random, options } = context
     const window = options.window
-    const chance = stream(random.fork('causal-reverse').seed)
+    const randomStream = stream(random.fork('causal-reverse').seed)
     return {
-      generator: iterateRandomly<number, RwRegisterCall>(chance, 0, (draws, next) => {
-        if (draws.int(0, 1) === 0 || next === 0)
+      generator: iterateRandomly<number, RwRegisterCall>(randomStream, 0, (rng, next) => {
+        if (rng.int(0, 1) === 0 || next === 0)
           return [{ f: 'txn', value: [['w', next, 1]] }, next + 1]
         const from = Math.max(0, next - window)
-        const keys = Array.from({ length: next - from }, (_, place) => from + place)
+        const keys = Array.from({ length: next - from }, (_, index) => from + index)
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {

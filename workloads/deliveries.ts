@@ -20,8 +20,8 @@ export default defineWorkload({
       generator: drawPerKey<DeliveryCall>(
         random,
         { threads: options['threads-per-key'], calls: 50 },
-        (draws, id) => {
-          const kind = draws.int(0, 9)
+        (rng, id) => {
+          const kind = rng.int(0, 9)
           if (kind < 2) return { f: 'read', value: null }
           return { f: 'commit', value: kind === 2 ? { id, rollsBack: true } : { id } }
         },

@@ -28,8 +28,8 @@ export default defineWorkload({
     generator: drawPerKey<DirectoryCall>(
       random,
       { threads: options['threads-per-key'], calls: options['ops-per-key'] },
-      (draws, file) => {
-        const [kind, from, further] = [draws.int(0, 4), draws.int(0, 3), draws.int(1, 3)]
+      (rng, file) => {
+        const [kind, from, further] = [rng.int(0, 4), rng.int(0, 3), rng.int(1, 3)]
         if (kind === 0 || file === 1) return { f: 'create', value: [PATHS[from]!, file] }
         if (kind > 2) return { f: 'list', value: null }
         return { f: 'rename', value: [PATHS[from]!, PATHS[(from + further) % PATHS.length]!] }

@@ -29,15 +29,15 @@ export default defineWorkload({
   plan(context) {
     const { random, options } = context
     const rows = options.rows
-    const chance = stream(random.fork('dirty-read').seed)
+    const randomStream = stream(random.fork('dirty-read').seed)
     return {
-      generator: iterateRandomly<number, RwRegisterCall>(chance, 1, (draws, fresh) => {
-        const kind = draws.int(0, 1)
-        const from = draws.int(0, rows - 1)
-        const keys = Array.from({ length: rows }, (_, place) => (from + place) % rows)
+      generator: iterateRandomly<number, RwRegisterCall>(randomStream, 1, (rng, nextValue) => {
+        const kind = rng.int(0, 1)
+        const from = rng.int(0, rows - 1)
+        const keys = Array.from({ length: rows }, (_, index) => (from + index) % rows)
         return kind === 0
-          ? [{ f: 'txn', value: keys.map((key) => ['w', key, fresh] as const) }, fresh + 1]
-          : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, fresh]
+          ? [{ f: 'txn', value: keys.map((key) => ['w', key, nextValue] as const) }, nextValue + 1]
+          : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, nextValue]
       }),
       checkers: {
         ...anomalyCheckers({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),

@@ -10,9 +10,9 @@ import { defineWorkload, type FileCall } from '../harness/index.ts'
 import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
-/** Both sizes are in cells. */
-const LARGEST_RECORD = 4
-const WRITTEN_REGION = 48
+/** The largest record size and the largest write offset. A file is an array of cells, and both are counted in cells. */
+const MAX_RECORD_SIZE = 4
+const MAX_WRITE_OFFSET = 48
 
 export default defineWorkload({
   summary: 'files with record appends and writes: are their regions defined and consistent?',
@@ -45,11 +45,11 @@ export default defineWorkload({
       calls: options['ops-per-key'],
     }
     return {
-      generator: drawPerKey<FileCall>(random, sharing, (draws, record, key) => {
-        if (draws.int(0, 1) === 0) return { f: 'read', value: null }
-        const size = draws.int(1, LARGEST_RECORD)
+      generator: drawPerKey<FileCall>(random, sharing, (rng, record, key) => {
+        if (rng.int(0, 1) === 0) return { f: 'read', value: null }
+        const size = rng.int(1, MAX_RECORD_SIZE)
         return key % 3 === 1
-          ? { f: 'write', value: { record, size, offset: draws.int(0, WRITTEN_REGION) } }
+          ? { f: 'write', value: { record, size, offset: rng.int(0, MAX_WRITE_OFFSET) } }
           : { f: 'append', value: { record, size } }
       }),
       final: (keys) => later(milliseconds(staleMs + 1), readKeys<FileCall>(listReads(keys))),

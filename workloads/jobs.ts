@@ -36,10 +36,10 @@ export default defineWorkload({
       generator: drawPerKey<JobCall>(
         random,
         { threads: 1, calls: 1 + options['reads-per-job'] },
-        (draws, nth) => {
+        (rng, nth) => {
           if (nth > 1) return { f: 'read', value: null }
           const drawSplit = () =>
-            Array.from({ length: 4 }, () => WORDS[draws.int(0, WORDS.length - 1)]).join(' ')
+            Array.from({ length: 4 }, () => WORDS[rng.int(0, WORDS.length - 1)]).join(' ')
           return { f: 'submit', value: Array.from({ length: options.splits }, drawSplit) }
         },
       ),

@@ -20,30 +20,33 @@ const run = async (options: OptionValues, server: 'sound' | 'forgetful' = 'sound
     claimed: 'best-effort',
     level: 'linearizable-writes',
   })
-  const share = server === 'sound' ? 1 : 0.1
+  const leaseFraction = server === 'sound' ? 1 : 0.1
   const leases = new Map<unknown, { readonly by: number; readonly until: number }>()
   let now = 0
-  const watched = (generator: Generator<LockCall>): Generator<LockCall> => ({
+  const trackTime = (generator: Generator<LockCall>): Generator<LockCall> => ({
     step(context) {
       now = context.time
       const step = generator.step(context)
-      return step.kind === 'done' ? step : { ...step, next: watched(step.next) }
+      return step.kind === 'done' ? step : { ...step, next: trackTime(step.next) }
     },
-    update: (context, event) => watched(generator.update(context, event)),
+    update: (context, event) => trackTime(generator.update(context, event)),
   })
   const history = await simulate<LockCall>({
     threads: 3,
-    generator: timeLimit(seconds(20), watched(plan.generator as Generator<LockCall>)),
+    generator: timeLimit(seconds(20), trackTime(plan.generator as Generator<LockCall>)),
     invoke: (call, process) => {
       const lease = leases.get(call.key)
-      const own = lease?.by === process
+      const isHolder = lease?.by === process
       if (call.f === 'release') {
-        if (own) leases.delete(call.key)
+        if (isHolder) leases.delete(call.key)
         return { afterMs: 1 }
       }
-      if (lease !== undefined && !own && lease.until > now)
+      if (lease !== undefined && !isHolder && lease.until > now)
         return { afterMs: 1, throws: new DefiniteError('somebody holds it') }
-      leases.set(call.key, { by: process, until: now + milliseconds(call.value.ttlMs * share) })
+      leases.set(call.key, {
+        by: process,
+        until: now + milliseconds(call.value.ttlMs * leaseFraction),
+      })
       return { afterMs: 1 }
     },
   })
@@ -64,7 +67,7 @@ test('a server that expires leases early is caught with two holders', async () =
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ type: 'two-holders' }] })
 })
 
-test('a stall longer than the lease causes two holders, unless clients obey the lease', async () => {
+test('a client that stalls past its lease causes two holders, unless clients check their lease', async () => {
   const stalls = { 'stall-ms': 3000 }
   const ignored = await run({ ...stalls, lease: 'ignored' })
   expect(ignored.verdict).toMatchObject({ valid: false, anomalies: [{ type: 'two-holders' }] })

@@ -22,10 +22,10 @@ import { promiseTable } from './shared/promise-table.ts'
  * The fraction of a lease that a careful client relies on. Clocks drift, and the client must stop before the system grants
  * the lock to another client.
  */
-const RELIABLE = 0.95
+const SAFE_LEASE_FRACTION = 0.95
 
 /** How long a thread waits after a failed acquire or a release. */
-const AGAIN_MS = 20
+const RETRY_MS = 20
 
 export default defineWorkload({
   summary: 'locks with a lease: does one client at a time hold the lock?',
@@ -82,7 +82,7 @@ export default defineWorkload({
   },
   plan({ options }) {
     const ttlMs = options['ttl-ms']
-    const habits: Habits = {
+    const holderOptions: HolderOptions = {
       locks: options.locks,
       ttlMs,
       holdMs: options['hold-ms'],
@@ -90,11 +90,12 @@ export default defineWorkload({
       stallEvery: options['stall-every'],
     }
     return {
-      generator: eachThread(holder(habits, { at: 'free', from: 0, held: 0 })),
-      guard: holdOneAtMost,
+      generator: eachThread(acquireAndRelease(holderOptions, { at: 'free', from: 0, held: 0 })),
+      guard: holdAtMostOneLock,
       checkers: {
         'lock-safety': createLockSafetyChecker({
-          leaseMs: options.lease === 'obeyed' ? ttlMs * RELIABLE : Number.POSITIVE_INFINITY,
+          leaseMs:
+            options.lease === 'obeyed' ? ttlMs * SAFE_LEASE_FRACTION : Number.POSITIVE_INFINITY,
         }),
         stats: statsWithNotifications,
       },
@@ -102,8 +103,11 @@ export default defineWorkload({
   },
 })
 
-/** Ensures that a client holds at most one lock and releases only that lock. The systems' clients rely on this. */
-const holdOneAtMost = (client: Client<LockCall>): Client<LockCall> => {
+/**
+ * Wraps a client so that it holds at most one lock and releases only that lock. Other calls fail without being sent, so the
+ * client of each system need not handle them.
+ */
+const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
   let held: Pick<LockCall, 'key'> | undefined
   return {
     invoke: async (call, signal) => {
@@ -131,7 +135,7 @@ const statsWithNotifications: Checker<LockCall> = (history, limits) => {
   return { ...verdict, stats: { ...verdict.stats, notificationsPerRelease } }
 }
 
-interface Habits {
+interface HolderOptions {
   readonly locks: number
   readonly ttlMs: number
   readonly holdMs: number
@@ -148,14 +152,14 @@ interface State {
 }
 
 /** Generates one thread's alternating acquires and releases. */
-const holder = (habits: Habits, state: State): Generator<LockCall> => ({
+const acquireAndRelease = (holderOptions: HolderOptions, state: State): Generator<LockCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const key = context.threads[0]! % habits.locks
+    const key = context.threads[0]! % holderOptions.locks
     const call: LockCall =
       state.at === 'free'
-        ? { f: 'acquire', key, value: { ttlMs: habits.ttlMs } }
+        ? { f: 'acquire', key, value: { ttlMs: holderOptions.ttlMs } }
         : { f: 'release', key, value: null }
     return { kind: 'call', call, at: Math.max(state.from, context.time), thread, next: this }
   },
@@ -163,10 +167,15 @@ const holder = (habits: Habits, state: State): Generator<LockCall> => ({
     if (event.type === 'invoke') return this
     const { held } = state
     if (event.f === 'release' || event.type !== 'ok')
-      return holder(habits, { at: 'free', from: context.time + milliseconds(AGAIN_MS), held })
-    const stalls = habits.stallMs > 0 && held % habits.stallEvery === habits.stallEvery - 1
-    const workMs = habits.holdMs + (stalls ? habits.stallMs : 0)
-    return holder(habits, {
+      return acquireAndRelease(holderOptions, {
+        at: 'free',
+        from: context.time + milliseconds(RETRY_MS),
+        held,
+      })
+    const stalls =
+      holderOptions.stallMs > 0 && held % holderOptions.stallEvery === holderOptions.stallEvery - 1
+    const workMs = holderOptions.holdMs + (stalls ? holderOptions.stallMs : 0)
+    return acquireAndRelease(holderOptions, {
       at: 'holding',
       from: context.time + milliseconds(workMs),
       held: held + 1,

@@ -7,7 +7,7 @@ import workload from './log.ts'
 
 type Fault = 'none' | 'loses' | 'skips' | 'hangs' | 'forgets'
 
-/** An in-memory log with an optional bug. `forgets` ignores every commit; the others affect one call in fifty. */
+/** An in-memory log with an optional bug. The bug `forgets` ignores every offset commit; the other bugs affect one call in fifty. */
 class Log {
   private readonly partitions: number[][] = [[], []]
   private readonly positions = new Map<number, Map<number, number>>()
@@ -16,33 +16,34 @@ class Log {
   constructor(private readonly fault: Fault) {}
 
   invoke(call: LogCall, client: number, nth: number) {
-    const isOdd = nth % 50 === 49
-    if (this.fault === 'hangs' && isOdd) return { afterMs: 2000 }
+    const isFaultyCall = nth % 50 === 49
+    if (this.fault === 'hangs' && isFaultyCall) return { afterMs: 2000 }
     if (call.f === 'assign') this.positions.set(client, new Map(call.value))
     if (call.f === 'subscribe') this.positions.set(client, new Map(this.committed))
     if (call.f === 'commit' && this.fault !== 'forgets')
       for (const [partition, next] of call.value) this.committed.set(partition, next)
     if (call.f === 'send') {
       const [[, partition, message]] = call.value
-      if (this.fault !== 'loses' || !isOdd) this.partitions[partition]!.push(message as number)
+      if (this.fault !== 'loses' || !isFaultyCall)
+        this.partitions[partition]!.push(message as number)
     }
     if (call.f !== 'poll') return { afterMs: 5 }
-    return { afterMs: 5, value: [['poll', this.poll(client, isOdd)]] as const }
+    return { afterMs: 5, value: [['poll', this.poll(client, isFaultyCall)]] as const }
   }
 
-  private poll(client: number, isOdd: boolean) {
-    const own = this.positions.get(client) ?? new Map<number, number>()
-    const polled = [...own].map(([partition, from]) => {
-      const start = this.fault === 'skips' && isOdd ? from + 1 : from
+  private poll(client: number, isFaultyCall: boolean) {
+    const clientPositions = this.positions.get(client) ?? new Map<number, number>()
+    const polled = [...clientPositions].map(([partition, from]) => {
+      const start = this.fault === 'skips' && isFaultyCall ? from + 1 : from
       const messages = this.partitions[partition]!.slice(start, start + 20)
-      own.set(partition, start + messages.length)
+      clientPositions.set(partition, start + messages.length)
       return [partition, messages.map((message, at) => [start + at, message] as const)] as const
     })
     return Object.fromEntries(polled)
   }
 }
 
-const judge = async (fault: Fault) => {
+const runAndCheck = async (fault: Fault) => {
   const plan = workload.plan({
     random: random(1),
     threads: 3,
@@ -63,12 +64,12 @@ const judge = async (fault: Fault) => {
 }
 
 test('a correct log is valid, even if calls hang', async () => {
-  expect(await judge('none')).toMatchObject({ valid: true })
-  expect(await judge('hangs')).toMatchObject({ valid: true })
+  expect(await runAndCheck('none')).toMatchObject({ valid: true })
+  expect(await runAndCheck('hangs')).toMatchObject({ valid: true })
 })
 
-test('a lost commit, a lost message and a skipped one are violations', async () => {
-  expect(await judge('forgets')).toMatchObject({ anomalies: [{ type: 'lost-commit' }] })
-  expect(await judge('loses')).toMatchObject({ anomalies: [{ type: 'lost-write' }] })
-  expect(await judge('skips')).toMatchObject({ valid: false })
+test('a lost offset commit, a lost message and a skipped message are violations', async () => {
+  expect(await runAndCheck('forgets')).toMatchObject({ anomalies: [{ type: 'lost-commit' }] })
+  expect(await runAndCheck('loses')).toMatchObject({ anomalies: [{ type: 'lost-write' }] })
+  expect(await runAndCheck('skips')).toMatchObject({ valid: false })
 })

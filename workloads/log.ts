@@ -26,7 +26,7 @@ import { promiseTable } from './shared/promise-table.ts'
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
 /** The maximum number of attempts to send an end marker. */
-const TRIES = 20
+const MAX_END_MARKER_ATTEMPTS = 20
 
 /** One in this many calls is an `assign` that seeks back to an earlier offset. */
 const CALLS_PER_ASSIGNMENT = 60
@@ -63,18 +63,18 @@ export default defineWorkload({
   options: logOptions,
   plan({ random, options }) {
     const partitions = Array.from({ length: options.partitions }, (_, number) => number)
-    const chance = stream(random.fork('log').seed)
-    const others = exchange({ chance, partitions, fresh: 0, positions: new Map() })
+    const randomStream = stream(random.fork('log').seed)
+    const others = sendAndPoll({ randomStream, partitions, nextMessage: 0, positions: new Map() })
     const commits = options.commits
     return {
       generator: commits
         ? reserve([[1, consumeInGroup({ f: 'subscribe', value: partitions })]], others)
         : others,
       final: phases(
-        reserve([[1, sequence(...partitions.map(sendLast))]], done),
+        reserve([[1, sequence(...partitions.map(sendEndMarker))]], done),
         timeLimit(
           milliseconds(options['read-ms']),
-          eachThread(readAll(partitions, begin(partitions))),
+          eachThread(readAll(partitions, newReader(partitions))),
         ),
       ),
       checkers: {
@@ -94,7 +94,7 @@ const consumeInGroup = (subscribe: LogCall, call = subscribe): Generator<LogCall
   update(_, event) {
     if (event.process === 'nemesis' || event.type === 'invoke') return this
     if (event.type !== 'ok' || event.f === 'commit') return consumeInGroup(subscribe)
-    const value = event.f === 'poll' ? endsOf(event.value) : []
+    const value = event.f === 'poll' ? findNextOffsets(event.value) : []
     return consumeInGroup(subscribe, value.length === 0 ? poll : { f: 'commit', value })
   },
 })
@@ -103,58 +103,61 @@ const consumeInGroup = (subscribe: LogCall, call = subscribe): Generator<LogCall
 type Positions = ReadonlyMap<number, number>
 
 interface State {
-  readonly chance: Stream
+  readonly randomStream: Stream
   readonly partitions: readonly number[]
-  /** The next new message. */
-  readonly fresh: number
-  /** By thread; a thread without positions needs an assignment. */
+  /** The next unique message to send. */
+  readonly nextMessage: number
+  /** The poll offsets of each thread. A thread without an entry must call `assign` first. */
   readonly positions: ReadonlyMap<number, Positions>
 }
 
-const exchange = (state: State): Generator<LogCall> => ({
+const sendAndPoll = (state: State): Generator<LogCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
     const [call, next] = nextCall(state, state.positions.get(thread))
-    return { kind: 'call', call, at: context.time, thread, next: exchange(next) }
+    return { kind: 'call', call, at: context.time, thread, next: sendAndPoll(next) }
   },
   update(context, event) {
     if (event.process === 'nemesis' || event.type === 'invoke') return this
     const thread = context.threadOf(event.process)
     const positions = new Map(state.positions)
-    const own = state.positions.get(thread)
+    const threadPositions = state.positions.get(thread)
     if (event.type !== 'ok') positions.delete(thread)
     else if (event.f === 'assign') positions.set(thread, new Map(event.value))
-    else if (event.f === 'poll' && own !== undefined)
-      positions.set(thread, new Map([...own, ...endsOf(event.value)]))
+    else if (event.f === 'poll' && threadPositions !== undefined)
+      positions.set(thread, new Map([...threadPositions, ...findNextOffsets(event.value)]))
     else return this
-    return exchange({ ...state, positions })
+    return sendAndPoll({ ...state, positions })
   },
 })
 
-const nextCall = (state: State, own: Positions | undefined): readonly [LogCall, State] => {
-  const { partitions, fresh } = state
-  const [kind, afterKind] = state.chance.int(0, CALLS_PER_ASSIGNMENT - 1)
-  const [drawn, chance] = afterKind.int(0, 999)
-  if (own === undefined || kind === 0) {
+const nextCall = (
+  state: State,
+  threadPositions: Positions | undefined,
+): readonly [LogCall, State] => {
+  const { partitions, nextMessage } = state
+  const [kind, afterKind] = state.randomStream.int(0, CALLS_PER_ASSIGNMENT - 1)
+  const [perMille, randomStream] = afterKind.int(0, 999)
+  if (threadPositions === undefined || kind === 0) {
     const from = (partition: number): number =>
-      Math.floor(((own?.get(partition) ?? 0) * drawn) / 1000)
+      Math.floor(((threadPositions?.get(partition) ?? 0) * perMille) / 1000)
     const value = partitions.map((partition) => [partition, from(partition)] as const)
     return [
       { f: 'assign', value },
-      { ...state, chance },
+      { ...state, randomStream },
     ]
   }
-  if (kind % 2 === 0) return [poll, { ...state, chance }]
-  const partition = partitions[drawn % partitions.length]!
+  if (kind % 2 === 0) return [poll, { ...state, randomStream }]
+  const partition = partitions[perMille % partitions.length]!
   return [
-    { f: 'send', value: [['send', partition, fresh]] },
-    { ...state, chance, fresh: fresh + 1 },
+    { f: 'send', value: [['send', partition, nextMessage]] },
+    { ...state, randomStream, nextMessage: nextMessage + 1 },
   ]
 }
 
 /** For each partition that returned messages, the offset after its last message. */
-const endsOf = (polled: readonly LogPoll[]): readonly (readonly [number, number])[] =>
+const findNextOffsets = (polled: readonly LogPoll[]): readonly (readonly [number, number])[] =>
   polled
     .flatMap(([, messages]) => Object.entries(messages ?? {}))
     .flatMap(([partition, messages]) =>
@@ -162,10 +165,10 @@ const endsOf = (polled: readonly LogPoll[]): readonly (readonly [number, number]
     )
 
 /** Sends end markers to a partition until one is acknowledged. End markers are negative numbers. */
-const sendLast = (partition: number): Generator<LogCall> =>
+const sendEndMarker = (partition: number): Generator<LogCall> =>
   untilOk(
     limit(
-      TRIES,
+      MAX_END_MARKER_ATTEMPTS,
       iterate<number, LogCall>(1, (turn) => [
         { f: 'send', value: [['send', partition, -turn]] },
         turn + 1,
@@ -176,21 +179,21 @@ const sendLast = (partition: number): Generator<LogCall> =>
 interface Reader {
   readonly isAssigned: boolean
   /** The partitions whose end marker the reader has not seen yet. */
-  readonly left: readonly number[]
+  readonly unfinished: readonly number[]
   /** Whether the last poll returned no messages. */
   readonly isIdle: boolean
 }
 
-const begin = (partitions: readonly number[]): Reader => ({
+const newReader = (partitions: readonly number[]): Reader => ({
   isAssigned: false,
-  left: partitions,
+  unfinished: partitions,
   isIdle: false,
 })
 
 /** Reads all partitions from offset 0 until it has seen every end marker and a poll is empty. Starts over after an error. */
 const readAll = (partitions: readonly number[], reader: Reader): Generator<LogCall> => ({
   step(context) {
-    if (reader.left.length === 0 && reader.isIdle) return { kind: 'done' }
+    if (reader.unfinished.length === 0 && reader.isIdle) return { kind: 'done' }
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
     const call: LogCall = reader.isAssigned
@@ -200,7 +203,7 @@ const readAll = (partitions: readonly number[], reader: Reader): Generator<LogCa
   },
   update(_, event) {
     if (event.type === 'invoke') return this
-    if (event.type !== 'ok') return readAll(partitions, begin(partitions))
+    if (event.type !== 'ok') return readAll(partitions, newReader(partitions))
     if (event.f !== 'poll') return readAll(partitions, { ...reader, isAssigned: true })
     const polled = event.value.flatMap(([, messages]) => Object.entries(messages ?? {}))
     const ended = polled
@@ -208,7 +211,7 @@ const readAll = (partitions: readonly number[], reader: Reader): Generator<LogCa
       .map(([partition]) => Number(partition))
     return readAll(partitions, {
       isAssigned: true,
-      left: reader.left.filter((partition) => !ended.includes(partition)),
+      unfinished: reader.unfinished.filter((partition) => !ended.includes(partition)),
       isIdle: polled.every(([, messages]) => messages.length === 0),
     })
   },

@@ -29,13 +29,13 @@ export default defineWorkload({
   plan(context) {
     const { random, options } = context
     const size = options['group-size']
-    const chance = stream(random.fork('long-fork').seed)
+    const randomStream = stream(random.fork('long-fork').seed)
     return {
-      generator: iterateRandomly<number, RwRegisterCall>(chance, 0, (draws, next) => {
-        if (draws.int(0, 2) === 0) return [{ f: 'txn', value: [['w', next, 1]] }, next + 1]
-        // The group that is being written, or the one before it.
-        const group = Math.max(0, Math.floor(next / size) - draws.int(0, 1))
-        const keys = Array.from({ length: size }, (_, place) => group * size + place)
+      generator: iterateRandomly<number, RwRegisterCall>(randomStream, 0, (rng, next) => {
+        if (rng.int(0, 2) === 0) return [{ f: 'txn', value: [['w', next, 1]] }, next + 1]
+        // Read either the group that is being written or the previous group.
+        const group = Math.max(0, Math.floor(next / size) - rng.int(0, 1))
+        const keys = Array.from({ length: size }, (_, index) => group * size + index)
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {

@@ -40,19 +40,19 @@ export default defineWorkload({
   plan(context) {
     const { random, options } = context
     const lists = options['group-size']
-    const most = lists * options['appends-per-list']
-    const chance = stream(random.fork('monotonic').seed)
+    const appendsPerGroup = lists * options['appends-per-list']
+    const randomStream = stream(random.fork('monotonic').seed)
     return {
-      generator: iterateRandomly<number, MonotonicCall>(chance, 0, (draws, appended) => {
-        const kind = draws.int(0, 1)
-        const place = draws.int(0, lists - 1)
-        const first = Math.floor(appended / most) * lists
+      generator: iterateRandomly<number, MonotonicCall>(randomStream, 0, (rng, appended) => {
+        const kind = rng.int(0, 1)
+        const index = rng.int(0, lists - 1)
+        const first = Math.floor(appended / appendsPerGroup) * lists
         if (kind === 0)
           return [
-            { f: 'txn', value: [['append', first + place, (appended % most) + 1]] },
+            { f: 'txn', value: [['append', first + index, (appended % appendsPerGroup) + 1]] },
             appended + 1,
           ]
-        const keys = Array.from({ length: lists }, (_, at) => first + ((place + at) % lists))
+        const keys = Array.from({ length: lists }, (_, at) => first + ((index + at) % lists))
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, appended]
       }),
       checkers: {

@@ -40,14 +40,14 @@ export default defineWorkload({
       iterateRandomly<number, MultiRegisterCall>(
         stream(random.fork(`key ${key}`).seed),
         1,
-        (draws, fresh) => {
-          const kind = draws.int(0, 3)
-          if (kind < 2) return [{ f: 'txn', value: names.map(read) }, fresh]
-          const from = draws.int(0, names.length - 1)
+        (rng, nextValue) => {
+          const kind = rng.int(0, 3)
+          if (kind < 2) return [{ f: 'txn', value: names.map(read) }, nextValue]
+          const from = rng.int(0, names.length - 1)
           const [first, second, third] = [0, 1, 2].map((n) => names[(from + n) % names.length]!)
-          const writes = [first!, second!].map((name): RegisterAccess => ['w', name, fresh])
+          const writes = [first!, second!].map((name): RegisterAccess => ['w', name, nextValue])
           const value = kind === 2 ? writes : [read(third!), ...writes]
-          return [{ f: 'txn', value }, fresh + 1]
+          return [{ f: 'txn', value }, nextValue + 1]
         },
       )
     return {

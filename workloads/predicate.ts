@@ -11,7 +11,7 @@ import { defineWorkload, type PredicateCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
 /** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */
-const stepsOf = (key: number, order: string): readonly PredicateCall[] => {
+const listCalls = (key: number, order: string): readonly PredicateCall[] => {
   const insertsFirst = order === 'insert-first' || (order === 'either' && key % 2 === 1)
   const insert = (table: 'a' | 'b', row: number): PredicateCall => {
     const value = { table, row, ...(insertsFirst && { insertsFirst }) }
@@ -19,7 +19,7 @@ const stepsOf = (key: number, order: string): readonly PredicateCall[] => {
   }
   return [insert('a', 2 * key), { f: 'scan', key, value: null }, insert('b', 2 * key + 1)]
 }
-const STEPS = 3
+const CALLS_PER_KEY = 3
 
 export default defineWorkload({
   summary: 'insert only if no row matches: do phantoms break this rule?',
@@ -37,8 +37,8 @@ export default defineWorkload({
   },
   plan: ({ options, level }) => ({
     generator: iterate<number, PredicateCall>(0, (turn) => {
-      const steps = stepsOf(Math.floor(turn / STEPS), options.order)
-      return [steps[turn % STEPS]!, turn + 1]
+      const steps = listCalls(Math.floor(turn / CALLS_PER_KEY), options.order)
+      return [steps[turn % CALLS_PER_KEY]!, turn + 1]
     }),
     checkers: {
       predicate: predicateAt(level),

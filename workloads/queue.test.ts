@@ -6,7 +6,10 @@ import { simulate } from '../harness/run/simulate-calls.ts'
 import queue from './queue.ts'
 
 /** Runs the workload against a queue that loses a message, repeats a message or hangs on one call in fifty. */
-const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-least-once') => {
+const runAndCheck = async (
+  fault: 'none' | 'loses' | 'repeats' | 'hangs',
+  level = 'at-least-once',
+) => {
   const plan = queue.plan({
     random: random(1),
     threads: 3,
@@ -22,14 +25,14 @@ const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-
     ),
     safe: queue.safe,
     invoke: (call, _, nth) => {
-      const isOdd = nth % 50 === 49
+      const isFaultyCall = nth % 50 === 49
       if (call.f === 'enqueue') {
-        if (fault !== 'loses' || !isOdd) elements.push(call.value)
-        return { afterMs: fault === 'hangs' && isOdd ? 2000 : 5 }
+        if (fault !== 'loses' || !isFaultyCall) elements.push(call.value)
+        return { afterMs: fault === 'hangs' && isFaultyCall ? 2000 : 5 }
       }
-      if (fault === 'hangs' && isOdd) return { afterMs: 2000 }
+      if (fault === 'hangs' && isFaultyCall) return { afterMs: 2000 }
       const value = elements[0] ?? null
-      if (fault !== 'repeats' || !isOdd) elements.shift()
+      if (fault !== 'repeats' || !isFaultyCall) elements.shift()
       return { afterMs: 5, value }
     },
   })
@@ -39,19 +42,19 @@ const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-
 
 test('the final phase drains the queue, even if calls hang', async () => {
   for (const fault of ['none', 'hangs'] as const) {
-    const { verdict, left } = await judge(fault)
+    const { verdict, left } = await runAndCheck(fault)
     expect(verdict).toMatchObject({ valid: true })
     expect(left).toBe(0)
   }
 })
 
 test('a queue that loses messages is a violation', async () => {
-  expect((await judge('loses')).verdict).toMatchObject({ anomalies: [{ type: 'lost' }] })
+  expect((await runAndCheck('loses')).verdict).toMatchObject({ anomalies: [{ type: 'lost' }] })
 })
 
 test('a duplicate is allowed under at-least-once, and is a violation under linearizable', async () => {
-  expect((await judge('repeats')).verdict.valid).toBe(true)
-  expect((await judge('repeats', 'linearizable')).verdict).toMatchObject({
+  expect((await runAndCheck('repeats')).verdict.valid).toBe(true)
+  expect((await runAndCheck('repeats', 'linearizable')).verdict).toMatchObject({
     anomalies: [{ type: 'duplicated' }],
   })
 })

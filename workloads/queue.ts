@@ -43,22 +43,25 @@ export default defineWorkload({
   },
   plan({ random, options, level }) {
     const [acknowledged, dequeued] = [new Set<number>(), new Set<number | null>()]
-    const patience = {
+    const drainOptions = {
       settleNs: level === 'linearizable' ? 0 : milliseconds(options['settle-ms']),
       isAnyMissing: () => [...acknowledged].some((element) => !dequeued.has(element)),
     }
     return {
-      generator: exchange({
-        chance: stream(random.fork('queue').seed),
+      generator: enqueueAndDequeue({
+        randomStream: stream(random.fork('queue').seed),
         backlog: options.backlog,
-        fresh: 0,
+        nextElement: 0,
         size: 0,
       }),
       observe: ({ type, f, value }) => {
         if (type === 'ok' && f === 'enqueue') acknowledged.add(value)
         if (type === 'ok' && f === 'dequeue') dequeued.add(value)
       },
-      final: timeLimit(milliseconds(options['drain-ms']) + patience.settleNs, drain(patience, 0)),
+      final: timeLimit(
+        milliseconds(options['drain-ms']) + drainOptions.settleNs,
+        drain(drainOptions, 0),
+      ),
       checkers: {
         'total-queue': createTotalQueueChecker({
           delivery: level === 'at-least-once' ? level : 'exactly-once',
@@ -70,36 +73,40 @@ export default defineWorkload({
 })
 
 interface State {
-  readonly chance: Stream
+  readonly randomStream: Stream
   readonly backlog: number
-  /** The next new element. */
-  readonly fresh: number
+  /** The next unique element to enqueue. */
+  readonly nextElement: number
   /** The estimated queue length: acknowledged enqueues minus successful dequeues. */
   readonly size: number
 }
 
 /** Mixes enqueues and dequeues. The longer the queue, the likelier a dequeue, which keeps its length near `backlog`. */
-const exchange = (state: State): Generator<QueueCall> => ({
+const enqueueAndDequeue = (state: State): Generator<QueueCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const [drawn, chance] = state.chance.int(1, 2 * state.backlog)
-    const isFull = drawn <= state.size
-    const call: QueueCall = isFull ? dequeue : { f: 'enqueue', value: state.fresh }
-    const next = exchange({ ...state, chance, fresh: state.fresh + (isFull ? 0 : 1) })
+    const [threshold, randomStream] = state.randomStream.int(1, 2 * state.backlog)
+    const shouldDequeue = threshold <= state.size
+    const call: QueueCall = shouldDequeue ? dequeue : { f: 'enqueue', value: state.nextElement }
+    const next = enqueueAndDequeue({
+      ...state,
+      randomStream,
+      nextElement: state.nextElement + (shouldDequeue ? 0 : 1),
+    })
     return { kind: 'call', call, at: context.time, thread, next }
   },
   update(_, { type, f, value }) {
     if (type !== 'ok' || value === null) return this
-    return exchange({ ...state, size: state.size + (f === 'enqueue' ? 1 : -1) })
+    return enqueueAndDequeue({ ...state, size: state.size + (f === 'enqueue' ? 1 : -1) })
   },
 })
 
-/** The pause after an empty dequeue or an error. An error often means that other clients still hold messages. */
+/** While draining, a thread pauses this long after an empty dequeue or an error, so that other clients can release their messages. */
 const PAUSE_NS = milliseconds(50)
 
 /** How long the final dequeues wait for messages that are late. */
-interface Patience {
+interface DrainOptions {
   readonly settleNs: number
   readonly isAnyMissing: () => boolean
 }
@@ -109,16 +116,18 @@ interface Patience {
  * @param from the earliest time of the next call, in ns
  * @param end the end of the settling time, in ns; unset until the queue is first found empty
  */
-const drain = (patience: Patience, from: number, end?: number): Generator<QueueCall> => ({
+const drain = (drainOptions: DrainOptions, from: number, end?: number): Generator<QueueCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
     return { kind: 'call', call: dequeue, at: Math.max(from, context.time), thread, next: this }
   },
   update({ time }, { type, f, value }) {
-    if (type === 'fail' || type === 'info') return drain(patience, time + PAUSE_NS, end)
+    if (type === 'fail' || type === 'info') return drain(drainOptions, time + PAUSE_NS, end)
     if (type !== 'ok' || f !== 'dequeue' || value !== null) return this
-    const until = end ?? time + patience.settleNs
-    return time < until && patience.isAnyMissing() ? drain(patience, time + PAUSE_NS, until) : done
+    const until = end ?? time + drainOptions.settleNs
+    return time < until && drainOptions.isAnyMissing()
+      ? drain(drainOptions, time + PAUSE_NS, until)
+      : done
   },
 })

@@ -10,8 +10,8 @@ const catalog = await loadCatalog()
 const simulated = [...catalog.systems].filter(([, { program }]) => program !== undefined)
 
 const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]) => {
-  const able = simulated.filter(([, { clients }]) => client in clients).map(([name]) => name)
-  const system = able.includes('raft') ? 'raft' : able[0]
+  const candidates = simulated.filter(([, { clients }]) => client in clients).map(([name]) => name)
+  const system = candidates.includes('raft') ? 'raft' : candidates[0]
   if (system === undefined) return []
   return Object.entries(options).flatMap(([name, option]) =>
     'min' in option
@@ -21,7 +21,7 @@ const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]
 })
 
 test.each(extremes)(
-  '$workload runs with $name=$value',
+  'the workload $workload runs without errors with its option $name at the extreme value $value',
   async ({ workload, name, value, system }) => {
     const options = { [name]: String(value) }
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
@@ -29,7 +29,8 @@ test.each(extremes)(
       planRun({ ...request, cluster: 'sim' }, catalog),
     )
     expect(errorsOf(simulated.verdict)).toEqual([])
-    // With stale-ms=0, the workload demands more than the file system promises.
+    // Expect no violation, except from `files` with `stale-ms`: at 0, that workload demands more than the file system
+    // promises.
     if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])
   },
 )

@@ -41,10 +41,10 @@ export default defineWorkload({
       iterateRandomly<number, ReadWriteCall>(
         stream(random.fork(`key ${key}`).seed),
         1,
-        (draws, fresh) =>
-          draws.int(0, 2) === 0
-            ? [{ f: 'write', value: fresh }, fresh + 1]
-            : [{ f: 'read', value: null }, fresh],
+        (rng, nextValue) =>
+          rng.int(0, 2) === 0
+            ? [{ f: 'write', value: nextValue }, nextValue + 1]
+            : [{ f: 'read', value: null }, nextValue],
       )
     return {
       generator: perKey<ReadWriteCall>(options['threads-per-key'], (key) =>

@@ -22,7 +22,7 @@ import { promiseTable } from './shared/promise-table.ts'
 import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
 /** The number of distinct values with `--option values=few`. */
-const FEW = 5
+const DISTINCT_VALUES = 5
 
 export const registerOptions = {
   values: {
@@ -65,10 +65,10 @@ export const registerOptions = {
   },
 } as const
 
-/** @param opening the kinds of the first calls on key 0; all other calls are random */
+/** Plans the register workload. @param firstCalls the types of the first calls on key 0; all other calls are random */
 export const planRegisters = (
   { random, options, level }: Context,
-  opening: State['opening'] = [],
+  firstCalls: State['firstCalls'] = [],
 ): Plan<RegisterCall> => {
   const unique = options.values !== 'few'
   const milliseconds = options['stale-ms']
@@ -79,9 +79,9 @@ export const planRegisters = (
         stream: stream(random.fork(`key ${key}`).seed),
         reads: options['reads-per-write'],
         unique,
-        fresh: 1,
+        nextValue: 1,
         seen: 0,
-        opening: key === 0 ? opening : [],
+        firstCalls: key === 0 ? firstCalls : [],
       }),
     ),
   )
@@ -113,11 +113,11 @@ interface State {
   readonly reads: number
   readonly unique: boolean
   /** The next unused value for this key. */
-  readonly fresh: number
+  readonly nextValue: number
   /** The last value observed in the register. */
   readonly seen: number
-  /** The kinds of the next calls, if they are not random. */
-  readonly opening: readonly RegisterCall['f'][]
+  /** The types of the calls to make first. Once this list is empty, calls are random. */
+  readonly firstCalls: readonly RegisterCall['f'][]
 }
 
 /** Generates the calls for one key. Writes and compare-and-sets are equally likely. */
@@ -125,30 +125,32 @@ const register = (state: State): Generator<RegisterCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const readsInTwo = 2 * state.reads
-    const [kind, afterKind] = state.stream.int(0, readsInTwo + 1)
-    const [few, rest] = afterKind.int(0, FEW - 1)
-    const to = state.unique ? state.fresh : few
-    const drawn = kind < readsInTwo ? 'read' : kind === readsInTwo ? 'write' : 'cas'
-    const [f = drawn, ...opening] = state.opening
+    const readWeight = 2 * state.reads
+    const [kind, afterKind] = state.stream.int(0, readWeight + 1)
+    const [reusedValue, rest] = afterKind.int(0, DISTINCT_VALUES - 1)
+    const to = state.unique ? state.nextValue : reusedValue
+    const randomKind = kind < readWeight ? 'read' : kind === readWeight ? 'write' : 'cas'
+    const [f = randomKind, ...firstCalls] = state.firstCalls
     const call: RegisterCall =
       f === 'read'
         ? { f, value: null }
         : f === 'write'
           ? { f, value: to }
           : { f, value: [state.seen, to] }
-    const fresh = call.f === 'read' ? state.fresh : state.fresh + 1
-    const next = register({ ...state, stream: rest, fresh, opening })
+    const nextValue = call.f === 'read' ? state.nextValue : state.nextValue + 1
+    const next = register({ ...state, stream: rest, nextValue, firstCalls })
     return { kind: 'call', call, at: context.time, thread, next }
   },
   update(_, event) {
-    const seen = event.error === undefined ? seenIn(event) : undefined
+    const seen = event.error === undefined ? findObservedValue(event) : undefined
     return seen === undefined || seen === null ? this : register({ ...state, seen })
   },
 })
 
 /** The register's value according to a completion, if it reveals one. */
-const seenIn = (event: RegisterCall & { readonly type: string }): number | null | undefined => {
+const findObservedValue = (
+  event: RegisterCall & { readonly type: string },
+): number | null | undefined => {
   if (event.type === 'ok') return event.f === 'cas' ? event.value[1] : event.value
   return event.type === 'fail' && event.f === 'cas' ? event.value[2] : undefined
 }

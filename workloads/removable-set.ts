@@ -21,7 +21,7 @@ import { countMissing } from './shared/sets.ts'
 const read: RemovableSetCall = { f: 'read', value: null }
 
 /** One in this many calls is a read. */
-const READS = 40
+const CALLS_PER_READ = 40
 
 export default defineWorkload({
   summary: 'a set with removes: are elements lost, or do removed ones come back?',
@@ -39,7 +39,7 @@ export default defineWorkload({
     },
   },
   plan({ random, options }) {
-    const chance = stream(random.fork('removable-set').seed)
+    const randomStream = stream(random.fork('removable-set').seed)
     const settleNs = milliseconds(options['settle-ms'])
     const [present, removed] = [new Set<number>(), new Set<number>()]
     return {
@@ -49,7 +49,7 @@ export default defineWorkload({
         if (f === 'remove' && type !== 'invoke' && type !== 'fail') present.delete(value)
         if (f === 'remove' && type === 'ok') removed.add(value)
       },
-      generator: changes({ chance, fresh: 0, present: [] }),
+      generator: addAndRemove({ randomStream, nextElement: 0, present: [] }),
       final: later(
         settleNs,
         untilAgreed({
@@ -70,38 +70,42 @@ export default defineWorkload({
 })
 
 interface State {
-  readonly chance: Stream
-  readonly fresh: number
+  readonly randomStream: Stream
+  readonly nextElement: number
   /** Acknowledged elements for which no remove has been invoked. */
   readonly present: readonly number[]
 }
 
 /** Generates adds and removes in about equal numbers, with an occasional read. A remove picks a random element of `present`. */
-const changes = (state: State): Generator<RemovableSetCall> => ({
+const addAndRemove = (state: State): Generator<RemovableSetCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const [call, next] = nextOf(state)
-    return { kind: 'call', call, at: context.time, thread, next: changes(next) }
+    const [call, next] = nextCall(state)
+    return { kind: 'call', call, at: context.time, thread, next: addAndRemove(next) }
   },
   update(_, { type, f, value }) {
     if (type !== 'ok' || f !== 'add') return this
-    return changes({ ...state, present: [...state.present, value] })
+    return addAndRemove({ ...state, present: [...state.present, value] })
   },
 })
 
-const nextOf = ({ chance, fresh, present }: State): readonly [RemovableSetCall, State] => {
-  const [kind, then] = chance.int(0, READS - 1)
-  if (kind === 0) return [read, { chance: then, fresh, present }]
+const nextCall = ({
+  randomStream,
+  nextElement,
+  present,
+}: State): readonly [RemovableSetCall, State] => {
+  const [kind, afterKind] = randomStream.int(0, CALLS_PER_READ - 1)
+  if (kind === 0) return [read, { randomStream: afterKind, nextElement, present }]
   if (kind % 2 === 1 || present.length === 0)
     return [
-      { f: 'add', value: fresh },
-      { chance: then, fresh: fresh + 1, present },
+      { f: 'add', value: nextElement },
+      { randomStream: afterKind, nextElement: nextElement + 1, present },
     ]
-  const [at, rest] = then.int(0, present.length - 1)
+  const [at, rest] = afterKind.int(0, present.length - 1)
   const value = present[at]!
   return [
     { f: 'remove', value },
-    { chance: rest, fresh, present: present.toSpliced(at, 1) },
+    { randomStream: rest, nextElement, present: present.toSpliced(at, 1) },
   ]
 }

@@ -33,12 +33,12 @@ export default defineWorkload({
   plan({ random, options }) {
     const graceMs = options['grace-ms']
     return {
-      generator: drawPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (draws, nth) => {
+      generator: drawPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (rng, nth) => {
         if (nth > 1) return { f: 'read', value: null }
         return {
           f: 'start',
           value: {
-            refusedAt: draws.int(0, 1) === 0 ? null : draws.int(1, options.steps) - 1,
+            refusedAt: rng.int(0, 1) === 0 ? null : rng.int(1, options.steps) - 1,
           },
         }
       }),

@@ -15,8 +15,11 @@ import { graceOption } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
-/** The session guarantees that a level includes. They come first, because their proofs are easier to read. */
-const checkGuarantees = (level: string) => ({
+/**
+ * Returns the checkers for the session guarantees that a level implies. They are listed before the general checkers, because
+ * their proofs are easier to read.
+ */
+const sessionCheckers = (level: string) => ({
   ...(implies(level, 'causal') && { 'read-your-writes': readYourWrites.check }),
   ...((implies(level, 'causal') || implies(level, 'consistent-prefix')) && {
     'monotonic-reads': monotonicReads.check,
@@ -48,16 +51,16 @@ export default defineWorkload({
     'grace-ms': graceOption,
   },
   plan: ({ random, options, level }) => ({
-    generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (draws, nth) => {
-      const key = Math.floor(nth / options['ops-per-key']) + draws.int(1, options.keys)
+    generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (rng, nth) => {
+      const key = Math.floor(nth / options['ops-per-key']) + rng.int(1, options.keys)
       return [
-        draws.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null },
+        rng.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null },
         nth + 1,
       ]
     }),
     ...planFinalReads<ReadWriteCall>(level, options['grace-ms']),
     checkers: {
-      ...checkGuarantees(level),
+      ...sessionCheckers(level),
       ...checkRegisters(level, register as Model),
       stats: createStatsChecker({ needs: ['read', 'write'] }),
     },

@@ -20,14 +20,14 @@ import writeSkew from './write-skew.ts'
 type Operation = readonly [kind: string, key: number, value: unknown]
 
 /** Whether a read of `key` sees the transaction with commit index `commit`. */
-type Sees = (commit: number, now: number, key: number, nth: number) => boolean
+type Visibility = (commit: number, now: number, key: number, nth: number) => boolean
 
-const all: Sees = () => true
+const seesAll: Visibility = () => true
 /** Hides the last two commits, as if they were still running. */
-const late: Sees = (commit, now) => commit < now - 2
+const missesLastTwo: Visibility = (commit, now) => commit < now - 2
 
 /** A store of lists or registers that never aborts a transaction. */
-const store = (sees: Sees, type: 'lists' | 'registers' = 'registers') => {
+const store = (sees: Visibility, type: 'lists' | 'registers' = 'registers') => {
   const log: (readonly Operation[])[] = []
   return (call: Call, nth: number): readonly Operation[] => {
     const done: Operation[] = []
@@ -46,13 +46,13 @@ const store = (sees: Sees, type: 'lists' | 'registers' = 'registers') => {
   }
 }
 
-/** A bank. If `careless`, a transfer computes with stale balances. */
-const accounts = (careless: boolean) => {
+/** An in-memory bank. With `usesStaleBalances`, a transfer reads the balances from before the previous write, which loses updates. */
+const bankStore = (usesStaleBalances: boolean) => {
   let now: Record<string, number> = {}
   let before = now
   return ({ f, value }: Call): unknown => {
     if (f === 'read') return { ...now }
-    const seen = careless ? before : now
+    const seen = usesStaleBalances ? before : now
     before = { ...now }
     if (f === 'open') now = { ...(value as Record<string, number>), ...now }
     else {
@@ -65,26 +65,26 @@ const accounts = (careless: boolean) => {
 }
 
 /** A store for the predicate workload. If `blind`, inserts and the first scan of a transaction miss existing rows. */
-const rows = (blind: boolean) => {
+const predicateStore = (missesRows: boolean) => {
   const found = new Map<unknown, number[]>()
   return ({ f, key, value }: Call): unknown => {
-    const own = found.get(key) ?? []
-    if (f === 'scan') return [blind ? [] : own, own]
-    if (own.length > 0 && !blind) throw new DefiniteError('there is a row')
-    found.set(key, [...own, (value as { row: number }).row])
+    const keyRows = found.get(key) ?? []
+    if (f === 'scan') return [missesRows ? [] : keyRows, keyRows]
+    if (keyRows.length > 0 && !missesRows) throw new DefiniteError('there is a row')
+    found.set(key, [...keyRows, (value as { row: number }).row])
     return value
   }
 }
 
-interface Judged {
+interface Scenario {
   readonly workload: Workload
   readonly serve: (call: Call, nth: number) => unknown
   readonly claimed?: string
 }
 
 /** Runs a workload for one second against a store that handles one call at a time, and returns the verdict of checker `name`. */
-const verdictOf = async (name: string, asked: Judged): Promise<Verdict> => {
-  const { workload, serve, claimed = 'strict-serializable' } = asked
+const runAndCheck = async (name: string, scenario: Scenario): Promise<Verdict> => {
+  const { workload, serve, claimed = 'strict-serializable' } = scenario
   const defaults = Object.entries(workload.options).map(([key, option]) => [key, option.default])
   const plan = workload.plan({
     random: random(1),
@@ -112,43 +112,58 @@ const verdictOf = async (name: string, asked: Judged): Promise<Verdict> => {
 }
 
 /** Even-numbered calls miss recent writes to odd keys, and odd-numbered calls miss recent writes to even keys. */
-const forked: Sees = (commit, now, key, nth) => commit < now - 8 || key % 2 === nth % 2
-const everyOther: Sees = (commit, now, _, nth) => nth % 2 === 0 || commit < now - 5
+const forkedByKey: Visibility = (commit, now, key, nth) => commit < now - 8 || key % 2 === nth % 2
+const staleOnOddCalls: Visibility = (commit, now, _, nth) => nth % 2 === 0 || commit < now - 5
 
 const workloads: readonly (readonly [
   string,
   Workload,
-  (wrong: boolean) => Judged['serve'],
+  (isBuggy: boolean) => Scenario['serve'],
   string,
 ])[] = [
-  ['list-append', listAppend, (wrong) => store(wrong ? late : all, 'lists'), 'G-single-item'],
-  ['rw-register', rwRegister, (wrong) => store(wrong ? forked : all), 'G-single-item'],
-  ['bank', bank, accounts, 'wrong-total'],
-  ['long-fork', longFork, (wrong) => store(wrong ? forked : all), 'long-fork'],
-  ['write-skew', writeSkew, (wrong) => store(wrong ? late : all), 'write-skew'],
-  ['dirty-read', dirtyRead, (wrong) => store(wrong ? forked : all), 'inconsistent-read'],
-  ['causal-reverse', causalReverse, (wrong) => store(wrong ? forked : all), 'causal-reverse'],
+  [
+    'list-append',
+    listAppend,
+    (isBuggy) => store(isBuggy ? missesLastTwo : seesAll, 'lists'),
+    'G-single-item',
+  ],
+  ['rw-register', rwRegister, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'G-single-item'],
+  ['bank', bank, bankStore, 'wrong-total'],
+  ['long-fork', longFork, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'long-fork'],
+  ['write-skew', writeSkew, (isBuggy) => store(isBuggy ? missesLastTwo : seesAll), 'write-skew'],
+  [
+    'dirty-read',
+    dirtyRead,
+    (isBuggy) => store(isBuggy ? forkedByKey : seesAll),
+    'inconsistent-read',
+  ],
+  [
+    'causal-reverse',
+    causalReverse,
+    (isBuggy) => store(isBuggy ? forkedByKey : seesAll),
+    'causal-reverse',
+  ],
   [
     'monotonic',
     monotonic,
-    (wrong) => store(wrong ? everyOther : all, 'lists'),
+    (isBuggy) => store(isBuggy ? staleOnOddCalls : seesAll, 'lists'),
     'non-monotonic-read',
   ],
-  ['predicate', predicate, rows, 'G2'],
+  ['predicate', predicate, predicateStore, 'G2'],
 ]
 
-describe.each(workloads)('%s', (name, workload, serve, type) => {
+describe.each(workloads)('the %s workload', (name, workload, serve, type) => {
   test('is valid on a serial store', async () => {
-    expect((await verdictOf(name, { workload, serve: serve(false) })).valid).toBe(true)
+    expect((await runAndCheck(name, { workload, serve: serve(false) })).valid).toBe(true)
   })
 
   test(`finds ${type} on a store with an isolation bug`, async () => {
-    const found = typesOf(await verdictOf(name, { workload, serve: serve(true) }))
+    const found = typesOf(await runAndCheck(name, { workload, serve: serve(true) }))
     expect(found.some((one) => one.startsWith(type))).toBe(true)
   })
 })
 
-describe('the checked isolation level', () => {
+describe('a store with stale read-only transactions', () => {
   const workload = listAppend
   /** Read-only transactions see a stale snapshot, which is serializable but not strict serializable. */
   const serve = () => {
@@ -164,8 +179,8 @@ describe('the checked isolation level', () => {
     ['linearizable', false],
     ['serializable', true],
     ['read-committed', true],
-  ])('follows the claim of the system: %s', async (claimed, valid) => {
-    const verdict = await verdictOf('list-append', { workload, serve: serve(), claimed })
+  ])('that claims %s gets the verdict valid=%s', async (claimed, valid) => {
+    const verdict = await runAndCheck('list-append', { workload, serve: serve(), claimed })
     expect(verdict.valid).toBe(valid)
   })
 })

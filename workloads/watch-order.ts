@@ -15,8 +15,7 @@ export default defineWorkload({
     generator: drawPerKey<WatchedRegisterCall>(
       random,
       { threads: options['threads-per-key'], calls: 300 },
-      (draws, nth) =>
-        draws.int(0, 3) === 0 ? { f: 'write', value: nth } : { f: 'read', value: null },
+      (rng, nth) => (rng.int(0, 3) === 0 ? { f: 'write', value: nth } : { f: 'read', value: null }),
     ),
     checkers: {
       'watch-order': watchOrderChecker,

@@ -1,4 +1,4 @@
-# GitHub: a nightly campaign with four workers. Validated against the schema of workflows, but NOT RUN by us.
+# GitHub: a nightly campaign with four workers. This file passes the workflow schema, but we have NOT RUN it.
 # The secret SCHISM_QUEUE is the address of a Redis that the runners can reach: rediss://:PASSWORD@HOST:PORT.
 # The secret SCHISM_QUEUE_SECRET signs the jobs; "openssl rand -hex 32" makes one.
 name: campaign
@@ -36,7 +36,7 @@ jobs:
         with:
           node-version: 20
       - run: npm ci
-      # The campaign continues from the record of the last night.
+      # Restore last night's campaign state, so that the campaign continues where it stopped.
       - uses: actions/cache/restore@v4
         with:
           path: results/runs/campaigns

@@ -1,4 +1,4 @@
-# Kubernetes: Redis and four workers. Validated against the schemas of Kubernetes, but NOT RUN by us.
+# Kubernetes: Redis and four workers. This file passes the Kubernetes schemas, but we have NOT RUN it.
 #   kubectl create secret generic schism --from-literal=password=… --from-literal=secret="$SCHISM_QUEUE_SECRET"
 #   kubectl apply -f kubernetes.yml
 apiVersion: v1
@@ -38,7 +38,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 120
       volumes: [{ name: socket, emptyDir: {} }]
-      # The engine for runs in containers; it starts before the worker and ends after it. Simulations do not need it.
+      # A Docker engine as a sidecar, which starts before the worker and stops after it. Simulated runs do not need it.
       initContainers:
         - name: engine
           image: docker:dind

@@ -13,12 +13,13 @@ services:
     image: ${IMAGE}
     # For your own system, add --allow-code.
     command: node node_modules/schism/bin/schism.mjs worker
-    # By this name a new worker recognizes the containers that its killed predecessor left. It must differ from the host's own.
+    # A restarted worker uses this hostname to find the containers that its killed predecessor left behind. The name must
+    # differ from the hostname of the host.
     hostname: 'schism-worker-{{.Node.Hostname}}'
     environment:
       SCHISM_QUEUE: redis://:${PASSWORD}@${MANAGER}:6379
       SCHISM_QUEUE_SECRET: ${SCHISM_QUEUE_SECRET:?the secret that signs the jobs}
-    # The nodes of a run are containers of the host, and clients reach them through the host's network.
+    # The worker needs the host's network, because the nodes under test run as containers on the host.
     networks: [host]
     volumes:
       - { type: bind, source: '${DOCKER_SOCKET:-/var/run/docker.sock}', target: /var/run/docker.sock }

@@ -1,4 +1,4 @@
-# One Redis server that forgets: it keeps nothing on its disk.
+# One Redis server without persistence: it loses all data when it restarts.
 services:
   redis:
     build: .

@@ -1,4 +1,4 @@
-"""A Maelstrom node for the workloads echo and broadcast. Five times a second, it tells its neighbours all that it knows."""
+"""A Maelstrom node for the workloads echo and broadcast. Five times a second, it gossips all messages to its neighbours."""
 import json
 import sys
 import threading

@@ -1,9 +1,9 @@
-//! A Maelstrom node for the workloads echo and broadcast. Five times a second, it tells its neighbours all that it knows.
+//! A Maelstrom node for the workloads echo and broadcast. Five times a second, it gossips all messages to its neighbours.
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use std::{io, sync::mpsc, thread};
 
-/// A flat field of compact JSON, without its quotes or brackets. For more than this example, use the crate serde_json.
+/// Extracts a non-nested field from compact JSON, without its quotes or brackets. Real programs should use serde_json.
 fn field<'a>(json: &'a str, name: &str) -> &'a str {
     let rest = json.split_once(&format!("\"{name}\":")).expect(name).1;
     match &rest[..1] {

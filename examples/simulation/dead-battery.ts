@@ -3,7 +3,7 @@ import { type ClusterWith, defineNodeFault, type Evidence } from 'schism'
 
 const HOUR_MS = 3_600_000
 
-/** A fault counts only with evidence, so this reads the clocks back. */
+/** Reads the clocks back to confirm their offset. schism requires such evidence that a fault took effect. */
 const checkClocks = async (
   { clocks }: ClusterWith<'clocks'>,
   nodes: readonly string[],
@@ -30,7 +30,7 @@ export const deadBattery = defineNodeFault({
   observe: (cluster, { targets }) => checkClocks(cluster, targets, -HOUR_MS),
   async heal({ nodes, processes, clocks }) {
     await clocks.clear('jump')
-    // The injection may have failed halfway.
+    // Start all nodes, in case the injection failed between the kill and the restart.
     await processes.start(nodes.map(({ name }) => name))
   },
   healed: (cluster, { targets }) => checkClocks(cluster, targets, 0),

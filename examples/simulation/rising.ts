@@ -1,4 +1,4 @@
-/** A token must be greater than every token that a client had received before this one was requested. */
+/** Checks that tokens increase in real time: if token A was received before token B was requested, B must be greater than A. */
 import { defineChecker } from 'schism'
 
 export const rising = defineChecker({

@@ -1,4 +1,4 @@
-/** `npx schism ci` repeats every finding in `findings/`, and then runs two further seeds. */
+/** `npx schism ci` replays every saved violation in `findings/`, and then runs two more seeds. */
 import type { CiOptions } from 'schism'
 
 export default {

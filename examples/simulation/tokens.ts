@@ -6,7 +6,7 @@
  */
 import { defineSimulation } from 'schism'
 
-// Whatever this file exports is part of its runs, as `dead-battery` and `rising`.
+// schism loads the faults and checkers that this file exports, here under the names `dead-battery` and `rising`.
 export { deadBattery } from './dead-battery.ts'
 export { rising } from './rising.ts'
 

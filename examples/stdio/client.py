@@ -33,7 +33,7 @@ for line in sys.stdin:
         else:
             answer = {"id": request["id"], **perform(request["f"], request.get("key"), request["value"])}
     except (OSError, ValueError) as error:
-        # Nobody knows whether it happened.
+        # The operation may or may not have taken effect, so report it as "info".
         answer = {"id": request.get("id"), "type": "info", "error": str(error)}
         if "id" not in request: answer = {"type": "init_error", "error": str(error)}
     print(json.dumps(answer), flush=True)

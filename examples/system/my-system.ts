@@ -1,5 +1,5 @@
 /**
- * A system for schism in one file: a single Redis server. Change the image, how it starts and how clients speak to it:
+ * A system for schism in one file: a single Redis server. Adapt the image, the command and the client to your system:
  *
  *   npx schism test ./my-system.ts --workload register --faults kill --time-limit 20
  */
@@ -16,7 +16,7 @@ import {
 
 const PORT = 6379
 
-/** One connection that never retries and never reconnects: what is sent twice would look like a mistake of the server. */
+/** Opens a connection that never retries or reconnects. A command that is sent twice would look like a bug in the server. */
 const connect = async (node: ClusterNode): Promise<Redis> => {
   const redis = new Redis({
     ...node.endpoint(PORT),
@@ -39,7 +39,10 @@ return saw`
 
 const number = (text: string | null): number | null => (text === null ? null : Number(text))
 
-/** Returns what completes the call: `ok`. `DefiniteError`: it did not happen. Anything else thrown: perhaps it did. */
+/**
+ * Performs one call. Returning a value records `ok`. Throwing `DefiniteError` records `fail`: the call had no effect.
+ * Throwing any other error records `info`: the call may have taken effect.
+ */
 const perform = async (redis: Redis, call: RegisterCall): Promise<RegisterCall['value']> => {
   if (redis.status !== 'ready') throw new DefiniteError('not connected')
   const key = `register:${call.key}`
@@ -52,7 +55,7 @@ const perform = async (redis: Redis, call: RegisterCall): Promise<RegisterCall['
     case 'cas': {
       const [from, to] = call.value
       const saw = number((await redis.eval(COMPARE_AND_SET, 1, key, from, to)) as string | null)
-      // The server said no, and what it saw counts as a read.
+      // The compare-and-set failed. Report the value that it saw, which the checker treats as a read.
       if (saw !== from) throw new Refused([from, to, saw])
       return [from, to]
     }
@@ -64,7 +67,7 @@ const openRegister = async (node: ClusterNode): Promise<Client<RegisterCall>> =>
   const close = (): void => redis.disconnect()
   return {
     invoke: async (call, signal) => {
-      // Aborts at the operation's time-out: the answer must not reach a later operation.
+      // Close the connection when the operation times out, so that a late reply cannot reach the next operation.
       signal.addEventListener('abort', close)
       return perform(redis, call).finally(() => signal.removeEventListener('abort', close))
     },
@@ -74,7 +77,8 @@ const openRegister = async (node: ClusterNode): Promise<Client<RegisterCall>> =>
 
 export default defineSystem({
   summary: 'one Redis server that logs every write before it answers',
-  // Debian packages; or { reference: 'redis:7' }, or { build: { folder, dockerfile, args: {} } }.
+  // The image is built from Debian packages. Alternatives: { reference: 'redis:7' } or { build: { folder, dockerfile, args: {}
+  // } }.
   image: { packages: ['redis-server'] },
   version: '7.0',
   sizes: { default: 1, allowed: [1] },
@@ -83,12 +87,23 @@ export default defineSystem({
     Array.from({ length: nodes }, (_, n) => ({ name: `n${n + 1}`, role: 'server', serves: true })),
   spec: () => ({
     argv: [
-      ...['redis-server', '--bind', '0.0.0.0', '--protected-mode', 'no', '--dir', '/data'],
-      ...['--save', '', '--appendonly', 'yes', '--appendfsync', 'always'],
+      'redis-server',
+      '--bind',
+      '0.0.0.0',
+      '--protected-mode',
+      'no',
+      '--dir',
+      '/data',
+      '--save',
+      '',
+      '--appendonly',
+      'yes',
+      '--appendfsync',
+      'always',
     ],
     dataFolder: '/data',
   }),
-  /** Asked again and again until it no longer throws. */
+  /** The readiness check. schism retries it until it no longer throws. */
   ready: async ({ nodes }) => {
     for (const node of nodes) {
       const redis = await connect(node)

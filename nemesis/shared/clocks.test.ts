@@ -4,7 +4,10 @@ import { checkClocks } from './clocks.ts'
 
 const JUMP_MS = 60_000
 
-/** A node with one process whose clock is shifted. The system gives these answers in turn, and then stops answering. */
+/**
+ * A fake cluster with one process whose clock is shifted. Asked for its time, the system returns each of `answers` in turn,
+ * and then stops answering.
+ */
 const clusterThatAnswers = (...answers: ClockStatement[]) => {
   const reading = { pid: 1, process: 'db', offsetMs: JUMP_MS, wantedMs: JUMP_MS, isSkewed: true }
   const clocks = { read: async () => ({ n1: [reading] }), ask: async () => answers.shift() }
@@ -12,10 +15,18 @@ const clusterThatAnswers = (...answers: ClockStatement[]) => {
 }
 
 test.each([
-  ['holds if the system reports the shifted time', [{ offsetMs: JUMP_MS, withinMs: 500 }], true],
-  ['holds if the system never answers', [], true],
-  ['fails if the system reports the true time once', [{ offsetMs: 0, withinMs: 500 }], false],
-])('the evidence of a clock jump %s', async (_, answers, held) => {
+  [
+    'is confirmed if the system reports the shifted time',
+    [{ offsetMs: JUMP_MS, withinMs: 500 }],
+    true,
+  ],
+  ['is confirmed by the process clocks alone if the system never reports its time', [], true],
+  [
+    'is not confirmed if the system reports the unshifted time even once',
+    [{ offsetMs: 0, withinMs: 500 }],
+    false,
+  ],
+])('a clock jump %s', async (_, answers, held) => {
   const evidence = await checkClocks(clusterThatAnswers(...answers), ['n1'], { n1: 1 })
   expect(evidence.held).toBe(held)
 })

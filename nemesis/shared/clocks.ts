@@ -21,8 +21,11 @@ import { defineNodeFault } from './nodes.ts'
 /** The allowed difference between the time that the system reports and the planned time. */
 const TOLERANCE_MS = 5
 
-/** How long to keep polling a system that reports whole seconds, in order to see the second change. */
-const ASK_MS = 1200
+/**
+ * The time limit for polling a system's clock. It exceeds a second, so that a clock with one-second resolution ticks at least
+ * once.
+ */
+const MAX_POLLING_MS = 1200
 
 /** The fields of every plan that skews clocks. */
 export const clockFields = {
@@ -33,24 +36,24 @@ export const clockFields = {
   process: z.string().min(1).exactOptional(),
 }
 
-/** A number from -`most` to `most` that is not 0. */
-export const nonZero = (most: number) =>
+/** The schema of a non-zero number between -`max` and `max`. */
+export const nonZero = (max: number) =>
   z
     .number()
-    .min(-most)
-    .max(most)
+    .min(-max)
+    .max(max)
     .refine((value) => value !== 0, 'expected a number other than 0')
 
-/** The number of skewed processes on each node at injection time. If a node has exited since, this is its only evidence. */
+/** How many processes of each node had a skewed clock at injection time. This proves the skew for a node that has exited since. */
 export type SkewedProcesses = Readonly<Record<string, number>>
 
 type ClockPlan = Json & ClockScope & { readonly targets: Targets }
 type SkewRecord = Skew & { readonly [field: string]: Json }
-type Done<S extends SkewRecord> = S & { readonly skewed: SkewedProcesses }
+type InstalledSkew<S extends SkewRecord> = S & { readonly skewed: SkewedProcesses }
 
 interface ClockFault<P extends ClockPlan, S extends SkewRecord>
   extends Pick<
-    FaultDeclaration<P, Done<S>, 'clock'>,
+    FaultDeclaration<P, InstalledSkew<S>, 'clock'>,
     'summary' | 'schema' | 'evidence' | 'plan' | 'observe'
   > {
   readonly kind: S['kind']
@@ -61,8 +64,8 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
   kind,
   skew,
   ...fault
-}: ClockFault<P, S>): Fault<P, Done<S>> =>
-  defineNodeFault<P, 'clock', Done<S>>({
+}: ClockFault<P, S>): Fault<P, InstalledSkew<S>> =>
+  defineNodeFault<P, 'clock', InstalledSkew<S>>({
     ...fault,
     needs: ['clock'],
     harm: 'may-end-any-node',
@@ -82,8 +85,8 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
 
 /**
  * Checks that every process, and the system itself, reports the planned clock offset.
- * @param skewed as recorded at injection time; omitted after healing
- * @param isMoving the offset changes too quickly to compare with the system's reply, so the system is not asked
+ * @param skewed the number of skewed processes per node at injection time; omit it to check healed clocks
+ * @param isMoving skips asking the system, because a drifting or strobing offset changes too quickly to compare
  */
 export const checkClocks = async (
   cluster: ClusterWith<'clocks'>,
@@ -94,7 +97,7 @@ export const checkClocks = async (
   const readings = await cluster.clocks.read(nodes)
   const checks = await Promise.all(
     nodes.map(async (node) => {
-      const statement = isMoving ? undefined : await askTime(cluster, node)
+      const statement = isMoving ? undefined : await measureReportedOffset(cluster, node)
       return checkNode(node, readings[node]!, statement, skewed[node])
     }),
   )
@@ -112,7 +115,7 @@ const checkNode = (
   skewedBefore: number | undefined,
 ) => {
   const count = readings.length
-  const right = readings.filter(({ offsetMs, wantedMs }) => Math.abs(offsetMs - wantedMs) < 1)
+  const matching = readings.filter(({ offsetMs, wantedMs }) => Math.abs(offsetMs - wantedMs) < 1)
   const skewed = readings.filter(({ isSkewed }) => isSkewed)
   const wantedMs = (skewed[0] ?? readings[0])?.wantedMs ?? 0
   const isSystemRight =
@@ -121,36 +124,36 @@ const checkNode = (
   const isSkewed =
     skewedBefore === undefined || skewed.length > 0 || (count === 0 && skewedBefore > 0)
   const commands = readings.map(({ process }) => process).join(', ')
-  const says =
+  const reportedText =
     statement === undefined
       ? ''
-      : `, the system reports ${signed(statement.offsetMs)} ± ${statement.withinMs.toFixed(1)} ms`
-  let summary = `${node}: ${right.length} of ${count} processes read ${signed(wantedMs)} ms${says}`
+      : `, the system reports ${formatSigned(statement.offsetMs)} ± ${statement.withinMs.toFixed(1)} ms`
+  let summary = `${node}: ${matching.length} of ${count} processes read ${formatSigned(wantedMs)} ms${reportedText}`
   if (!isSkewed)
     summary = `${node}: no process has the name in the plan; its processes: ${commands}`
   if (count === 0) summary = `${node} is not running`
   const processes = readings.map(({ pid, process, offsetMs }) => ({ pid, process, offsetMs }))
   const details = { node, processes, ...(statement && { says: { ...statement } }) }
-  return { held: right.length === count && isSystemRight && isSkewed, summary, details }
+  return { held: matching.length === count && isSystemRight && isSkewed, summary, details }
 }
 
-const signed = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.toFixed(1))}`
+const formatSigned = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.toFixed(1))}`
 
 /**
  * Measures the clock offset that the system reports. Each reply bounds the offset to an interval, which is a second wide if
  * the system reports whole seconds. Polling and intersecting the intervals narrows it: [0, 1000] and [-997, 3] give [0, 3],
- * or 1.5 ± 1.5 ms. Stops when the interval is at most `TOLERANCE_MS` wide, or after `ASK_MS`.
+ * or 1.5 ± 1.5 ms. Stops when the interval is at most `TOLERANCE_MS` wide, or after `MAX_POLLING_MS`.
  */
-const askTime = async (
+const measureReportedOffset = async (
   cluster: ClusterWith<'clocks'>,
   node: string,
 ): Promise<ClockStatement | undefined> => {
-  const deadline = cluster.uptimeMs() + ASK_MS
+  const deadline = cluster.uptimeMs() + MAX_POLLING_MS
   let from = -Infinity
   let to = Infinity
   do {
     const statement = await cluster.clocks.ask(node)
-    // Keep the earlier replies: they may show that the system ignores the fault.
+    // If the system stops answering, use its earlier replies: they may show that it ignores the skewed clock.
     if (statement === undefined) break
     from = Math.max(from, statement.offsetMs - statement.withinMs)
     to = Math.min(to, statement.offsetMs + statement.withinMs)

@@ -25,12 +25,12 @@ describe('file damage', () => {
   })
   test('is allowed on a minority, and on a single-node cluster', () => {
     expect(refused(['n1', 'n2'])).toBeUndefined()
-    for (const word of ['one', 'minority', 'primary', 'leader'])
-      expect(refused(word)).toBeUndefined()
+    for (const selector of ['one', 'minority', 'primary', 'leader'])
+      expect(refused(selector)).toBeUndefined()
     expect(refused({ role: 'server', pick: 'one' })).toBeUndefined()
     expect(refused('all', 1)).toBeUndefined()
   })
-  test('is allowed on all nodes with force', () => {
+  test('is allowed on all nodes if the plan sets "force"', () => {
     expect(refuseDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
   })
   test('is also rejected at injection time if the targets are a majority', async () => {

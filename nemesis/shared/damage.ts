@@ -31,14 +31,17 @@ import {
 } from '../../harness/index.ts'
 import { nodeNames, readStates } from './nodes.ts'
 
-const SIMPLE_GLOB =
+const GLOB_ERROR =
   'expected at most 3 stars (** counts as one), 2 pairs of braces, 6 commas and 200 characters: ' +
   'letters, digits, spaces, classes such as [0-9], and * ? { , } / . _ - @ = : ~ # %'
 
-/** The matcher passes other characters, such as `+`, on to a regular expression. */
+/**
+ * The syntax that a glob may use. Other characters, such as `+`, are forbidden because the glob matcher would treat them as
+ * regular expression operators.
+ */
 const GLOB_SYNTAX = /^(?:[\p{L}\p{N} *?{,}/._@=:~#%-]|\[\^?[\w-]+\])*$/u
 
-/** Matching time grows exponentially with these counts, and plans are untrusted input. */
+/** Whether a glob is safe to match. Plans are untrusted input, and matching time grows exponentially with stars and braces. */
 const isSimpleGlob = (glob: string): boolean => {
   const count = (pattern: RegExp) => (glob.match(pattern) ?? []).length
   const isSmall =
@@ -50,7 +53,7 @@ const isSimpleGlob = (glob: string): boolean => {
 export const damageFields = {
   targets,
   /** The files that may be hit, relative to the data folder. */
-  glob: z.string().min(1).refine(isSimpleGlob, SIMPLE_GLOB).default('**/*'),
+  glob: z.string().min(1).refine(isSimpleGlob, GLOB_ERROR).default('**/*'),
   /** Determines which bytes are damaged. */
   seed: z.int().min(0),
   /** Kill the nodes first, so that they find the damage when they restart. */
@@ -67,18 +70,18 @@ export type Damage = {
   readonly path: string
   readonly at: number
   readonly bytes: number
-  /** The content before and after, in hex. Long content is hashed, and `is` is empty after a truncation. */
+  /** The content before the damage (`was`) and after it (`is`), in hex or as a hash. `is` is empty after a truncation. */
   readonly was: string
   readonly is: string
-  /** Whether reading the range back right away showed the planned change. */
+  /** Whether the damage took effect: reading the range back right away showed the planned change. */
   readonly took: boolean
 }
-type DamageDone = { readonly killed: boolean; readonly damage: readonly Damage[] }
+type DamageRecord = { readonly killed: boolean; readonly damage: readonly Damage[] }
 
 interface DamageFault<P extends DamagePlan>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence'> {
   /** Generates the plan fields that are specific to this fault. */
-  draw(random: Random): Omit<P, keyof DamagePlan>
+  generateFields(random: Random): Omit<P, keyof DamagePlan>
   /** Damages files of one node. */
   damage(
     cluster: ClusterWith<'disks' | 'processes'>,
@@ -88,11 +91,11 @@ interface DamageFault<P extends DamagePlan>
 }
 
 export const defineDamageFault = <P extends DamagePlan>({
-  draw,
+  generateFields,
   damage,
   ...fault
-}: DamageFault<P>): Fault<P, DamageDone> =>
-  defineFault<P, DamageDone, 'files' | 'processes'>({
+}: DamageFault<P>): Fault<P, DamageRecord> =>
+  defineFault<P, DamageRecord, 'files' | 'processes'>({
     ...fault,
     unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
     refuses: refuseDamage,
@@ -103,7 +106,7 @@ export const defineDamageFault = <P extends DamagePlan>({
         targets: planDamageTargets(topology),
         glob: '**/*',
         seed: random.int(0, 2 ** 31 - 1),
-        ...draw(random),
+        ...generateFields(random),
         ...(random.int(0, 1) === 1 ? { killFirst: true } : {}),
       }) as unknown as P,
     async inject(cluster, plan) {
@@ -123,7 +126,7 @@ export const defineDamageFault = <P extends DamagePlan>({
     healed: checkDamageHealed,
   })
 
-/** Generated plans always hit the last node that serves clients, or the last of all if only helpers do. */
+/** Picks the one node that generated plans damage: the last node that serves clients, or the last node if none serves clients. */
 export const planDamageTargets = ({ members }: Topology): Targets => [
   (members.findLast(({ serves }) => serves) ?? members.at(-1)!).name,
 ]
@@ -152,7 +155,10 @@ const refuseMajority = (hit: number, nodes: number): string | undefined =>
     ? undefined
     : `would damage ${hit} of ${nodes} nodes, more than a minority: choose fewer, or set "force": true`
 
-/** Each cluster's current repair, keyed by `cluster.disks`. Repairs run one at a time, or they would repair each other's nodes. */
+/**
+ * Each cluster's repair in progress, keyed by `cluster.disks`. Repairs run one at a time, because a second repair would
+ * mistake the nodes that the first has stopped for broken ones.
+ */
 const repairs = new WeakMap<Disks, Promise<void>>()
 
 /** Resolves the plan's targets, and kills them if `killFirst` is set. @throws Error if they are more than a minority */
@@ -166,20 +172,20 @@ export const resolveDamageTargets = async (
     { members: cluster.nodes },
   )
   if (refusal !== undefined) throw new Error(refusal)
-  // A node that is being repaired has no files to damage.
+  // Wait for any repair in progress, because a node that is being repaired has no files to damage.
   await repairs.get(cluster.disks)?.catch(() => {})
   if (killFirst === true) await cluster.processes.kill(nodes)
   return nodes
 }
 
-/** The files that match and are not empty. @throws Error when there are none */
+/** Lists a node's non-empty data files that match the glob. @throws Error if there are none */
 export const findFilesToDamage = async (
   cluster: ClusterWith<'disks'>,
   node: string,
   glob: string,
 ): Promise<readonly DataFile[]> => {
   let all = await cluster.disks.list(node, '**/*')
-  // A node that has just started empty has no files yet.
+  // Wait up to 2 s for files to appear: a node that has just started with an empty data folder has none yet.
   for (let tries = 0; all.length === 0 && tries < 20; tries++) {
     await cluster.sleep(100)
     all = await cluster.disks.list(node, '**/*')
@@ -193,7 +199,7 @@ export const findFilesToDamage = async (
   )
 }
 
-/** Short content in hex, long content as a digest. */
+/** Identifies file content in a record: up to 16 bytes in hex, longer content by a SHA-256 prefix. */
 export const fingerprint = (content: Buffer): string =>
   content.length <= 16
     ? content.toString('hex')
@@ -211,8 +217,8 @@ export const overwriteRanges = async (
   changes: readonly Change[],
 ): Promise<readonly Damage[]> => {
   const readBack = await cluster.disks.write(node, changes)
-  return changes.flatMap(({ path, at, was, content }, place): Damage[] => {
-    const found = readBack[place]!
+  return changes.flatMap(({ path, at, was, content }, index): Damage[] => {
+    const found = readBack[index]!
     if (found.length === 0) return []
     const took = found.equals(content) && !found.equals(was)
     const [before, after] = [fingerprint(was), fingerprint(found)]
@@ -221,12 +227,12 @@ export const overwriteRanges = async (
 }
 
 /** How long a restarted node must stay up to show that it accepted its data. */
-const LIVE_MS = 2000
-/** The additional wait while the system is not ready. */
+const MIN_UPTIME_MS = 2000
+/** How much longer healing waits for the system to become ready, in case a slow node has not read its damaged data yet. */
 const SLOW_START_MS = 6000
 
-/** Repair attempts. A repair is retried because healing another fault may restart the node in the middle of it. */
-const REPAIRS = 3
+/** A repair is retried because healing another fault may restart the node in the middle of the repair. */
+const MAX_REPAIR_ATTEMPTS = 3
 
 /** Restarts the nodes that exited, and repairs any that exit again because of their damaged data. */
 export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
@@ -239,31 +245,36 @@ export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise
 
 const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
   const ended = await findGone(cluster, nodeNames(cluster))
-  // A node that rejects its data at startup does not make the healing fail.
+  // Ignore start failures: a node that rejects its damaged data is repaired below.
   await Promise.all(ended.map((name) => cluster.processes.start([name]).catch(() => {})))
   const damaged = await cluster.disks.damaged()
   const started = damaged.filter((name) => ended.includes(name))
-  const deadline = cluster.uptimeMs() + LIVE_MS
+  const deadline = cluster.uptimeMs() + MIN_UPTIME_MS
   while (
     (await findGone(cluster, started)).length < started.length &&
     cluster.uptimeMs() < deadline
   )
     await cluster.sleep(100)
-  // A JVM takes longer to reach its data, and another fault may have just started the node. The wait ends if a node exits.
+  // Also wait until the system is ready or a node exits. A JVM, or a node that another fault has just restarted, may not have
+  // read its damaged data yet.
   if (damaged.length > 0)
     await cluster.awaitReady?.(SLOW_START_MS, new AbortController().signal).catch(() => {})
   const gone = await findGone(cluster, nodeNames(cluster))
   const repairable = damaged.filter(
-    (name) => gone.includes(name) && runsMajority(cluster.nodes, name, gone),
+    (name) => gone.includes(name) && isMajorityRunning(cluster.nodes, name, gone),
   )
   if (repairable.length > 0) await replaceData(cluster, repairable)
 }
 
 /** Whether a majority of the nodes with this node's role is running, so that they can restore its data. */
-const runsMajority = (nodes: readonly Member[], name: string, gone: readonly string[]): boolean => {
+const isMajorityRunning = (
+  nodes: readonly Member[],
+  name: string,
+  gone: readonly string[],
+): boolean => {
   const { role } = nodes.find((node) => node.name === name)!
-  const alike = nodes.filter((node) => node.role === role)
-  return alike.filter((node) => !gone.includes(node.name)).length > alike.length / 2
+  const sameRole = nodes.filter((node) => node.role === role)
+  return sameRole.filter((node) => !gone.includes(node.name)).length > sameRole.length / 2
 }
 
 /** Repairs broken members as an operator would: deletes their data and lets them rejoin as new members. */
@@ -277,7 +288,7 @@ const replaceData = async (
       await cluster.processes.wipe(nodes)
       break
     } catch (error) {
-      if (round === REPAIRS) throw error
+      if (round === MAX_REPAIR_ATTEMPTS) throw error
     }
   }
   await cluster.membership?.restore()
@@ -289,16 +300,16 @@ const findGone = async (
   nodes: readonly string[],
 ): Promise<readonly string[]> => {
   const states = await readStates(cluster, nodes)
-  return nodes.filter((_, place) => states[place]!.state === 'gone')
+  return nodes.filter((_, index) => states[index]!.state === 'gone')
 }
 
 /** Evidence after healing: reports how much damage remains, and checks that only damaged targets are down. */
 export const checkDamageHealed = async (
   cluster: ClusterWith<'disks' | 'processes'>,
-  { targets, done }: Injection<Pick<DamageDone, 'damage'>>,
+  { targets, done }: Injection<Pick<DamageRecord, 'damage'>>,
 ): Promise<Evidence> => {
   const [left, dead, damaged] = await Promise.all([
-    countLeft(cluster, targets, done.damage),
+    countRemainingDamage(cluster, targets, done.damage),
     findGone(cluster, targets),
     cluster.disks.damaged(),
   ])
@@ -317,16 +328,16 @@ export const checkDamageHealed = async (
 }
 
 /** Counts the damaged ranges that have not been overwritten since. */
-const countLeft = async (
+const countRemainingDamage = async (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
   damage: readonly Damage[],
 ): Promise<number> => {
   const left = await Promise.all(
     nodes.map(async (node) => {
-      const own = damage.filter((one) => one.node === node)
-      const now = await cluster.disks.read(node, own)
-      return own.filter(({ is }, place) => fingerprint(now[place]!) === is)
+      const nodeDamage = damage.filter((one) => one.node === node)
+      const now = await cluster.disks.read(node, nodeDamage)
+      return nodeDamage.filter(({ is }, index) => fingerprint(now[index]!) === is)
     }),
   )
   return left.flat().length

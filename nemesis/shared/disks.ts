@@ -9,7 +9,7 @@ export const findNodesByWriteOutcome = async (
   wanted: readonly DiskAnswer[],
 ): Promise<readonly string[]> => {
   const answers = await Promise.all(nodes.map((name) => cluster.disks.probe(name)))
-  return nodes.filter((_, place) => wanted.includes(answers[place]!))
+  return nodes.filter((_, index) => wanted.includes(answers[index]!))
 }
 
 /** Checks after healing that the targets are running and their disks accept writes. */

@@ -26,28 +26,28 @@ const cluster = (size: number): Cluster => ({
   sleep: async () => {},
   primaries: async () => ['n1'],
 })
-const told = async (wanted: Parameters<typeof resolveLinks>[1], size = 3) =>
+const listLinks = async (wanted: Parameters<typeof resolveLinks>[1], size = 3) =>
   (await resolveLinks(cluster(size), wanted)).links
     .map(({ from, to }) => `${from}>${to}`)
     .toSorted()
 
-describe('links', () => {
-  test('of a node are those with all other nodes, both ways', async () => {
-    expect(await told({ of: 'primary' })).toEqual(['n1>n2', 'n1>n3', 'n2>n1', 'n3>n1'])
+describe('the links of a fault plan', () => {
+  test('by default connect the target with every other node in both directions', async () => {
+    expect(await listLinks({ of: 'primary' })).toEqual(['n1>n2', 'n1>n3', 'n2>n1', 'n3>n1'])
   })
   test('can be restricted to clients or to one direction', async () => {
-    expect(await told({ of: ['n1'], with: 'clients' })).toEqual(['clients>n1', 'n1>clients'])
-    expect(await told({ of: ['n1'], way: 'in' })).toEqual(['n2>n1', 'n3>n1'])
-    expect(await told({ of: ['n1'], with: 'all', way: 'out' })).toEqual([
+    expect(await listLinks({ of: ['n1'], with: 'clients' })).toEqual(['clients>n1', 'n1>clients'])
+    expect(await listLinks({ of: ['n1'], way: 'in' })).toEqual(['n2>n1', 'n3>n1'])
+    expect(await listLinks({ of: ['n1'], with: 'all', way: 'out' })).toEqual([
       'n1>clients',
       'n1>n2',
       'n1>n3',
     ])
   })
-  test('are deduplicated', async () => {
-    expect(await told({ of: 'all' })).toHaveLength(6)
+  test('contain no duplicates once resolved', async () => {
+    expect(await listLinks({ of: 'all' })).toHaveLength(6)
     expect(
-      await told([
+      await listLinks([
         { from: 'n1', to: 'n2' },
         { from: 'n1', to: 'n2' },
       ]),
@@ -61,7 +61,7 @@ describe('links', () => {
     expect(refuseLinks({ of: 'all' }, topology(1))).toContain('clients')
     expect(refuseLinks({ of: 'all', with: 'clients' }, topology(1))).toBeUndefined()
   })
-  test('in generated plans are valid, name known nodes, and are deterministic', () => {
+  test('are valid, deterministic and between known nodes if the plan is generated', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(9), fc.integer(), (size, nth, seed) => {
         const plan = planLinks(topology(size), random(seed), nth)

@@ -29,8 +29,8 @@ import {
 const end = z.string().min(1)
 
 /**
- * Either a list of directed links, or all links of the nodes in `of`. `with` selects the other end: nodes (the default),
- * clients or all. `way` selects the direction: both (the default), in or out.
+ * The schema of a plan's `links`: either a list of directed links, or all links of the nodes in `of`. `with` selects the
+ * other end: nodes (the default), clients or all. `way` selects the direction: both (the default), in or out.
  */
 export const links = z.union(
   [
@@ -71,16 +71,16 @@ export const linkChecks = {
   replaces: true,
 } as const
 
-/** The kinds of traffic shaping that are faults in their own right. Each is also the name of the cluster ability that it needs. */
-type Kind = Exclude<Shaping['kind'], 'hold'>
+/** The kinds of traffic shaping that have their own fault, such as `delay` and `loss`. `hold` belongs to `partition` instead. */
+type ShapingKind = Exclude<Shaping['kind'], 'hold'>
 
-/** The fields of the plan besides `links` are the settings of the `Shaping`. */
-type LinkPlan<K extends Kind> = { readonly [field: string]: Json } & Omit<
+/** The plan of a link fault: the affected `links`, plus the settings of its kind of traffic shaping. */
+type LinkPlan<K extends ShapingKind> = { readonly [field: string]: Json } & Omit<
   Extract<Shaping, { readonly kind: K }>,
   'kind'
 > & { readonly links: Links }
 
-interface LinkFault<K extends Kind, P extends LinkPlan<K>>
+interface LinkFault<K extends ShapingKind, P extends LinkPlan<K>>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence' | 'plan' | 'weight'> {
   readonly kind: K
   /** Checks that the fault affects the `shaped` links as planned, and no others. After healing, `shaped` is empty. */
@@ -88,12 +88,12 @@ interface LinkFault<K extends Kind, P extends LinkPlan<K>>
 }
 
 /** Defines a fault that applies traffic shaping to some links. */
-export const defineLinkFault = <K extends Kind, P extends LinkPlan<K>>({
+export const defineLinkFault = <K extends ShapingKind, P extends LinkPlan<K>>({
   kind,
   check,
   ...fault
 }: LinkFault<K, P>): Fault<P, P & { readonly shaped: readonly Link[] }> =>
-  defineFault<P, P & { readonly shaped: readonly Link[] }, Kind>({
+  defineFault<P, P & { readonly shaped: readonly Link[] }, ShapingKind>({
     ...fault,
     ...linkChecks,
     needs: [kind],
@@ -118,7 +118,7 @@ export const resolveLinks = async (
   if (!('of' in wanted)) {
     const listed = wanted.flatMap((link) => expandLink(link, ends))
     const named = listed.flatMap(({ from, to }) => [from, to])
-    return { targets: all.filter((name) => named.includes(name)), links: unique(listed) }
+    return { targets: all.filter((name) => named.includes(name)), links: dedupeLinks(listed) }
   }
   const names = await resolveTargets(cluster, wanted.of)
   const { with: partner = 'nodes', way = 'both' } = wanted
@@ -131,7 +131,7 @@ export const resolveLinks = async (
         ...(way === 'out' ? [] : [{ from: peer, to: name }]),
       ]),
   )
-  return { targets: names, links: unique(found) }
+  return { targets: names, links: dedupeLinks(found) }
 }
 
 /** Expands a link whose ends may be roles or services into links between their members. */
@@ -140,11 +140,11 @@ const expandLink = (link: Link, ends: readonly Member[]): readonly Link[] =>
     expandNames([link.to], ends).flatMap((to) => (from === to ? [] : [{ from, to }])),
   )
 
-const unique = (found: readonly Link[]): readonly Link[] => [
+const dedupeLinks = (found: readonly Link[]): readonly Link[] => [
   ...new Map(found.map(({ from, to }) => [`${from} ${to}`, { from, to }])).values(),
 ]
 
-/** Picks random links. The first episode gets the choice that is most likely to find a bug. `nth` is as in `Fault.plan`. */
+/** Picks random links for a fault's `nth` episode. The first episode gets the links that are most likely to expose a bug. */
 export const planLinks = (topology: Topology, random: Random, nth: number): Links => {
   const names = topology.members.map(({ name }) => name)
   const [one = '', other = ''] = random.shuffle(names)

@@ -46,7 +46,7 @@ export const keepsMajority = (
   return alive.length > Math.max(known.size, nodes) / 2
 }
 
-/** Draws one node to remove. */
+/** Generates a plan that targets a single node for removal. */
 export const planRemoval = (
   topology: Topology,
   random: Random,
@@ -56,18 +56,23 @@ export const planRemoval = (
   return { targets: Array.isArray(targets) ? targets.slice(0, 1) : targets }
 }
 
-/** Healing restores the original membership, and checks that every responsive node reports it. */
+/**
+ * The `heal` and `healed` steps of membership faults: restore the original members, and check that every responsive node
+ * lists them.
+ */
 export const membershipHealing = {
   heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
   async healed(cluster: ClusterWith<'membership'>): Promise<Evidence> {
-    const own = nodeNames(cluster)
+    const originalNodes = nodeNames(cluster)
     const { members, pending, views } = await cluster.membership.view()
     const lists = [members, ...Object.values(views).map((view) => view.members)]
     return {
       held:
         pending.length === 0 &&
         lists.every(
-          (list) => list.length === own.length && own.every((name) => list.includes(name)),
+          (list) =>
+            list.length === originalNodes.length &&
+            originalNodes.every((name) => list.includes(name)),
         ),
       summary: `the system’s members are ${members.join(', ')}`,
     }

@@ -10,15 +10,15 @@ import type {
 
 export { defineNodeFault, targetsOnly } from '../../harness/index.ts'
 
-/** Builds evidence that holds if `count` equals the number of targets. The summary reads like `2 of 3 nodes frozen`. */
+/** Builds evidence that confirms a fault if `count` equals the number of targets. Its summary reads like `2 of 3 nodes frozen`. */
 export const countEvidence = (
   count: number,
   { length }: readonly string[],
-  what: string,
+  description: string,
   details?: Json,
 ): Evidence => ({
   held: count === length,
-  summary: `${count} of ${length} ${what}`,
+  summary: `${count} of ${length} ${description}`,
   ...(details === undefined ? {} : { details }),
 })
 
@@ -52,14 +52,14 @@ export const countInState = async (
 ): Promise<number> =>
   (await readStates(cluster, nodes)).filter(({ state }) => state === wanted).length
 
-/** Evidence that the targets' processes are gone. */
+/** Checks that the processes of all targets have exited. */
 export const checkGone = async (
   cluster: ClusterWith<'processes'>,
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> =>
   countEvidence(await countInState(cluster, targets, 'gone'), targets, 'processes gone')
 
-/** Evidence that the targets run, after healing. */
+/** Checks after healing that all targets are running again. */
 export const checkRunning = async (
   cluster: ClusterWith<'processes'>,
   { targets }: Pick<Injection, 'targets'>,

@@ -12,7 +12,7 @@ describe('round-trip statistics', () => {
     expect(medianMs(echo())).toBeNaN()
     expect(lossRate(echo(0, 1, 1))).toBe(0.5)
   })
-  test('a count is plausible only near its expected value, with more tolerance for bursts', () => {
+  test('a count of affected packets is plausible only near its expected value, with more tolerance for bursts', () => {
     expect(isPlausibleCount(20, 100, 20)).toBe(true)
     expect(isPlausibleCount(60, 100, 20)).toBe(false)
     expect(isPlausibleCount(0, 400, 20)).toBe(false)
@@ -20,7 +20,7 @@ describe('round-trip statistics', () => {
     expect(isPlausibleCount(100, 100, 100)).toBe(true)
     expect(isPlausibleCount(90, 100, 100)).toBe(false)
   })
-  test('shaping both directions affects more round trips than one, but fewer than twice as many', () => {
+  test('a 20 % packet fault affects 20 % of round trips in one direction, and 36 % in both', () => {
     expect(roundTripPercent(20, 1)).toBeCloseTo(20)
     expect(roundTripPercent(20, 2)).toBeCloseTo(36)
   })

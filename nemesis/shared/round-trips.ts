@@ -11,26 +11,26 @@ import {
   listEnds,
 } from '../../harness/index.ts'
 
-/** The echo replies between two ends. */
+/** The result of pinging one pair of endpoints. */
 export interface RoundTrip extends Echo {
-  /** How many of the two directions are shaped. */
+  /** How many of the two directions the fault affects: 0, 1 or 2. */
   readonly ways: number
 }
 
 export interface RoundTripOptions extends EchoOptions {
-  /** The maximum number of pairs to measure, applied separately to shaped and unshaped pairs. */
-  readonly most?: number
+  /** Measure at most this many pairs that the fault affects, and at most this many other pairs. */
+  readonly maxPairs?: number
 }
 
-/** Sends echo requests over the shaped links and over all others, those with clients included. */
+/** Pings every pair of nodes, and each node's clients. `shaped` lists the links that the fault affects. */
 export const measureRoundTrips = async (
   cluster: ClusterWith<'traffic'>,
   shaped: readonly Link[],
-  { most = Number.POSITIVE_INFINITY, ...options }: RoundTripOptions,
+  { maxPairs = Number.POSITIVE_INFINITY, ...options }: RoundTripOptions,
 ): Promise<readonly RoundTrip[]> => {
   const names = listEnds(cluster).map(({ name }) => name)
-  const pairs = names.flatMap((from, place) =>
-    [...names.slice(place + 1), CLIENTS].map((to) => {
+  const pairs = names.flatMap((from, index) =>
+    [...names.slice(index + 1), CLIENTS].map((to) => {
       const ways = shaped.filter(
         (link) => (link.from === from && link.to === to) || (link.from === to && link.to === from),
       ).length
@@ -38,14 +38,14 @@ export const measureRoundTrips = async (
     }),
   )
   const measured = [
-    ...pairs.filter(({ ways }) => ways > 0).slice(0, most),
-    ...pairs.filter(({ ways }) => ways === 0).slice(0, most),
+    ...pairs.filter(({ ways }) => ways > 0).slice(0, maxPairs),
+    ...pairs.filter(({ ways }) => ways === 0).slice(0, maxPairs),
   ]
   const echoes = await cluster.traffic.echo(
     measured.map(({ link }) => link),
     options,
   )
-  return echoes.map((echo, place) => ({ ...echo, ways: measured[place]!.ways }))
+  return echoes.map((echo, index) => ({ ...echo, ways: measured[index]!.ways }))
 }
 
 /**
@@ -71,7 +71,7 @@ export const medianMs = ({ replies }: Echo): number => {
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
 }
 
-/** The loss tolerated on unshaped links. They drop nothing, but a busy host may reply too late. */
+/** The ping loss tolerated on links that the fault does not affect. It is above 0 because a busy host may reply too late. */
 export const TOLERATED_LOSS_RATE = 0.05
 
 /** The share of requests that were not answered. */
@@ -80,19 +80,19 @@ export const lossRate = ({ sent, replies }: Echo): number =>
 
 /**
  * Whether `hits` out of `tries` is plausible for a probability of `percent`. The count must be within five standard
- * deviations of the binomial mean, which a correct count misses about once in a million times. If hits come in bursts of
- * `run`, the variance is multiplied by `run`; one more burst is allowed for the ends of the sample. For 100 tries at 20 %,
- * the deviation is 4, so up to 20 + 5 × 4 + 1 = 41 hits pass.
+ * deviations of the binomial mean; a correct count fails this about once in a million times. Bursts multiply the variance by
+ * `burstLength`, and one more burst is allowed for the ends of the sample. For 100 tries at 20 %, the deviation is 4, so up
+ * to 20 + 5 × 4 + 1 = 41 hits pass.
  */
 export const isPlausibleCount = (
   hits: number,
   tries: number,
   percent: number,
-  run = 1,
+  burstLength = 1,
 ): boolean => {
   const share = percent / 100
-  const deviation = Math.sqrt(tries * share * (1 - share) * run)
-  return Math.abs(hits - tries * share) <= 5 * deviation + run
+  const deviation = Math.sqrt(tries * share * (1 - share) * burstLength)
+  return Math.abs(hits - tries * share) <= 5 * deviation + burstLength
 }
 
 /** The percentage of round trips affected when each shaped direction affects `percent` of its packets. */

@@ -22,10 +22,13 @@ const schema = z.strictObject({
 type Plan = z.infer<typeof schema>
 
 /** The version of each node, by name. */
-type Running = Readonly<Record<string, string>>
-type Done = { readonly from: Running; readonly to: Running }
+type NodeVersions = Readonly<Record<string, string>>
+type VersionChange = { readonly from: NodeVersions; readonly to: NodeVersions }
 
-export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Done> =>
+export const defineVersionFault = (
+  direction: 1 | -1,
+  summary: string,
+): Fault<Plan, VersionChange> =>
   defineFault({
     summary,
     schema,
@@ -36,8 +39,8 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
       const other = initial.find((version) => !steps.includes(version))
       if (other !== undefined)
         return `cannot start from version ${other}: choose one of ${steps.join(', ')} with --version`
-      if (listSteps(steps, initial, by).length === 1)
-        return `there is no ${by === 1 ? 'later' : 'earlier'} version: choose another one with --version`
+      if (listVersionPath(steps, initial, direction).length === 1)
+        return `there is no ${direction === 1 ? 'later' : 'earlier'} version: choose another one with --version`
       return nodes === 'all' || nodes <= members.length
         ? undefined
         : `nodes: found ${nodes}, but the cluster has ${members.length}`
@@ -45,12 +48,12 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
     mostEpisodes: ({ versions }) => {
       const { steps, initial } = versions!
       // Healing upgrades a mixed cluster to its newest version, so count from there.
-      const newest = listSteps(steps, initial, -1)[0]!
-      return Math.max(1, listSteps(steps, [newest], by).length - 1)
+      const newest = listVersionPath(steps, initial, -1)[0]!
+      return Math.max(1, listVersionPath(steps, [newest], direction).length - 1)
     },
     needs: ['versions', 'processes'],
-    // An older version may refuse the data of a newer one.
-    ...(by === -1 ? { harm: 'damages-data' } : {}),
+    // A downgrade counts as data damage, because an older version may refuse to read the data of a newer one.
+    ...(direction === -1 ? { harm: 'damages-data' } : {}),
     acts: 'node',
     evidence: 'the image of each running node has the other version',
     plan: ({ members }, random, nth) => ({
@@ -60,56 +63,56 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
     // Allow the full timeout for each node in turn, and once more for the step that finalizes the change.
     deadlineMs: ({ nodes, versions }) => (nodes.length + 1) * (versions.readyMs + GRACE_MS),
     async inject(cluster, plan) {
-      const from = readRunning(cluster)
-      const targets = await takeStep(cluster, by, plan)
-      return { targets, done: { from, to: readRunning(cluster) } }
+      const from = readVersions(cluster)
+      const targets = await moveOneVersion(cluster, direction, plan)
+      return { targets, done: { from, to: readVersions(cluster) } }
     },
     async observe(cluster, { targets, done: { from, to } }) {
       const { held, summary } = await checkRunning(cluster, { targets })
       const changed = targets.filter((name) => to[name] !== from[name]).length
       return {
         held: held && changed > 0,
-        summary: `${describe(from)} became ${describe(to)}; ${summary}`,
+        summary: `${formatVersions(from)} became ${formatVersions(to)}; ${summary}`,
       }
     },
     async heal(cluster) {
       await startNodes(cluster)
-      while (isMixed(cluster)) await takeStep(cluster, 1, { order: 'rolling', nodes: 'all' })
+      while (isMixed(cluster)) await moveOneVersion(cluster, 1, { order: 'rolling', nodes: 'all' })
     },
     async healed(cluster): Promise<Evidence> {
       const { held, summary } = await checkRunning(cluster, { targets: nodeNames(cluster) })
-      const running = readRunning(cluster)
+      const running = readVersions(cluster)
       return {
         held: held && !isMixed(cluster),
-        summary: `all nodes run ${describe(running)}; ${summary}`,
+        summary: `all nodes run ${formatVersions(running)}; ${summary}`,
       }
     },
   })
 
-const readRunning = (cluster: ClusterWith<'versions'>): Running =>
+const readVersions = (cluster: ClusterWith<'versions'>): NodeVersions =>
   Object.fromEntries(nodeNames(cluster).map((name) => [name, cluster.versions.of(name)]))
 
 const isMixed = (cluster: ClusterWith<'versions'>): boolean =>
-  new Set(Object.values(readRunning(cluster))).size > 1
+  new Set(Object.values(readVersions(cluster))).size > 1
 
-/** The steps from the oldest running version upwards, or from the newest downwards. */
-const listSteps = (
+/** Lists the versions to pass through: upwards from the oldest running version, or downwards from the newest. */
+const listVersionPath = (
   steps: readonly string[],
   running: readonly string[],
-  by: 1 | -1,
+  direction: 1 | -1,
 ): readonly string[] => {
-  const ordered = by === 1 ? steps : steps.toReversed()
+  const ordered = direction === 1 ? steps : steps.toReversed()
   return ordered.slice(ordered.findIndex((step) => running.includes(step)))
 }
 
-/** Moves the nodes that are furthest behind by one version, and returns them. */
-const takeStep = async (
+/** Upgrades the nodes with the oldest version by one version, or downgrades those with the newest. Returns the changed nodes. */
+const moveOneVersion = async (
   cluster: ClusterWith<'processes' | 'versions'>,
-  by: 1 | -1,
+  direction: 1 | -1,
   { order, nodes }: Plan,
 ): Promise<readonly string[]> => {
   const { steps, of, finish } = cluster.versions
-  const [from, to] = listSteps(steps, nodeNames(cluster).map(of), by)
+  const [from, to] = listVersionPath(steps, nodeNames(cluster).map(of), direction)
   if (to === undefined) return []
   const behind = nodeNames(cluster).filter((name) => of(name) === from)
   const chosen = nodes === 'all' ? behind : behind.slice(0, nodes)
@@ -129,12 +132,12 @@ const changeNodes = async (
     await processes.terminate(step, GRACE_MS)
     await Promise.all(step.map((name) => versions.change(name, version)))
     await processes.start(step)
-    // Wait until the system is ready before the next node. A timeout is no error: another fault may cause it.
+    // Wait until the system is ready before changing the next node. Ignore a timeout, because another fault may be the cause.
     await cluster.awaitReady?.(versions.readyMs, new AbortController().signal).catch(() => {})
   }
 }
 
-const describe = (running: Running): string => {
+const formatVersions = (running: NodeVersions): string => {
   const versions = [...new Set(Object.values(running))]
   const count = (version: string) => Object.values(running).filter((one) => one === version).length
   return versions.length === 1

@@ -6,7 +6,7 @@
  */
 import { defineTemplate, minorityOf } from '../../harness/index.ts'
 
-/** The node crashes `BEFORE_S` seconds before the pauses swap, and restarts `AFTER_S` seconds after. */
+/** The node crashes `BEFORE_S` seconds before the minority resumes, and restarts `AFTER_S` seconds after the minority resumes. */
 const BEFORE_S = 0.3
 const AFTER_S = 1
 

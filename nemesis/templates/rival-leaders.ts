@@ -7,10 +7,10 @@
 import { defineTemplate } from '../../harness/index.ts'
 
 /** Matches the log line of a newly elected leader. */
-const ELECTED = 'leads in term|became leader|elected leader'
-/** How long before the partition a node is removed, s. */
+const ELECTED_PATTERN = 'leads in term|became leader|elected leader'
+/** A cluster of odd size loses one node this many seconds before the partition. */
 const SHRINK_S = 0.5
-/** How long after the partition the changes are requested, s. */
+/** The conflicting changes are requested this many seconds after the partition begins. */
 const AFTER_S = 0.02
 
 export default defineTemplate({
@@ -65,7 +65,7 @@ export default defineTemplate({
           name: 'alone',
           at: quiet,
           for: alone,
-          until: { on: 'log', pattern: ELECTED },
+          until: { on: 'log', pattern: ELECTED_PATTERN },
           fault: 'partition',
           plan: { shape: 'isolate', targets: 'primary' },
         },

@@ -1,6 +1,6 @@
 /**
  * Restarts every node, one after the other, and waits each time until the system serves again, as operators do at every
- * update. Vendors do not count that as a failure, so whatever breaks is a defect.
+ * update. Vendors do not count that as a failure, so any violation is a bug.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -46,11 +46,11 @@ export default defineTemplate({
   },
 })
 
-/** The nodes that are cut off after each change: one more each time, then one fewer. */
+/** Lists the isolated nodes at each stage of a swizzle. The set grows by one node per stage, and then shrinks by one per stage. */
 const listStages = (
   leaving: readonly string[],
   returning: readonly string[],
 ): readonly (readonly string[])[] => [
-  ...leaving.map((_, place) => leaving.slice(0, place + 1)),
-  ...returning.slice(1).map((_, place) => returning.slice(place + 1)),
+  ...leaving.map((_, index) => leaving.slice(0, index + 1)),
+  ...returning.slice(1).map((_, index) => returning.slice(index + 1)),
 ]

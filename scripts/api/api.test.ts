@@ -14,8 +14,8 @@ const describeApi = (): string => {
   const block = (title: string, lines: readonly string[]) =>
     `## ${title}\n\n\`\`\`ts\n${lines.join('\n\n')}\n\`\`\`\n`
   const sections = entries.map(({ name: title }) => {
-    const own = exported.filter(({ entry }) => entry === title)
-    const lines = own.map(({ name, declaration }) => {
+    const entryExports = exported.filter(({ entry }) => entry === title)
+    const lines = entryExports.map(({ name, declaration }) => {
       if (declaration === undefined) return `// ${name}: from another package`
       const first = exported.find((one) => one.declaration === declaration)!
       if (first.entry !== title) return `// ${name}: as in ${first.entry}`
@@ -76,12 +76,12 @@ describe('the examples in docstrings', async () => {
   const advice =
     'A file here is an example, named FILE-DECLARATION. Correct it, then: npm run build'
 
-  test('compile in a strict project for Node, and so do the types of all entries', () => {
+  test('compile in a strict Node project, together with the types of all entry points', () => {
     expect(errors, advice).toEqual([])
   })
 
   test('compile in a strict project for a bundler', async () => {
-    // The declaration files are the same as above, so only their resolution is left to check.
+    // Skip checking the declaration files, which the previous test did. This test only checks that a bundler resolves them.
     const options = { module: 'esnext', moduleResolution: 'bundler', skipLibCheck: true }
     expect(await compile(project, { ...options, noEmit: true }), advice).toEqual([])
   })

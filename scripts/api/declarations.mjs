@@ -29,7 +29,7 @@ export const entries = Object.entries(manifest.exports)
     types: join(root, path.replace('/packed/', '/types/').replace(/\.js$/, '.d.ts')),
   }))
 
-const kindOf = (node) => {
+const classifyDeclaration = (node) => {
   if (node.type === 'TSDeclareFunction') return 'function'
   if (node.type === 'ClassDeclaration') return 'value'
   if (node.type !== 'VariableDeclaration') return 'type'
@@ -55,9 +55,9 @@ const listUses = (program, statement) => {
   return uses
 }
 
-const declare = (module, statement, node, { program, comments, source }) => {
+const addDeclaration = (module, statement, node, { program, comments, source }) => {
   const id = node.id ?? node.declarations?.[0].id
-  // `declare module 'vitest'` has no name that anything could mention.
+  // A module augmentation such as `declare module 'vitest'` has no identifier, so name it after its module.
   const isAugmentation = node.type === 'TSModuleDeclaration' && node.kind !== 'namespace'
   const name = isAugmentation ? `module ${id.value ?? id.name}` : id.name
   const comment = comments.findLast(({ end }) => end <= statement.start)
@@ -75,7 +75,7 @@ const declare = (module, statement, node, { program, comments, source }) => {
   module.declared.set(name, {
     name,
     file: module.file,
-    kind: earlier && earlier.kind !== 'type' ? earlier.kind : kindOf(node),
+    kind: earlier && earlier.kind !== 'type' ? earlier.kind : classifyDeclaration(node),
     signature: earlier ? `${earlier.signature}\n${signature}` : signature,
     documentedSignature: earlier ? `${earlier.documentedSignature}\n${documented}` : documented,
     docstring: (earlier?.docstring ?? '') + docstring,
@@ -86,7 +86,10 @@ const declare = (module, statement, node, { program, comments, source }) => {
 
 const modules = new Map()
 
-/** `imported` and `exported` map a name to a local name, or to `FILE#NAME`. */
+/**
+ * Parses a declaration file, with caching. In the result, `imported` and `exported` map each name to a local name or to
+ * `FILE#NAME`.
+ */
 const readModule = (file) => {
   if (modules.has(file)) return modules.get(file)
   const source = readFileSync(file, 'utf8')
@@ -108,7 +111,7 @@ const readModule = (file) => {
       else module.imported.set(local.name, `${from}#${imported?.name ?? '*'}`)
     const node = statement.declaration ?? statement
     if (node.id ?? node.declarations)
-      declare(module, statement, node, { program, comments, source })
+      addDeclaration(module, statement, node, { program, comments, source })
   }
   for (const { uses } of module.declared.values())
     module.sources.push(...uses.filter((use) => use.includes('#')).map((use) => use.split('#')[0]))
@@ -116,15 +119,18 @@ const readModule = (file) => {
   return module
 }
 
-const isOwn = (source) => source.startsWith('.')
+const isRelativeImport = (source) => source.startsWith('.')
 const locate = (source, from) => join(dirname(from), source.replace(/\.[jt]s$/, '.d.ts'))
 
-/** Undefined for type parameters, global types and the types of packages. */
+/**
+ * Finds the declaration of a name that is used in `file`. Returns undefined for type parameters, globals and types from npm
+ * packages.
+ */
 const resolve = (use, file) => {
   const { declared, imported } = readModule(file)
   const [source, name] = (imported.get(use) ?? use).split('#')
   if (name === undefined) return declared.get(use)
-  return isOwn(source) ? findExport(name, locate(source, file)) : undefined
+  return isRelativeImport(source) ? findExport(name, locate(source, file)) : undefined
 }
 
 const findExport = (name, file) => {
@@ -135,7 +141,9 @@ const findExport = (name, file) => {
 
 const listExportNames = (file) => {
   const { exported, stars } = readModule(file)
-  const others = stars.filter(isOwn).flatMap((source) => listExportNames(locate(source, file)))
+  const others = stars
+    .filter(isRelativeImport)
+    .flatMap((source) => listExportNames(locate(source, file)))
   return [...exported.keys(), ...others]
 }
 
@@ -152,7 +160,7 @@ export const listUsed = ({ uses, file }) => [
 ]
 
 /**
- * Adds every declaration that the given ones reference, directly or indirectly.
+ * Returns the given declarations and every declaration that they reference, directly or indirectly.
  * @type {(declarations: Declaration[]) => Declaration[]}
  */
 export const listReached = (declarations) => {
@@ -171,7 +179,7 @@ export const listImported = () => {
   const packages = new Map()
   for (const file of files)
     for (const source of readModule(file).sources)
-      if (isOwn(source)) files.add(locate(source, file))
+      if (isRelativeImport(source)) files.add(locate(source, file))
       else packages.set(/^(@[^/]+\/)?[^/]+/.exec(source)[0], file)
   return { files: [...files], packages }
 }

@@ -10,11 +10,11 @@ export interface Example {
   /** The example's file name without an extension, derived from the source file and the declaration. */
   readonly name: string
   readonly code: string
-  /** An example for Jest is only type-checked, because Jest is not installed. */
+  /** What the example needs in order to run. Jest examples are only type-checked, because Jest is not installed. */
   readonly needs: 'node' | 'docker' | 'vitest' | 'jest'
 }
 
-/** The `ts` blocks after `@example` that import schism. Other blocks are fragments. */
+/** Returns the `ts` code blocks of an `@example` that import schism. Blocks without such an import are fragments and cannot run. */
 export const findExamples = (comments: string): readonly string[] =>
   [...comments.replaceAll(/^ *\* ?/gm, '').matchAll(/^```ts\n([\s\S]*?)^```/gm)]
     .map(([, code]) => code!)
@@ -30,7 +30,7 @@ const findNeeds = (code: string): Example['needs'] => {
 const DOCSTRING =
   /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
 
-/** The examples in all declaration files that the package has. */
+/** Lists the docstring examples in all of the package's declaration files. */
 export const listExamples = (): readonly Example[] =>
   listImported()
     .files.flatMap((file) =>

@@ -27,9 +27,12 @@ import { drawUpdate } from './updates.ts'
 const names = crdts.map(({ name }) => name)
 
 /** One in this many calls is a read. */
-const READS = 3
+const CALLS_PER_READ = 3
 
-/** Final reads compare only the update IDs: if replicas with the same updates disagree, waiting longer will not help. */
+/**
+ * Returns the IDs of the updates that a read reports. The final reads wait only for these IDs to agree: replicas with the
+ * same updates but different values would never converge.
+ */
 const listUpdates = (value: CrdtCall['value']): readonly number[] =>
   value !== null && 'updates' in value ? value.updates : []
 
@@ -61,11 +64,11 @@ export default defineWorkload({
       Array.from({ length: options.objects }, (_, n) => `${name}/${n}`),
     )
     const read = (key: string): CrdtCall => ({ f: 'read', key, value: null })
-    const chance = stream(random.fork('crdt').seed)
-    const generator = iterateRandomly<number, CrdtCall>(chance, 1, (draws, id) => {
-      const key = keys[draws.int(0, keys.length - 1)]!
-      if (draws.int(1, READS) === 1) return [read(key), id]
-      return [{ ...drawUpdate(key.split('/')[0]!, id, draws), key }, id + 1]
+    const randomStream = stream(random.fork('crdt').seed)
+    const generator = iterateRandomly<number, CrdtCall>(randomStream, 1, (rng, id) => {
+      const key = keys[rng.int(0, keys.length - 1)]!
+      if (rng.int(1, CALLS_PER_READ) === 1) return [read(key), id]
+      return [{ ...drawUpdate(key.split('/')[0]!, id, rng), key }, id + 1]
     })
     const settleNs = milliseconds(options['settle-ms'])
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [

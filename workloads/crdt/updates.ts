@@ -3,20 +3,20 @@ import type { Draws } from '../../harness/generators/index.ts'
 import type { CrdtUpdate } from '../../harness/index.ts'
 
 /** The number of distinct set elements and map keys. */
-const FEW = 4
+const DISTINCT_VALUES = 4
 
-export const drawUpdate = (type: string, id: number, draws: Draws): CrdtUpdate => {
-  const few = draws.int(1, FEW)
-  const isUndoing = draws.int(0, 2) === 0
+export const drawUpdate = (type: string, id: number, rng: Draws): CrdtUpdate => {
+  const operand = rng.int(1, DISTINCT_VALUES)
+  const isUndoing = rng.int(0, 2) === 0
   switch (type) {
     case 'g-counter':
-      return { f: 'increment', value: { id, value: few } }
+      return { f: 'increment', value: { id, value: operand } }
     case 'pn-counter':
-      return { f: isUndoing ? 'decrement' : 'increment', value: { id, value: few } }
+      return { f: isUndoing ? 'decrement' : 'increment', value: { id, value: operand } }
     case 'or-set':
-      return { f: isUndoing ? 'remove' : 'add', value: { id, value: few } }
+      return { f: isUndoing ? 'remove' : 'add', value: { id, value: operand } }
     case 'lww-map': {
-      const entry = `entry ${few}`
+      const entry = `entry ${operand}`
       return { f: isUndoing ? 'remove' : 'put', value: { id, entry, value: id } }
     }
     default:

@@ -6,7 +6,7 @@ import { iterate } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
 
-const answer = z.object({ echo: anyValue })
+const replySchema = z.object({ echo: anyValue })
 
 const echo = defineChecker('echo', (history) => {
   const wrong = [...history.operations()].find(
@@ -33,6 +33,6 @@ export default defineProgramWorkload({
   open: defineProgramClient(
     () =>
       async ({ value }, ask) =>
-        (await ask({ type: 'echo', echo: value }, answer)).echo,
+        (await ask({ type: 'echo', echo: value }, replySchema)).echo,
   ),
 })

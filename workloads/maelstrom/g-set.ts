@@ -25,16 +25,17 @@ import {
 const read: SetCall = { f: 'read', value: null }
 
 /**
+ * Defines the client of a set-like workload. Maelstrom's g-set and broadcast differ only in these names.
  * @param type the message type of an add
- * @param one the field of an add that holds the element
- * @param all the field of `read_ok` that holds all elements
+ * @param elementField the field of an add that holds the element
+ * @param elementsField the field of `read_ok` that holds all elements
  */
-export const openSet = (type: string, one: string, all: string): OpenClient => {
-  const answer = z.object({ [all]: listOf(z.number()) })
+export const openSet = (type: string, elementField: string, elementsField: string): OpenClient => {
+  const replySchema = z.object({ [elementsField]: listOf(z.number()) })
   return defineProgramClient(() => async ({ f, value }, ask) => {
     // Maelstrom treats the list as a set, so ignore duplicates.
-    if (f === 'read') return [...new Set((await ask({ type: 'read' }, answer))[all])]
-    await ask({ type, [one]: value })
+    if (f === 'read') return [...new Set((await ask({ type: 'read' }, replySchema))[elementsField])]
+    await ask({ type, [elementField]: value })
     return value
   })
 }
@@ -49,9 +50,9 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
     const withinMs = options['read-early'] ? options['settle-ms'] : 0
     const { observe, final } = planFinalReads(level, withinMs)
     return {
-      generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (draws, next) =>
+      generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (rng, next) =>
         // Start with an add, so that even the shortest run has one.
-        draws.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
+        rng.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,
       final: later(

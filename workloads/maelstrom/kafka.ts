@@ -30,19 +30,19 @@ import {
   unknownUnlessSettled,
 } from './shared.ts'
 
-const sent = z.object({ offset: z.int() })
-const polled = z.object({
+const sendReply = z.object({ offset: z.int() })
+const pollReply = z.object({
   msgs: z.record(z.string(), listOf(z.tuple([z.int(), z.number()]))).nullable(),
 })
-const committed = z.object({ offsets: z.record(z.string(), z.int()).nullable() })
+const committedOffsetsReply = z.object({ offsets: z.record(z.string(), z.int()).nullable() })
 
 /** Bounds the final reads, in case a program keeps returning new messages forever. */
-const LONGEST_READ_NS = milliseconds(120_000)
+const MAX_FINAL_READ_NS = milliseconds(120_000)
 
 /** Polls, commits, and advances `offsets` past the returned messages. */
 const poll = async (offsets: Record<string, number>, ask: SendRequest) => {
-  const { msgs } = await ask({ type: 'poll', offsets: { ...offsets } }, polled)
-  // Drop empty lists: the checker would take one for the end of the log, but the node may just be lagging.
+  const { msgs } = await ask({ type: 'poll', offsets: { ...offsets } }, pollReply)
+  // Drop keys without messages. The checker would treat an empty list as the end of the log, but the node may just be lagging.
   const found = Object.entries(msgs ?? {}).filter(
     ([key, { length }]) => key in offsets && length > 0,
   )
@@ -53,16 +53,15 @@ const poll = async (offsets: Record<string, number>, ask: SendRequest) => {
 }
 
 /**
- * Finds acknowledged messages that no poll returned. The `log` checker cannot tell a lost message from a late one. This
- * checker reports it as lost if the node that acknowledged it answers its last final poll for that key with no messages at
- * all.
+ * Reports lost messages, which the `log` checker cannot tell from late ones. An acknowledged message is lost if no poll
+ * returned it, and the node that acknowledged it returned nothing in its last poll of that key in the final phase.
  */
 const findUnseen: Checker = (history) => {
   const finalAt = findPhaseStart(history, 'final') ?? Number.POSITIVE_INFINITY
   const sends = new Map<string, Operation>()
   const seen = new Set<string>()
   const assignments = new Map<unknown, readonly (readonly [number, number])[]>()
-  /** By node and key: the last final poll, if it was empty. */
+  /** For each node and key, the last poll of the final phase if that poll returned no messages. */
   const emptyPolls = new Map<string, Operation | undefined>()
   for (const one of history.operations()) {
     const { f, value, node, process, time } = one.invoke
@@ -90,7 +89,10 @@ const findUnseen: Checker = (history) => {
   return { valid: true }
 }
 
-/** Maelstrom says "key" for Kafka's partition, and "partition" only for the fault. */
+/**
+ * Runs the `log` checker and replaces "partition" with "key" in its messages. In Maelstrom, a partition is always the network
+ * fault.
+ */
 const checkLogs: Checker = (history, limits) => {
   const verdict = logChecker(history, limits)
   const reword = (text: string): string => text.replaceAll(/\bpartition/g, 'key')
@@ -128,7 +130,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
   promises: promiseTable.once,
   options,
   plan({ random, options }) {
-    const draws = transactions<Draw>(
+    const keyChoices = transactions<Draw>(
       stream(random.fork('keys').seed),
       {
         keys: options.keys,
@@ -138,12 +140,17 @@ export default defineProgramWorkload<LogCall, typeof options>({
       },
       { read: (key) => [key], write: (key, message) => [key, message] },
     )
-    const chance = stream(random.fork('assignments').seed)
+    const randomStream = stream(random.fork('assignments').seed)
     const ends = new Map<number, number>()
     const waitNs = findWaitNs(options)
-    const patienceNs = milliseconds(options['read-ms'])
+    const idleTimeoutNs = milliseconds(options['read-ms'])
     return {
-      generator: sendsAndPolls({ draws, chance, positions: new Map(), unread: new Map() }),
+      generator: sendsAndPolls({
+        keyChoices,
+        randomStream,
+        positions: new Map(),
+        unread: new Map(),
+      }),
       observe: (event) => {
         if (event.type !== 'ok' || event.f !== 'send') return
         const [key, end] = findEnd(event.value)
@@ -152,7 +159,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
       final: () =>
         later(
           waitNs,
-          timeLimit(patienceNs + LONGEST_READ_NS, eachThread(readLogs(ends, patienceNs))),
+          timeLimit(idleTimeoutNs + MAX_FINAL_READ_NS, eachThread(readLogs(ends, idleTimeoutNs))),
         ),
       checkers: {
         log: checkLogs,
@@ -168,12 +175,15 @@ export default defineProgramWorkload<LogCall, typeof options>({
       if (f === 'assign') {
         offsets = Object.fromEntries(value)
         if (!('isRewind' in call))
-          await ask({ type: 'list_committed_offsets', keys: Object.keys(offsets) }, committed)
+          await ask(
+            { type: 'list_committed_offsets', keys: Object.keys(offsets) },
+            committedOffsetsReply,
+          )
         return value
       }
       if (f !== 'send') return [['poll', await poll(offsets, ask)]]
       const [[, key, msg]] = value
-      const { offset } = await ask({ type: 'send', key: String(key), msg }, sent)
+      const { offset } = await ask({ type: 'send', key: String(key), msg }, sendReply)
       return [['send', key, [offset, msg]]]
     }
   }),

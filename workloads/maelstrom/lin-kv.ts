@@ -14,7 +14,7 @@ import {
   Refusal,
 } from './shared.ts'
 
-const answer = z.object({ value: anyValue })
+const readReply = z.object({ value: anyValue })
 
 export default defineProgramWorkload({
   summary: register.summary,
@@ -26,7 +26,7 @@ export default defineProgramWorkload({
   claim: maelstromClaim('linearizable', 'a linearizable key-value store'),
   open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {
-      if (f === 'read') return (await ask({ type: f, key }, answer)).value
+      if (f === 'read') return (await ask({ type: f, key }, readReply)).value
       await ask(
         f === 'write' ? { type: f, key, value } : { type: f, key, from: value[0], to: value[1] },
       )

@@ -26,13 +26,13 @@ import {
 } from './shared.ts'
 
 const read: Call = { f: 'read', value: null }
-const answer = z.object({ value: z.int() })
-const MOST_DELTA = 4
+const readReply = z.object({ value: z.int() })
+const MAX_DELTA = 4
 const options = { 'settle-ms': settleOptions['settle-ms'] }
 
 /**
- * Omits the adds from the proof of a wrong final sum. All adds contribute to it, and listing a few early ones would point
- * the reader to unrelated faults.
+ * Returns the counter checker, modified to omit the adds from the proof of a wrong final sum. Every add contributes to the
+ * sum, so listing a few early adds would point the user to unrelated faults.
  */
 const checkCounter = (reads: 'all' | 'final'): Checker => {
   const check = createCounterChecker({ reads })
@@ -40,10 +40,10 @@ const checkCounter = (reads: 'all' | 'final'): Checker => {
     const verdict = check(history, limits)
     if (verdict.valid !== false || reads === 'all') return verdict
     const adds = [...history.operations()].filter(({ invoke }) => invoke.f === 'add')
-    const isAdd = new Set(adds.map(({ invoke }) => invoke.index))
+    const addIndexes = new Set(adds.map(({ invoke }) => invoke.index))
     const [first, ...rest] = verdict.anomalies.map((one) => ({
       ...one,
-      ops: one.ops.filter((index) => !isAdd.has(index)),
+      ops: one.ops.filter((index) => !addIndexes.has(index)),
     }))
     return { ...verdict, anomalies: [first!, ...rest] }
   }
@@ -58,7 +58,7 @@ const mentionStaleRead = (verdict: Verdict, history: History): readonly string[]
   ]
 }
 
-export const defineCounter = (summary: string, leastDelta: number): ProgramWorkload =>
+export const defineCounter = (summary: string, minDelta: number): ProgramWorkload =>
   defineProgramWorkload<Call, typeof options>({
     summary,
     claim: maelstromClaim('eventual', 'in the end, every node reads the sum of all deltas'),
@@ -68,10 +68,10 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
     plan({ random, options, level }) {
       return {
         // Start with an add, so that even the shortest run has one.
-        generator: iterateRandomly(stream(random.seed), true, (draws, isFirst) => [
-          draws.int(0, 1) === 0 && !isFirst
+        generator: iterateRandomly(stream(random.seed), true, (rng, isFirst) => [
+          rng.int(0, 1) === 0 && !isFirst
             ? read
-            : { f: 'add', value: draws.int(leastDelta, MOST_DELTA) },
+            : { f: 'add', value: rng.int(minDelta, MAX_DELTA) },
           false,
         ]),
         // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
@@ -89,7 +89,7 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
       }
     },
     open: defineProgramClient(() => async ({ f, value }, ask) => {
-      if (f === 'read') return (await ask({ type: 'read' }, answer)).value
+      if (f === 'read') return (await ask({ type: 'read' }, readReply)).value
       await ask({ type: 'add', delta: value })
       return value
     }),

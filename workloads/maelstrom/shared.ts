@@ -45,10 +45,13 @@ export const listOf = <T>(item: z.ZodType<T>) =>
     .nullable()
     .transform((items) => items ?? [])
 
-/** A field that may have any value, but must be there. */
+/** The schema of a required field of any type. */
 export const anyValue = z.unknown().refine((value) => value !== undefined, 'expected a value')
 
-/** @param createClient returns the function with which one client performs its calls */
+/**
+ * Defines a client that sends Maelstrom requests to a node of the user's program.
+ * @param createClient is called once per client, and returns the function that turns each call into requests
+ */
 export const defineProgramClient =
   <C extends Call>(
     createClient: () => (call: C, ask: SendRequest) => Promise<unknown>,
@@ -126,12 +129,13 @@ export const settleOptions = {
     type: 'flag',
     summary: 'whether final reads begin at once, and are repeated until the nodes have converged',
     default: false,
-    // For a hunt, more runs matter more than a message count that is comparable with Maelstrom's.
+    // Hunts always read early, which shortens each run. The only cost is that message counts are no longer comparable with
+    // Maelstrom's.
     drawn: [true],
   },
 } as const
 
-/** The delay before the final reads. Maelstrom's message count includes this period. */
+/** Returns the delay before the final reads: none with `read-early`, and otherwise the full settling time, as in Maelstrom. */
 export const findWaitNs = (options: OptionValues<typeof settleOptions>): number =>
   options['read-early'] ? 0 : milliseconds(options['settle-ms'])
 
@@ -147,18 +151,18 @@ export const unknownUnlessSettled =
       (one) => one.kind === 'phase' && one.phase === 'end',
     )
     if (hasEnded && verdict.valid !== false) return verdict
-    const excuse: Verdict | undefined = hasEnded
+    const unknownVerdict: Verdict | undefined = hasEnded
       ? excuseDivergence(history)
       : { valid: 'unknown', reason: 'the run ended before its final reads' }
-    if (excuse === undefined) return verdict
+    if (unknownVerdict === undefined) return verdict
     const invented =
       verdict.valid === false
         ? verdict.anomalies.find(({ type }) => type === 'unexpected')
         : undefined
-    return invented === undefined ? excuse : { valid: false, anomalies: [invented] }
+    return invented === undefined ? unknownVerdict : { valid: false, anomalies: [invented] }
   }
 
-/** Adds notes that help with the usual mistakes in programs. */
+/** Wraps a checker so that its verdict includes hints about common mistakes in Maelstrom programs. */
 export const withHints =
   (check: Checker, listHints: (verdict: Verdict, history: History) => readonly string[]): Checker =>
   (history, limits) => {

@@ -27,10 +27,13 @@ const also = {
   default: 'none',
 } as const
 
-/** With fewer reads than this, a valid run gets no hints, because the pattern may be chance. */
-const ENOUGH_READS = 20
+/** A valid run gets hints only if it has this many reads. In a shorter run, all reads may be empty by chance. */
+const MIN_READS_FOR_HINTS = 20
 
-/** Hints at common mistakes. Weak levels allow a node to never replicate its data, or to drop it, which is rarely intended. */
+/**
+ * Returns hints about common mistakes in a program. Even a valid run may get one: weak isolation levels allow a node to never
+ * replicate its data, or to drop it, but the author rarely intends that.
+ */
 const listHints = (verdict: Verdict, history: History): readonly string[] => {
   const answered = [...history.operations()].filter(({ outcome }) => outcome === 'ok')
   const reads = answered
@@ -40,7 +43,7 @@ const listHints = (verdict: Verdict, history: History): readonly string[] => {
     return reads.includes(0)
       ? ['a read returned 0, which no client writes: return null for a key that nobody wrote']
       : []
-  if (verdict.valid !== true || reads.length < ENOUGH_READS) return []
+  if (verdict.valid !== true || reads.length < MIN_READS_FOR_HINTS) return []
   const nodes = new Set(answered.map(({ invoke }) => invoke.node)).size
   const isSilent = nodes > 1 && findObservations(history, 'messages').at(-1)?.betweenServers === 0
   const isEmpty = reads.every((value) => [value ?? []].flat().length === 0)
@@ -50,7 +53,7 @@ const listHints = (verdict: Verdict, history: History): readonly string[] => {
   ]
 }
 
-/** The workload's plan, with a checker for each level of the option `also`. @throws UsageError */
+/** Plans the workload, and adds a checker for each isolation level in the option `also`. @throws UsageError for an unknown level */
 const planLevels = (workload: Workload, context: PlanContext): Plan => {
   const plan = workload.plan(context)
   const { client: name } = workload
@@ -65,7 +68,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   return { ...plan, checkers }
 }
 
-/** @param read the schema of a read's result */
+/** Adapts a transactional workload to Maelstrom's `txn` messages. @param read the schema of a read's result */
 export const defineTransactions = (workload: Workload, read: z.ZodType): ProgramWorkload => {
   const step = z.union(
     [
@@ -86,11 +89,11 @@ export const defineTransactions = (workload: Workload, read: z.ZodType): Program
       'the default; choose another level with --promise',
     ),
     open: defineProgramClient<ListAppendCall>(() => async ({ value }, ask) => {
-      const fitting = answer.refine(({ txn }) => outline(txn) === outline(value), {
+      const matchingReply = answer.refine(({ txn }) => outline(txn) === outline(value), {
         path: ['txn'],
         message: `expected the operations ${outline(value)}`,
       })
-      const { txn } = await ask({ type: 'txn', txn: value }, fitting)
+      const { txn } = await ask({ type: 'txn', txn: value }, matchingReply)
       return value.map(([f, key, written], nth) => [f, key, f === 'r' ? txn[nth]![2] : written])
     }),
   })

@@ -1,4 +1,4 @@
-/** Nodes generate ids of any type. */
+/** Maelstrom's unique-ids workload: nodes generate IDs of any JSON type, and no ID may occur twice. */
 import { z } from 'zod'
 import { uniqueIdsChecker } from '../../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'

@@ -8,17 +8,20 @@ import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.t
 /** An offset for each key. */
 export type Offsets = ReadonlyMap<number, number>
 
-/** An assignment for which the client does not fetch the committed offsets. */
+/** An `assign` call of the final reads. Unlike other assignments, it does not make the client fetch the committed offsets. */
 export type Rewind = LogCall & { readonly isRewind: true }
 
-/** A send if it has a message. Otherwise a poll, and the key is only used if the client needs an assignment. */
+/**
+ * The next action of a client: `[key, message]` sends the message, and `[key]` polls. For a poll, the key is only used if the
+ * client must first be assigned a key.
+ */
 export type Draw = readonly [key: number, message?: number]
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
 const CALLS_PER_ASSIGNMENT = 64
 
-/** One in this many assignments adds the keys with messages that no poll has returned yet. */
+/** One in this many assignments also includes every key that still has unread messages. */
 const CATCH_UP_ONE_IN = 3
 
 /** For each key, the offset after the last message that a poll returned. */
@@ -37,9 +40,9 @@ export const findEnd = ([[, key, placed]]: readonly [LogSend]): readonly [number
 ]
 
 export interface SendPollState {
-  readonly draws: Generator<{ readonly f: 'txn'; readonly value: readonly Draw[] }>
-  readonly chance: Draws['stream']
-  /** By thread: where its client polls next. A client has no assignment at first, nor after an error. */
+  readonly keyChoices: Generator<{ readonly f: 'txn'; readonly value: readonly Draw[] }>
+  readonly randomStream: Draws['stream']
+  /** The next poll offsets of each thread. A thread has no entry until its first assignment, and loses its entry after an error. */
   readonly positions: ReadonlyMap<number, Offsets>
   /** The end offsets of the logs that still have messages no poll has returned. */
   readonly unread: Offsets
@@ -48,26 +51,26 @@ export interface SendPollState {
 /** Generates sends and polls forever. Sends need no assignment, so a failed assignment does not block them. */
 export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
   step(context) {
-    const step = state.draws.step(context)
+    const step = state.keyChoices.step(context)
     if (step.kind !== 'call') return { kind: 'pending', next: this }
     const [key, message] = step.call.value[0]!
-    const [kind, afterKind] = state.chance.int(1, CALLS_PER_ASSIGNMENT)
-    const [catchUp, chance] = afterKind.int(1, CATCH_UP_ONE_IN)
-    const own = state.positions.get(step.thread)
-    if (kind === 1 || (message === undefined && own === undefined)) {
+    const [kind, afterKind] = state.randomStream.int(1, CALLS_PER_ASSIGNMENT)
+    const [catchUp, randomStream] = afterKind.int(1, CATCH_UP_ONE_IN)
+    const threadPositions = state.positions.get(step.thread)
+    if (kind === 1 || (message === undefined && threadPositions === undefined)) {
       const keys = new Set([key, ...(catchUp === 1 ? state.unread.keys() : [])])
-      const value = [...keys].map((one) => [one, own?.get(one) ?? 0] as const)
-      // Keep a drawn send for the next step, so that a key's messages have no gaps.
-      const draws = message === undefined ? step.next : state.draws
+      const value = [...keys].map((one) => [one, threadPositions?.get(one) ?? 0] as const)
+      // If this assignment displaces a send, keep the send for the next step, so that the key's message numbers have no gaps.
+      const keyChoices = message === undefined ? step.next : state.keyChoices
       return {
         ...step,
         call: { f: 'assign', value },
-        next: sendsAndPolls({ ...state, chance, draws }),
+        next: sendsAndPolls({ ...state, randomStream, keyChoices }),
       }
     }
     const call: LogCall =
       message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
-    return { ...step, call, next: sendsAndPolls({ ...state, chance, draws: step.next }) }
+    return { ...step, call, next: sendsAndPolls({ ...state, randomStream, keyChoices: step.next }) }
   },
   update(context, event) {
     if (event.process === 'nemesis' || event.type === 'invoke') return this
@@ -88,7 +91,7 @@ export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
   },
 })
 
-/** A poll of hundreds of keys could time out in a correct program. */
+/** The final reads poll keys in batches of this size, because polling hundreds of keys could time out in a correct program. */
 const KEYS_PER_POLL = 32
 
 /** The pause after a call that made no progress. */
@@ -97,45 +100,60 @@ const PAUSE_NS = milliseconds(50)
 interface Reader {
   /** For each key, the offset after the last acknowledged message. */
   readonly ends: Offsets
-  readonly patienceNs: number
+  readonly idleTimeoutNs: number
   /** The keys that are not fully read yet, each with the next offset to poll. */
-  readonly left: readonly (readonly [key: number, offset: number])[]
-  /** How many keys at the front of `left` are currently assigned. */
+  readonly unfinished: readonly (readonly [key: number, offset: number])[]
+  /** How many keys at the front of `unfinished` are currently assigned. */
   readonly assigned: number
   /** When the reader last received a message. Undefined until its first call. */
   readonly progressAt: number | undefined
   readonly nextAt: number
 }
 
-/** Makes one client read every log to its end. It gives up after `patienceNs` without a new message. */
-export const readLogs = (ends: Offsets, patienceNs: number): Generator<LogCall> => {
-  const left = [...ends.keys()].map((key) => [key, 0] as const)
-  return read({ ends, patienceNs, left, assigned: 0, progressAt: undefined, nextAt: 0 })
+/** Makes one client read every log to its end. It gives up after `idleTimeoutNs` without a new message. */
+export const readLogs = (ends: Offsets, idleTimeoutNs: number): Generator<LogCall> => {
+  const unfinished = [...ends.keys()].map((key) => [key, 0] as const)
+  return read({ ends, idleTimeoutNs, unfinished, assigned: 0, progressAt: undefined, nextAt: 0 })
 }
 
 const read = (reader: Reader): Generator<LogCall> => ({
   step({ free: [thread], time }) {
-    const { left, assigned, patienceNs, progressAt = time, nextAt } = reader
+    const { unfinished, assigned, idleTimeoutNs, progressAt = time, nextAt } = reader
     if (thread === undefined) return { kind: 'pending', next: this }
-    if (left.length === 0 || time - progressAt > patienceNs) return { kind: 'done' }
-    const rewind: Rewind = { f: 'assign', value: left.slice(0, KEYS_PER_POLL), isRewind: true }
+    if (unfinished.length === 0 || time - progressAt > idleTimeoutNs) return { kind: 'done' }
+    const rewind: Rewind = {
+      f: 'assign',
+      value: unfinished.slice(0, KEYS_PER_POLL),
+      isRewind: true,
+    }
     const call = assigned > 0 ? poll : rewind
     const next = read({ ...reader, progressAt })
     return { kind: 'call', call, at: Math.max(time, nextAt), thread, next }
   },
   update({ time }, event) {
     if (event.type === 'invoke') return this
-    const { ends, left, assigned } = reader
+    const { ends, unfinished, assigned } = reader
     if (event.type === 'ok' && event.f === 'assign')
       return read({ ...reader, assigned: event.value.length })
-    const got = event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
-    const [batch, rest] = [left.slice(0, assigned), left.slice(assigned)]
+    const nextOffsets =
+      event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
+    const [batch, rest] = [unfinished.slice(0, assigned), unfinished.slice(assigned)]
     // Without progress, move this batch to the back and try the other keys first.
-    if (!batch.some(([key, offset]) => (got?.get(key) ?? offset) > offset))
-      return read({ ...reader, left: [...rest, ...batch], assigned: 0, nextAt: time + PAUSE_NS })
-    const open = batch
-      .map(([key, offset]) => [key, Math.max(offset, got!.get(key) ?? offset)] as const)
+    if (!batch.some(([key, offset]) => (nextOffsets?.get(key) ?? offset) > offset))
+      return read({
+        ...reader,
+        unfinished: [...rest, ...batch],
+        assigned: 0,
+        nextAt: time + PAUSE_NS,
+      })
+    const stillUnfinished = batch
+      .map(([key, offset]) => [key, Math.max(offset, nextOffsets!.get(key) ?? offset)] as const)
       .filter(([key, offset]) => offset < ends.get(key)!)
-    return read({ ...reader, left: [...open, ...rest], assigned: open.length, progressAt: time })
+    return read({
+      ...reader,
+      unfinished: [...stillUnfinished, ...rest],
+      assigned: stillUnfinished.length,
+      progressAt: time,
+    })
   },
 })

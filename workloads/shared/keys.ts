@@ -38,18 +38,18 @@ export const graceOption = {
 
 /**
  * Each group of `threads` threads makes `calls` calls on a key, and then moves to a new key.
- * @param draw generates a call; `nth` counts from 1 for each key
+ * @param generateCall generates a call; `nth` counts from 1 for each key
  */
 export const drawPerKey = <C extends Call>(
   random: Random,
   { threads, calls }: { readonly threads: number; readonly calls: number },
-  draw: (draws: Draws, nth: number, key: number) => C,
+  generateCall: (rng: Draws, nth: number, key: number) => C,
 ): Generator<C> =>
   perKey<C>(threads, (key) =>
     limit(
       calls,
-      iterateRandomly(stream(random.fork(`key ${key}`).seed), 1, (draws, nth) => [
-        draw(draws, nth, key),
+      iterateRandomly(stream(random.fork(`key ${key}`).seed), 1, (rng, nth) => [
+        generateCall(rng, nth, key),
         nth + 1,
       ]),
     ),
@@ -58,7 +58,10 @@ export const drawPerKey = <C extends Call>(
 export const listReads = (keys: readonly Key[]) =>
   keys.map((key) => ({ f: 'read' as const, key, value: null }))
 
-/** Repeats the final reads for up to twice the grace period, long enough to show that unfinished work is a violation. */
+/**
+ * Repeats the final read of each key until `isSettled` accepts its value. Stops after about twice the grace period, when
+ * unfinished work is clearly a violation.
+ */
 export const readUntilSettled =
   <C extends Call>(graceMs: number, isSettled: (value: never) => boolean) =>
   (keys: readonly Key[]): Generator<C> =>

@@ -1,4 +1,4 @@
-/** Runs every workload under every promise that it accepts, against stores that keep exactly one promise. */
+/** Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model. */
 import { describe, expect, test } from 'vitest'
 import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -38,7 +38,7 @@ const workloads = new Map<string, Workload>([
   ...[...catalog.programWorkloads].map(([name, one]) => [`program ${name}`, one] as const),
 ])
 
-/** Keyed by the workload's client type, or by its name for Maelstrom workloads. */
+/** The in-memory stores for each workload, keyed by the workload's client type, or by its name for Maelstrom workloads. */
 const storesByType: Readonly<Record<string, Stores>> = {
   register: registerStores,
   'read-write': registerStores,
@@ -62,7 +62,7 @@ const storesByType: Readonly<Record<string, Stores>> = {
 const findStores = (name: string): Stores | undefined =>
   storesByType[name] ?? storesByType[workloads.get(name)!.client]
 
-/** Short runs need many keys, frequent reads and short waits. */
+/** Workload options that make anomalies likely in a short run: many keys, frequent reads and short waits. */
 const OPTIONS = {
   'threads-per-key': 2,
   'adds-per-read': 2,
@@ -72,11 +72,14 @@ const OPTIONS = {
   'load-ms': 0,
   compact: 2,
 }
-/** Short-lived keys expose wrong final values. Long-lived keys are still changing when the final reads begin. */
+/**
+ * Seeds cycle through these values of `ops-per-key`. Low values expose wrong final values. With a high value, keys are still
+ * changing when the final reads begin.
+ */
 const OPS_PER_KEY = [12, 4, 150]
 const THREADS = 4
 const RUN_MS = 700
-/** Anomalies of transactions take long to minimize, and a short run has enough of them. */
+/** Transactional workloads run for less time: their anomalies are frequent, and minimizing them is slow. */
 const TRANSACTIONS_MS = 70
 const MAX_SEEDS = 200
 
@@ -93,15 +96,20 @@ const planAt = (workload: Workload, claimed: string, seed: number) =>
     level: findLevel(workload, claimed)!,
   })
 
-/** The history of a run under a promise, with its final reads. */
-const record = async (workload: Workload, promise: string, store: Stores[string], seed: number) => {
+/** Runs a workload against a store, including the final reads for the given promise, and returns the history. */
+const recordHistory = async (
+  workload: Workload,
+  promise: string,
+  store: Stores[string],
+  seed: number,
+) => {
   const { generator, final = done, observe } = planAt(workload, promise, seed)
   const keys = new Set<Key>()
   const readFinalState: Generator = {
     step: (context) => (typeof final === 'function' ? final([...keys]) : final).step(context),
     update: () => readFinalState,
   }
-  // Clients that are always busy never make two calls without overlap.
+  // Every fourth seed leaves longer gaps between calls, so that some calls do not overlap and real-time order matters.
   const gapMs = seed % 4 === 3 ? 10 : 4
   const runMs = ['list-append', 'rw-register'].includes(workload.client) ? TRANSACTIONS_MS : RUN_MS
   const main = timeLimit(milliseconds(runMs), stagger(milliseconds(gapMs), stream(seed), generator))
@@ -129,7 +137,7 @@ const record = async (workload: Workload, promise: string, store: Stores[string]
 }
 
 /** Runs all checkers except `stats`, which only checks that the run had enough operations. */
-const judge = (workload: Workload, promise: string, history: History): readonly Verdict[] =>
+const runCheckers = (workload: Workload, promise: string, history: History): readonly Verdict[] =>
   Object.entries(planAt(workload, promise, 1).checkers).flatMap(([name, check]) =>
     name === 'stats' ? [] : [check(history, unlimited)],
   )
@@ -147,7 +155,7 @@ describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
   const workload = workloads.get(name)!
   const levels = listLevels(workload)
 
-  test('names each level after one of its promises, and never gives a stronger promise a weaker level', () => {
+  test('maps each level to itself, and never checks a stronger promise at a weaker level', () => {
     if (name !== 'commands') expect(levels).not.toEqual([])
     for (const level of levels) expect(findLevel(workload, level)).toBe(level)
     const rank = (promise: string) =>
@@ -161,53 +169,56 @@ describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
     expect(inversions).toEqual([])
   })
 
-  // With one level, all promises get the same checkers, which the stored findings and the workload's own tests cover.
-  test('has stores in this test if it has several levels', () => {
-    const isSame = ([other, { plan, promises }]: readonly [string, Workload]): boolean =>
+  // A workload with a single level needs no stores here. It always uses the same checkers, and its own tests cover them.
+  test('is tested against in-memory stores if it has more than one level', () => {
+    const isEquivalentWithStores = ([other, { plan, promises }]: readonly [
+      string,
+      Workload,
+    ]): boolean =>
       plan === workload.plan && promises === workload.promises && findStores(other) !== undefined
-    expect(levels.length <= 1 || [...workloads].some(isSame)).toBe(true)
+    expect(levels.length <= 1 || [...workloads].some(isEquivalentWithStores)).toBe(true)
   })
 })
 
-describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
+describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name) => {
   const workload = workloads.get(name)!
   const stores = findStores(name)!
   const accepted = listAccepted(workload)
   const levels = listLevels(workload)
 
-  test('accepts a store under each promise it keeps, and a violation of a weaker promise also violates stronger ones', async () => {
+  test('passes each store at every promise that the store keeps; failing a promise implies failing all stronger ones', async () => {
     for (const [seed, [kept, store]] of Object.entries(stores).entries()) {
       const strongest = accepted.find((promise) => implies(kept, promise)) ?? accepted.at(-1)!
-      const history = await record(workload, strongest, store, seed)
-      const verdicts = new Map(accepted.map((one) => [one, judge(workload, one, history)]))
+      const history = await recordHistory(workload, strongest, store, seed)
+      const verdicts = new Map(accepted.map((one) => [one, runCheckers(workload, one, history)]))
       for (const [promise, all] of verdicts) {
-        const about = `a store that keeps ${kept}, under ${promise}`
+        const label = `a store that keeps ${kept}, under ${promise}`
         if (implies(kept, promise)) {
-          expect(isViolation(all), about).toBe(false)
+          expect(isViolation(all), label).toBe(false)
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
-            expect(findStops(history, checkers, propertyRuns(8)), `prefixes of ${about}`).toEqual(
+            expect(findStops(history, checkers, propertyRuns(8)), `prefixes of ${label}`).toEqual(
               [],
             )
           }
-          // A weaker promise may need later final reads.
-          const own = all.every(isValid)
+          // If a verdict is not valid, record a new history for this promise: a weaker promise may need later final reads.
+          const finalVerdicts = all.every(isValid)
             ? all
-            : judge(workload, promise, await record(workload, promise, store, seed))
+            : runCheckers(workload, promise, await recordHistory(workload, promise, store, seed))
           expect(
-            own.filter((verdict) => !isValid(verdict)),
-            about,
+            finalVerdicts.filter((verdict) => !isValid(verdict)),
+            label,
           ).toEqual([])
         }
         const failed = accepted.filter(
           (one) => implies(promise, one) && isViolation(verdicts.get(one)!),
         )
-        if (failed.length > 0) expect(isViolation(all), `${about}: fails ${failed}`).toBe(true)
+        if (failed.length > 0) expect(isViolation(all), `${label}: fails ${failed}`).toBe(true)
       }
     }
   })
 
-  /** The levels directly below `level`. Below the weakest level, the name of a store that violates it. */
+  /** Returns the next weaker levels. For the weakest level, returns the name of a store that violates even that level. */
   const listNextWeaker = (level: ConsistencyModel): readonly string[] => {
     const others = levels.filter((other) => other !== level && implies(level, other))
     const next = others.filter(
@@ -220,11 +231,14 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
     listNextWeaker(level).map((kept) => [level, kept] as const),
   )
 
-  test.each(pairs)('under %s rejects a store that keeps only %s', async (level, kept) => {
-    for (let seed = 1; seed <= MAX_SEEDS; seed++) {
-      const history = await record(workload, level, stores[kept]!, seed)
-      if (isViolation(judge(workload, level, history))) return
-    }
-    expect.fail(`no violation with ${MAX_SEEDS} seeds`)
-  })
+  test.each(pairs)(
+    'checked at %s, finds a violation in a store that only provides %s',
+    async (level, kept) => {
+      for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+        const history = await recordHistory(workload, level, stores[kept]!, seed)
+        if (isViolation(runCheckers(workload, level, history))) return
+      }
+      expect.fail(`no violation with ${MAX_SEEDS} seeds`)
+    },
+  )
 })

@@ -1,10 +1,11 @@
 /**
- * For each workload, this table lists the promises that it can check and the level at which it checks each one.
+ * Maps the consistency model that a system promises to the level at which each workload checks it. For example, the register
+ * workloads check a system that promises `read-committed` at the level `eventual`.
  *
- * A row lists the levels that the workload can distinguish, from strong to weak, each with the promises checked at that
- * level. A promise belongs to the first level that lists it; an unlisted promise is a usage error. `promise-table.test.ts`
- * verifies that each level rejects a store that passes the next weaker level, and that a stronger promise is never checked
- * less strictly than a weaker one.
+ * Each row belongs to a workload. It lists the levels that the workload can distinguish, from strong to weak, each with the
+ * promises checked at that level. A promise belongs to the first level that lists it; an unlisted promise is a usage error.
+ * `promise-table.test.ts` verifies that each level rejects a store that passes the next weaker level, and that a stronger
+ * promise is never checked less strictly than a weaker one.
  */
 import { atLeast, listModelsForbidding } from '../../checkers/shared/promises.ts'
 import type { PromiseLevels } from '../../harness/index.ts'
@@ -56,7 +57,10 @@ const deliveries = {
   'at-least-once': ['at-least-once', 'eventual', 'best-effort'],
 } as const
 
-/** For invariants that hold even on lagging replicas. Stronger promises add nothing to check. */
+/**
+ * The row for workloads that check an invariant, such as unique IDs. Lagging replicas must keep the invariant too, so all
+ * promises share one level.
+ */
 const invariant = {
   eventual: [
     ...atLeast('causal'),
@@ -67,7 +71,7 @@ const invariant = {
   ],
 } as const
 
-/** These workloads only check the final state, so they cannot verify a promise about earlier reads. */
+/** The row for workloads that check only the final state. They cannot verify a promise about earlier reads. */
 const finalState = { eventual: ['eventual', 'best-effort'] } as const
 
 export const promiseTable = {
@@ -123,9 +127,12 @@ export const promiseTable = {
     eventual: [...atLeast('exactly-once'), 'eventual'],
     'best-effort': ['best-effort'],
   },
-  /** Excludes `at-least-once`, because these checkers always report a duplicated message or step as a violation. */
+  /** The row for workloads that always report a duplicated message or step as a violation. It therefore omits `at-least-once`. */
   once: { 'exactly-once': [...atLeast('exactly-once'), 'eventual', 'best-effort'] },
-  /** Weaker promises allow two holders. `best-effort` is accepted so that schism can demonstrate two holders in such systems. */
+  /**
+   * Mutual exclusion needs linearizable writes. `best-effort` is accepted too, so that a run can show two holders of a
+   * best-effort lock.
+   */
   lock: { 'linearizable-writes': [...atLeast('linearizable-writes'), 'best-effort'] },
   invariant,
 } as const satisfies Readonly<Record<string, PromiseLevels>>

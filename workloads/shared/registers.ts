@@ -21,8 +21,8 @@ export const checkRegisters = (
   level: RegisterLevel,
   model: Model,
 ): Readonly<Record<string, Checker>> => {
-  // With repeated values, a level's checker may return unknown even though a stronger level can be shown to hold.
-  const decide = (name: string, check: Checker | string) => ({
+  // If written values repeat, a level's checker may return unknown. `atLevel` then infers the verdict from stronger and weaker levels.
+  const withFallback = (name: string, check: Checker | string) => ({
     [name]: atLevel(name, check as Checker, model),
   })
   const eventual = eventualWith({ order: findWriteOrder(level) })
@@ -31,21 +31,24 @@ export const checkRegisters = (
     case 'linearizable':
       return { linearizable: linearizable(model) }
     case 'ordered-sequential':
-      return { ...decide('sequential', sequential(model)), eventual, ...writes }
+      return { ...withFallback('sequential', sequential(model)), eventual, ...writes }
     case 'sequential':
-      return { ...decide('sequential', sequential(model)), eventual }
+      return { ...withFallback('sequential', sequential(model)), eventual }
     case 'causal':
-      return { ...decide('causal-convergence', causalConvergence.against(model)), eventual }
+      return { ...withFallback('causal-convergence', causalConvergence.against(model)), eventual }
     case 'linearizable-writes':
       return { eventual, ...writes }
     case 'consistent-prefix':
-      return { ...decide('consistent-prefix', consistentPrefix.against(model)), eventual }
+      return { ...withFallback('consistent-prefix', consistentPrefix.against(model)), eventual }
     case 'eventual':
       return { eventual }
   }
 }
 
-/** The order in which a write supersedes others: all writes completed before it (`realtime`), or those its process has seen. */
+/**
+ * Returns which earlier writes a write must supersede: all writes that completed before it (`realtime`), or only the writes
+ * that its process has seen (`session`).
+ */
 const findWriteOrder = (level: RegisterLevel) =>
   implies(level, 'linearizable-writes') ? 'realtime' : 'session'
 
@@ -79,8 +82,11 @@ export const planFinalReads = <C extends RegisterCall>(
  * overwrites values that its own process has read or written.
  */
 class OverwrittenValues {
-  private readonly byKey = new Map<Key | undefined, Set<unknown>>()
-  /** The values that the next write replaces: by key, and for the order `session` also by process. */
+  private readonly overwrittenByKey = new Map<Key | undefined, Set<unknown>>()
+  /**
+   * The values that the next write would overwrite, for each key. With the order `session`, each process has its own entry
+   * per key.
+   */
   private readonly known = new Map<string, Set<unknown>>()
   /** By process: the values that its pending write will overwrite if it is acknowledged. */
   private readonly replacing = new Map<unknown, readonly unknown[]>()
@@ -88,7 +94,7 @@ class OverwrittenValues {
   constructor(private readonly order: 'realtime' | 'session') {}
 
   has(key: Key | undefined, value: unknown): boolean {
-    return this.byKey.get(key)?.has(value) ?? false
+    return this.overwrittenByKey.get(key)?.has(value) ?? false
   }
 
   observe(event: HistoryEvent<RegisterCall>): void {
@@ -101,8 +107,8 @@ class OverwrittenValues {
     if (type !== 'ok') return
     const value = event.f === 'cas' ? event.value[1] : event.value
     if (event.f !== 'read') {
-      const overwritten = this.byKey.get(key) ?? new Set<unknown>([null])
-      this.byKey.set(key, overwritten)
+      const overwritten = this.overwrittenByKey.get(key) ?? new Set<unknown>([null])
+      this.overwrittenByKey.set(key, overwritten)
       for (const earlier of this.replacing.get(process) ?? []) {
         overwritten.add(earlier)
         known.delete(earlier)

@@ -15,7 +15,7 @@ const causal = [
 ] as const
 
 const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
-  // The other rules hold if no read is stale.
+  // The set checker already rejects stale reads at this level, which implies the remaining ordering rules.
   linearizable: ['long-fork', 'causal-reverse', 'writes-follow-reads'],
   'ordered-sequential': orderRules,
   sequential: [...causal, 'long-fork'],

@@ -7,18 +7,18 @@ import type { Checker } from '../../harness/index.ts'
 const generalCheckers = { 'list-append': listAppend, 'rw-register': rwRegister }
 
 export interface TargetAnomaly {
-  /** The checker of the workload's own anomaly, and its name. */
+  /** The name of the anomaly that the workload provokes. `check` looks for only this anomaly. */
   readonly name: string
   readonly check: Checker
-  /** The general checker of the data type. */
+  /** The workload's data type, which selects the Elle-style checker for all other anomalies. */
   readonly type: keyof typeof generalCheckers
 }
 
 /**
- * The general checker judges the history at the promised level, so that a run also proves something if the promise
- * allows the workload's anomaly. If the promise forbids it, the workload's own checker comes first, because its proofs
- * are easier to read.
- * @param level `read-committed` if the promise allows the anomaly
+ * Returns the checkers for a workload that provokes one anomaly. The Elle-style checker always checks the promised isolation
+ * level, so a run is useful even if that level allows the anomaly. If the level forbids the anomaly, the specialized checker
+ * runs first, because its proofs are easier to read.
+ * @param level `read-committed` if the promised level allows the anomaly
  */
 export const anomalyCheckers = (
   { name, check, type }: TargetAnomaly,
@@ -27,11 +27,13 @@ export const anomalyCheckers = (
   const general = generalCheckers[type](findIsolationLevel(claimed)!)
   if (level === 'read-committed') return { [type]: general }
   const both: Checker = (history, limits) => {
-    const own = check(history, limits)
-    if (own.valid === false) return own
-    const rest = general(history, limits)
-    if (rest.valid === false) return rest
-    return own.valid === true && rest.valid === 'unknown' ? rest : own
+    const targetVerdict = check(history, limits)
+    if (targetVerdict.valid === false) return targetVerdict
+    const generalVerdict = general(history, limits)
+    if (generalVerdict.valid === false) return generalVerdict
+    return targetVerdict.valid === true && generalVerdict.valid === 'unknown'
+      ? generalVerdict
+      : targetVerdict
   }
   return { [name]: both }
 }

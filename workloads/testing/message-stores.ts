@@ -5,7 +5,7 @@ import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
 import { type WatchBug, WatchServer } from './watch-server.ts'
 
 interface Behaviour {
-  /** How long a message takes, ms. */
+  /** The delivery delay of a message, in ms. */
   readonly lagMs: number
   /** How many times every fifth message is delivered. */
   readonly copies: number
@@ -39,10 +39,10 @@ export const outboxStores = defineStores((behaviour) => {
   const changes: { readonly key: unknown; readonly id: number; readonly dueMs: number }[] = []
   return toStore(({ f, key, value }, _, nowMs) => {
     if (f === 'read') {
-      const own = changes.filter((one) => one.key === key)
-      const due = own.filter(({ dueMs }) => dueMs <= nowMs)
+      const keyChanges = changes.filter((one) => one.key === key)
+      const due = keyChanges.filter(({ dueMs }) => dueMs <= nowMs)
       return {
-        committed: own.map(({ id }) => id),
+        committed: keyChanges.map(({ id }) => id),
         delivered: due.flatMap(({ id }) => copy(id, id, behaviour)),
       }
     }
@@ -65,16 +65,16 @@ export const fileStores = defineStores((behaviour) => {
   }
   return toStore(({ f, key, value }, _, nowMs) => {
     if (f === 'read') return read(key, nowMs)
-    const asked = value as FileMutation
-    const place = () => asked.offset ?? read(key, Number.POSITIVE_INFINITY).length
-    const offset = place()
-    for (const one of copy(asked, asked.record, behaviour))
-      mutations.push({ ...one, offset: place(), key, dueMs: nowMs + behaviour.lagMs })
-    return { ...asked, offset }
+    const mutation = value as FileMutation
+    const findOffset = () => mutation.offset ?? read(key, Number.POSITIVE_INFINITY).length
+    const offset = findOffset()
+    for (const one of copy(mutation, mutation.record, behaviour))
+      mutations.push({ ...one, offset: findOffset(), key, dueMs: nowMs + behaviour.lagMs })
+    return { ...mutation, offset }
   })
 })
 
-const serveWatches = (mistake?: WatchBug) => () => new WatchServer(mistake).invoke as Store
+const serveWatches = (bug?: WatchBug) => () => new WatchServer(bug).invoke as Store
 
 export const watchStores: Stores = {
   linearizable: serveWatches(),

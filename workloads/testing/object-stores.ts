@@ -7,14 +7,14 @@ interface Write {
   readonly value: unknown
   readonly process: number
   readonly atMs: number
-  /** The writes that its process had seen. */
+  /** The causal dependencies of this write: the writes that its process had seen before. */
   readonly after: readonly Write[]
 }
 
 interface Behaviour {
   /** Which writes a read sees: all, a prefix of the log, a set that is closed under causality, or any set. */
   readonly sees: 'all' | 'prefix' | 'causal' | 'any'
-  /** Whether a process keeps seeing the writes that it has read (`reads`), or its own writes as well (`writes`). */
+  /** Session guarantees: `reads` gives monotonic reads, and `writes` adds read-your-writes. */
   readonly remembers?: 'reads' | 'writes'
   /** Writes enter the log some time after they are acknowledged, either in process order or in any order. */
   readonly buffers?: 'in-order' | 'unordered'
@@ -44,7 +44,7 @@ class Log {
 
   constructor(
     private readonly behaviour: Behaviour,
-    private readonly chance: Random,
+    private readonly random: Random,
   ) {}
 
   write(key: unknown, value: unknown, process: number, atMs: number): void {
@@ -58,19 +58,19 @@ class Log {
 
   /**
    * The writes that a read sees, in the order of the log.
-   * @param isCurrent it sees the whole log, as a compare-and-set does
+   * @param isCurrent whether this read is part of a compare-and-set, which avoids replica lag where the store allows
    */
   read(process: number, nowMs: number, isCurrent = false): readonly Write[] {
     const { sees, remembers, buffers } = this.behaviour
     const showsOwn = remembers === 'writes' || (isCurrent && buffers === 'in-order')
     this.flush(nowMs, showsOwn ? process : undefined)
-    const isDue = (write: Write): boolean =>
+    const isVisible = (write: Write): boolean =>
       sees === 'all' ||
       (isCurrent && sees === 'prefix') ||
       write.atMs < nowMs - LAG_MS ||
       this.seen.get(process)?.has(write) === true ||
-      this.chance.int(0, 7) === 0
-    const due = this.entries.filter(isDue)
+      this.random.int(0, 7) === 0
+    const due = this.entries.filter(isVisible)
     const closed = new Set(sees === 'causal' ? due.flatMap((one) => [one, ...one.after]) : due)
     const view =
       sees === 'prefix'
@@ -80,22 +80,23 @@ class Log {
     return view
   }
 
-  /** A compare-and-set is atomic with its read, so it is never buffered. */
+  /** Flushes the process's buffered writes. Called after a compare-and-set, whose write must be atomic with its read. */
   commit(process: number, nowMs: number): void {
     this.flush(nowMs, process)
   }
 
-  /** Moves buffered writes into the log: the old ones, those of `process`, and those of one random process. */
+  /** Moves buffered writes into the log if they are old, or if they belong to `process` or to one randomly chosen process. */
   private flush(nowMs: number, process: number | undefined): void {
-    const lucky = this.chance.int(0, 7)
+    const randomProcess = this.random.int(0, 7)
     const due = this.buffered.filter(
-      (one) => one.process === process || one.process === lucky || one.atMs < nowMs - LAG_MS / 2,
+      (one) =>
+        one.process === process || one.process === randomProcess || one.atMs < nowMs - LAG_MS / 2,
     )
     this.buffered = this.buffered.filter((one) => !due.includes(one))
     const isOrdered = this.behaviour.buffers === 'in-order'
     // Only shuffle writes without a key. Reordering one process's writes to a register would lose the later one.
     const mayOvertake = !isOrdered && due.every(({ key }) => key === undefined)
-    this.entries.push(...(mayOvertake ? this.chance.shuffle(due) : due))
+    this.entries.push(...(mayOvertake ? this.random.shuffle(due) : due))
   }
 }
 
@@ -105,8 +106,8 @@ const defineStores = (
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [
       promise,
-      (chance: Random) => {
-        const log = new Log(behaviour, chance)
+      (random: Random) => {
+        const log = new Log(behaviour, random)
         return toStore((call, process, nowMs) => perform(log, call, process, nowMs))
       },
     ]),

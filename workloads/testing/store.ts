@@ -1,17 +1,17 @@
-/** For tests: in-memory stores that each keep exactly one promise, and nothing stronger. */
+/** Types and helpers for in-memory test stores. Each store provides exactly one consistency model, and nothing stronger. */
 import type { Call, Random } from '../../harness/index.ts'
 import type { Moment, Reaction } from '../../harness/run/simulate-calls.ts'
 
-/** Performs a call at the moment of its invocation. */
+/** An in-memory store. It applies each call at the moment of its invocation, and returns the result with a latency. */
 export type Store = (call: Call, client: number, nth: number, when: Moment) => Reaction<Call>
 
-/** Stores of one data type, by the promise that they keep. */
-export type Stores = Readonly<Record<string, (chance: Random) => Store>>
+/** Factories for the stores of one data type, keyed by the consistency model that each store provides. */
+export type Stores = Readonly<Record<string, (random: Random) => Store>>
 
-/** How long a call takes, ms. */
+/** The latency of every call, in ms. */
 export const LATENCY_MS = 10
 
-/** After this time, every process sees a write; ms. */
+/** The maximum replication lag, in ms. After this time, every process sees a write. */
 export const LAG_MS = 150
 
 /** Turns a function into a store that returns its result or error after `LATENCY_MS`. */

@@ -5,20 +5,23 @@ import { LAG_MS, LATENCY_MS, type Stores, toStore } from './store.ts'
 interface Commit {
   readonly writes: readonly (readonly [key: unknown, value: unknown])[]
   readonly atMs: number
-  /** A transaction that sees this commit must also see these. */
+  /** The commits that this commit depends on. A transaction that sees this commit must see its dependencies too. */
   readonly after: readonly Commit[]
 }
 
 interface Behaviour {
   /** Which commits a transaction sees: a prefix of the log, a set that is closed under causality, or any set. */
   readonly sees: 'prefix' | 'causal' | 'any'
-  /** Which commits it may miss: none, those not yet acknowledged when it began, or all recent ones. */
+  /** Which commits a transaction may miss: none, the commits not yet acknowledged when it began, or any recent commit. */
   readonly misses: 'nothing' | 'concurrent' | 'recent'
   /** A writing transaction either sees every commit (`serial`), or aborts on a write-write conflict (`first-wins`). */
   readonly writers?: 'serial' | 'first-wins'
-  /** A process sees all that it has seen or written before. */
+  /** Whether a process keeps seeing every commit that it has seen or made before. */
   readonly hasSessions?: true
-  /** Each read gets a new view: a superset of the previous one (`grows`), or an unrelated one (`changes`). */
+  /**
+   * If set, each read of a transaction takes a new snapshot: a superset of the previous one (`grows`), or an unrelated one
+   * (`changes`).
+   */
   readonly eachRead?: 'grows' | 'changes'
   /** Some transactions abort and leave their writes behind. */
   readonly isDirty?: true
@@ -53,7 +56,7 @@ interface Request {
   readonly nowMs: number
   readonly isWriter: boolean
   /** The keys whose writes must all be visible, such as lists that the transaction reads after appending to them. */
-  readonly wholeKeys?: readonly unknown[]
+  readonly upToDateKeys?: readonly unknown[]
 }
 
 const writesTo = ({ writes }: Commit, keys: readonly unknown[]): boolean =>
@@ -65,17 +68,18 @@ class Database {
 
   constructor(
     private readonly behaviour: Behaviour,
-    private readonly chance: Random,
+    private readonly random: Random,
   ) {}
 
   /** @throws DefiniteError if the transaction aborts */
   transact<T>(request: Request, body: (transaction: Transaction) => T): T {
     const { sees, writers, hasSessions, eachRead, isDirty } = this.behaviour
-    let view = this.drawView(request, this.sessions.get(request.process) ?? [])
+    let view = this.pickVisibleCommits(request, this.sessions.get(request.process) ?? [])
     const writes: (readonly [unknown, unknown])[] = []
     const result = body({
       read: (key) => {
-        if (eachRead !== undefined) view = this.drawView(request, eachRead === 'grows' ? view : [])
+        if (eachRead !== undefined)
+          view = this.pickVisibleCommits(request, eachRead === 'grows' ? view : [])
         const all = [...view.flatMap((commit) => commit.writes), ...writes]
         return all.flatMap(([written, value]) => (written === key ? [value] : []))
       },
@@ -85,16 +89,19 @@ class Database {
     const overwritten = this.log.filter((commit) => writesTo(commit, keys))
     if (writers === 'first-wins' && overwritten.some((commit) => !view.includes(commit)))
       throw new DefiniteError('conflict')
-    const after = this.close([...overwritten, ...(sees === 'causal' ? view : [])])
+    const after = this.addDependencies([...overwritten, ...(sees === 'causal' ? view : [])])
     const commit = { writes, atMs: request.nowMs, after }
     if (writes.length > 0) this.log.push(commit)
     if (hasSessions) this.sessions.set(request.process, [...view, commit])
-    if (isDirty && writes.length > 0 && this.chance.int(0, 4) === 0)
+    if (isDirty && writes.length > 0 && this.random.int(0, 4) === 0)
       throw new DefiniteError('abort')
     return result
   }
 
-  private drawView({ nowMs, isWriter, wholeKeys = [] }: Request, known: readonly Commit[]) {
+  private pickVisibleCommits(
+    { nowMs, isWriter, upToDateKeys = [] }: Request,
+    known: readonly Commit[],
+  ) {
     const { sees, misses, writers } = this.behaviour
     if (misses === 'nothing' || (isWriter && writers === 'serial')) return [...this.log]
     const dueMs = nowMs - (misses === 'concurrent' ? LATENCY_MS : LAG_MS)
@@ -102,15 +109,15 @@ class Database {
       (commit) =>
         commit.atMs <= dueMs ||
         known.includes(commit) ||
-        writesTo(commit, wholeKeys) ||
-        this.chance.int(0, 5) === 0,
+        writesTo(commit, upToDateKeys) ||
+        this.random.int(0, 5) === 0,
     )
     return sees === 'prefix'
       ? this.log.slice(0, this.log.indexOf(due.at(-1)!) + 1)
-      : this.close(due)
+      : this.addDependencies(due)
   }
 
-  private close(commits: readonly Commit[]): readonly Commit[] {
+  private addDependencies(commits: readonly Commit[]): readonly Commit[] {
     const all = new Set(commits)
     for (const commit of this.log.toReversed())
       if (all.has(commit)) for (const earlier of commit.after) all.add(earlier)
@@ -124,26 +131,26 @@ const defineStores = (perform: Perform): Stores =>
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [
       promise,
-      (chance: Random) => {
-        const database = new Database(behaviour, chance)
+      (random: Random) => {
+        const database = new Database(behaviour, random)
         return toStore((call, process, nowMs) => perform(database, call, process, nowMs))
       },
     ]),
   )
 
-type Step = readonly [kind: string, key: number, value: unknown]
+type MicroOperation = readonly [kind: string, key: number, value: unknown]
 
 const performSteps =
   (type: 'lists' | 'registers'): Perform =>
   (database, call, process, nowMs) => {
-    const steps = call.value as readonly Step[]
+    const steps = call.value as readonly MicroOperation[]
     const isWriter = steps.some(([kind]) => kind !== 'r')
-    const wholeKeys = steps.flatMap(([kind, key], at) =>
+    const upToDateKeys = steps.flatMap(([kind, key], at) =>
       kind === 'append' && steps.slice(at).some(([f, other]) => f === 'r' && other === key)
         ? [key]
         : [],
     )
-    return database.transact({ process, nowMs, isWriter, wholeKeys }, ({ read, write }) =>
+    return database.transact({ process, nowMs, isWriter, upToDateKeys }, ({ read, write }) =>
       steps.map(([kind, key, value]) => {
         if (kind === 'r')
           return [kind, key, type === 'lists' ? read(key) : (read(key).at(-1) ?? null)]
@@ -159,9 +166,9 @@ export const rowStores = defineStores(performSteps('registers'))
 const ACCOUNTS = Array.from({ length: 8 }, (_, nth) => `a${nth + 1}`)
 
 const isolatedBanks = defineStores((database, { f, value }, process, nowMs) => {
-  const wholeKeys = f === 'open' ? ACCOUNTS : []
+  const upToDateKeys = f === 'open' ? ACCOUNTS : []
   return database.transact(
-    { process, nowMs, isWriter: f !== 'read', wholeKeys },
+    { process, nowMs, isWriter: f !== 'read', upToDateKeys },
     ({ read, write }) => {
       const balanceOf = (account: string) => read(account).at(-1) as number | undefined
       if (f === 'read') {

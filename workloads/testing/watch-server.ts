@@ -19,7 +19,7 @@ export class WatchServer {
   /** The open watch of each client. `next` is the next revision to report. */
   private readonly watches = new Map<number, { start: number; next: number; calls: number }>()
 
-  constructor(private readonly mistake?: WatchBug) {}
+  constructor(private readonly bug?: WatchBug) {}
 
   readonly invoke = (call: WatchCall, client: number): Reaction<WatchCall> => {
     switch (call.f) {
@@ -31,7 +31,7 @@ export class WatchServer {
         return { afterMs: 1, value: { changes, revision: this.revision } }
       }
       case 'read':
-        return { afterMs: 1, value: this.mistake === 'stale-reads' ? 1 : this.revision }
+        return { afterMs: 1, value: this.bug === 'stale-reads' ? 1 : this.revision }
       case 'compact':
         this.compacted = call.value
         return { afterMs: 1 }
@@ -43,33 +43,33 @@ export class WatchServer {
     }
   }
 
-  private watch(asked: (WatchCall & { f: 'watch' })['value'], client: number) {
-    const { mistake, compacted } = this
-    if (asked.from !== undefined) {
-      const start = asked.from ?? this.revision + 1
+  private watch(request: (WatchCall & { f: 'watch' })['value'], client: number) {
+    const { bug, compacted } = this
+    if (request.from !== undefined) {
+      const start = request.from ?? this.revision + 1
       this.watches.set(client, { start, next: start, calls: 0 })
     }
     const watch = this.watches.get(client)!
     const from = watch.next
-    if (from < compacted) return { ...asked, from, notices: [], compacted }
-    const isOld = ++watch.calls === 5
-    const isSilent = mistake === 'goes-silent' && watch.calls > 1
+    if (from < compacted) return { ...request, from, notices: [], compacted }
+    const isFifthCall = ++watch.calls === 5
+    const isSilent = bug === 'goes-silent' && watch.calls > 1
     const start =
-      (mistake === 'rewinds' && isOld) || (mistake === 'ignores-future' && from > this.revision + 1)
+      (bug === 'rewinds' && isFifthCall) || (bug === 'ignores-future' && from > this.revision + 1)
         ? compacted
         : from
     const notices: WatchNotice[] = this.log
       .filter(([revision]) => revision >= start && !isSilent)
-      .filter(([revision]) => mistake !== 'drops' || revision % 7 !== 0)
+      .filter(([revision]) => bug !== 'drops' || revision % 7 !== 0)
       .map(([revision, changes]) => [
         revision,
-        mistake === 'forgets-deletes' && revision === compacted
+        bug === 'forgets-deletes' && revision === compacted
           ? changes.filter(([, to]) => to !== null)
           : changes,
       ])
     const last = notices.at(-1)?.[0] ?? 0
     watch.next = Math.max(from, last + 1)
-    if (asked.progress) notices.splice(mistake === 'early-progress' ? 0 : notices.length, 0, [last])
-    return { ...asked, start: watch.start, from, notices }
+    if (request.progress) notices.splice(bug === 'early-progress' ? 0 : notices.length, 0, [last])
+    return { ...request, start: watch.start, from, notices }
   }
 }

@@ -1,12 +1,12 @@
 /**
- * The final phase of the watch workload. Every thread opens a watch from the first revision. Once all watches are open,
- * every thread writes once, and follows its watch until it has reported all of these writes or time runs out.
+ * The final phase of the watch workload. Every thread opens a watch from the first revision. Once all watches are open, every
+ * thread writes once. Each thread then follows its watch until the watch has reported all of these writes, or time runs out.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
 import { openWatch, PAUSE_NS, positionAfter, type WatchOptions } from './watcher.ts'
 
-interface Habits extends WatchOptions {
+interface CatchUpOptions extends WatchOptions {
   /** The time limit of the whole phase. */
   readonly withinNs: number
 }
@@ -27,12 +27,12 @@ interface State {
 
 export class CatchUp implements Generator<WatchCall> {
   private constructor(
-    private readonly habits: Habits,
+    private readonly options: CatchUpOptions,
     private readonly state: State,
   ) {}
 
-  static start(habits: Habits): CatchUp {
-    return new CatchUp(habits, {
+  static start(options: CatchUpOptions): CatchUp {
+    return new CatchUp(options, {
       positions: new Map(),
       starts: new Map(),
       written: new Set(),
@@ -43,7 +43,7 @@ export class CatchUp implements Generator<WatchCall> {
 
   step(context: Context): Step<WatchCall> {
     const { time, free, threads } = context
-    const end = this.state.end ?? time + this.habits.withinNs
+    const end = this.state.end ?? time + this.options.withinNs
     if (time >= end) return { kind: 'done' }
     const next = this.with({ end })
     for (const thread of free) {
@@ -67,7 +67,7 @@ export class CatchUp implements Generator<WatchCall> {
             last: Math.max(last, (type === 'ok' && value.revision) || 0),
           })
         : this
-    // An error closes the client, and its watch with it.
+    // After an error, reopen the watch: the harness has closed the client, and the watch with it.
     if (type !== 'ok') return updated.reopen(thread).with({ at: time + PAUSE_NS })
     if (f !== 'watch') return updated
     if (value.compacted !== undefined) return updated.reopen(thread, value.compacted)
@@ -77,10 +77,11 @@ export class CatchUp implements Generator<WatchCall> {
 
   private call(thread: number, { threads, time }: Context, end: number): WatchCall | undefined {
     const { positions, starts, written, last } = this.state
-    const { forMs, withinNs, progress } = this.habits
+    const { forMs, withinNs, progress } = this.options
     const position = positions.get(thread)
     if (position === undefined) return openWatch(starts.get(thread) ?? 1, { forMs, progress })
-    // Write after a fifth of the time at the latest, so that a node that cannot open a watch does not block the others.
+    // Write once all watches are open, or after a fifth of the phase, so that an unreachable node does not block the other
+    // threads.
     const mayWrite = positions.size === threads.length || time > end - 0.8 * withinNs
     if (!written.has(thread))
       return mayWrite
@@ -98,6 +99,6 @@ export class CatchUp implements Generator<WatchCall> {
   }
 
   private with(changes: Partial<State>): CatchUp {
-    return new CatchUp(this.habits, { ...this.state, ...changes })
+    return new CatchUp(this.options, { ...this.state, ...changes })
   }
 }

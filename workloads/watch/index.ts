@@ -65,7 +65,8 @@ export default defineWorkload({
       summary: 'duration of one call of a watch',
       unit: 'ms',
       min: 1,
-      // A call that outlasts the operation timeout never completes, and the system would seem to hang.
+      // Keep each call shorter than the operation timeout. Otherwise no call would complete, and the system would seem to
+      // hang.
       max: 1000,
       default: 500,
     },
@@ -81,27 +82,28 @@ export default defineWorkload({
   plan({ random, threads, options, level }) {
     const forMs = options['watch-ms']
     const graceMs = options['grace-ms']
-    const writers = Math.max(1, Math.floor(threads * WRITERS))
+    const writers = Math.max(1, Math.floor(threads * WRITER_FRACTION))
     const writer = Writer.start(stream(random.fork('writer').seed), {
       keys: options.keys,
       deleteEvery: options.deletes,
       loadMs: options['load-ms'],
       compactEvery: options.compact,
     })
-    const habits = { forMs, progress: options.progress }
+    const watchOptions = { forMs, progress: options.progress }
     const watchers = Array.from({ length: threads - writers }, (_, nth) => {
       const choices = stream(random.fork(`watcher ${nth}`).seed)
-      return [1, Watcher.start(choices, habits)] as const
+      return [1, Watcher.start(choices, watchOptions)] as const
     })
     return {
       generator: reserve(
         [[writers, writer]],
         reserve(watchers.slice(1), watchers[0]?.[1] ?? writer),
       ),
-      // The final writes may start a fifth of the way into this time, and more than the grace period must remain after them.
-      final: CatchUp.start({ ...habits, withinNs: milliseconds(1.6 * graceMs) }),
+      // The phase lasts 1.6 grace periods, so that a full grace period remains even if the final writes start a fifth of the
+      // way in.
+      final: CatchUp.start({ ...watchOptions, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
-        watch: createWatchChecker({ promise: checked[level], graceMs }),
+        watch: createWatchChecker({ promise: guaranteeByLevel[level], graceMs }),
         stats: createStatsChecker({ needs: ['write', 'watch'] }),
       },
     }
@@ -109,9 +111,9 @@ export default defineWorkload({
 })
 
 /** The fraction of threads that write. */
-const WRITERS = 0.4
+const WRITER_FRACTION = 0.4
 
-const checked: Readonly<Record<keyof typeof promiseTable.watch, WatchPromise>> = {
+const guaranteeByLevel: Readonly<Record<keyof typeof promiseTable.watch, WatchPromise>> = {
   linearizable: 'linearizable',
   eventual: 'complete',
   'best-effort': 'ordered',

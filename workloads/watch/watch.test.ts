@@ -13,7 +13,7 @@ import workload from './index.ts'
 
 const THREADS = 5
 
-const run = async (options: OptionValues, mistake?: WatchBug): Promise<Verdict> => {
+const run = async (options: OptionValues, bug?: WatchBug): Promise<Verdict> => {
   const defaults = Object.entries(workload.options).map(([name, option]) => [name, option.default])
   const plan = workload.plan({
     random: random(1),
@@ -26,7 +26,7 @@ const run = async (options: OptionValues, mistake?: WatchBug): Promise<Verdict> 
   const history = await simulate<WatchCall>({
     threads: THREADS,
     generator: phases(timeLimit(seconds(60), main), plan.final as Generator<WatchCall>),
-    invoke: new WatchServer(mistake).invoke,
+    invoke: new WatchServer(bug).invoke,
   })
   return plan.checkers.watch!(history, unlimited)
 }
@@ -38,7 +38,7 @@ describe('a watch server', () => {
     { progress: true },
     { 'load-ms': 0 },
     { keys: 1, deletes: 0, compact: 5 },
-  ])('that is correct passes with %o', async (options) => {
+  ])('without bugs passes with the workload options %o', async (options) => {
     expect(await run(options)).toMatchObject({ valid: true })
   })
 
@@ -48,8 +48,8 @@ describe('a watch server', () => {
     ['forgets-deletes', 'missing', { compact: 5 }],
     ['goes-silent', 'undelivered', {}],
     ['early-progress', 'after-progress', { progress: true }],
-  ] as const)('that %s violates its promise: %s', async (mistake, type, options) => {
-    const verdict = await run(options, mistake)
+  ] as const)('with the bug %s is reported with the anomaly %s', async (bug, type, options) => {
+    const verdict = await run(options, bug)
     const types = verdict.valid === false ? verdict.anomalies.map((anomaly) => anomaly.type) : []
     expect(types).toContain(type)
   })

@@ -8,48 +8,48 @@ import { Draws, milliseconds, type Stream } from '../../harness/generators/index
 import type { Context, Generator, Step, WatchCall, WatchValue } from '../../harness/index.ts'
 
 export interface WatchOptions {
-  /** Duration of a call, ms. */
+  /** How long each `watch` call collects events, in ms. */
   readonly forMs: number
   /** Whether new watches ask for a progress notice. */
   readonly progress: boolean
 }
 
 /** The range for the number of calls per watch. */
-const CALLS = { least: 5, most: 60 }
-/** How many revisions ahead a watch may start. This is often more than clients write during a fault. */
-const FUTURE = 40_000
+const CALLS_PER_WATCH = { min: 5, max: 60 }
+/** How far in the future a watch may start. The limit is high so that a watch can still be waiting for its revision after a fault. */
+const MAX_REVISIONS_AHEAD = 40_000
 /** How many revisions back a watch may start. */
-const PAST = 500
+const MAX_REVISIONS_BACK = 500
 
 interface State {
   readonly stream: Stream
-  /** What to do next: open a watch from a revision, or from now (null), follow the open one, or read. */
+  /** The next action: open a watch at revision `from` (null means now), follow the open watch, or read the current revision. */
   readonly next: { readonly from: number | null } | 'follow' | 'read'
   /** The newest revision that this thread has seen. */
   readonly newest: number
   /** The revision at which to resume after an error; null means the current one. */
   readonly resume: number | null
   /** The number of calls left for this watch. */
-  readonly left: number
+  readonly callsLeft: number
   /** The earliest time of the next call, in ns. An error delays it. */
   readonly at: number
 }
 
-/** Pause after an error, ns. */
+/** How long a thread waits after an error, in ns. */
 export const PAUSE_NS = milliseconds(200)
 
 export class Watcher implements Generator<WatchCall> {
   private constructor(
-    private readonly habits: WatchOptions,
+    private readonly options: WatchOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, habits: WatchOptions): Watcher {
-    const draws = new Draws(stream)
-    const next = { from: drawStart(draws, 0) }
-    const left = draws.int(CALLS.least, CALLS.most)
-    const state = { stream: draws.stream, next, newest: 0, resume: next.from, left, at: 0 }
-    return new Watcher(habits, state)
+  static start(stream: Stream, options: WatchOptions): Watcher {
+    const rng = new Draws(stream)
+    const next = { from: pickStartRevision(rng, 0) }
+    const callsLeft = rng.int(CALLS_PER_WATCH.min, CALLS_PER_WATCH.max)
+    const state = { stream: rng.stream, next, newest: 0, resume: next.from, callsLeft, at: 0 }
+    return new Watcher(options, state)
   }
 
   step({ free, time }: Context): Step<WatchCall> {
@@ -67,65 +67,64 @@ export class Watcher implements Generator<WatchCall> {
   update({ time }: Context, event: HistoryEvent<WatchCall>): Watcher {
     if (event.type === 'invoke') return this
     const at = event.type === 'ok' ? time : time + PAUSE_NS
-    return new Watcher(this.habits, { ...this.state, ...this.after(event), at })
+    return new Watcher(this.options, { ...this.state, ...this.after(event), at })
   }
 
   private call(): WatchCall {
     const { next } = this.state
     if (next === 'read') return { f: 'read', value: null }
-    const { habits } = this
-    if (next === 'follow') return { f: 'watch', value: { forMs: habits.forMs } }
-    return openWatch(next.from, habits)
+    const { options } = this
+    if (next === 'follow') return { f: 'watch', value: { forMs: options.forMs } }
+    return openWatch(next.from, options)
   }
 
   private after({ f, type, value }: HistoryEvent<WatchCall>): Partial<State> {
-    const { newest, next, left, stream, resume } = this.state
+    const { newest, next, callsLeft, stream, resume } = this.state
     if (f === 'read')
       return type === 'ok' && value !== null ? { newest: value, next: { from: value + 1 } } : {}
     if (f !== 'watch') return {}
     if (type !== 'ok' && next !== 'follow') return {}
-    const draws = new Draws(stream)
+    const rng = new Draws(stream)
     if (type !== 'ok') {
-      const startsOver = draws.int(1, 2) === 1
-      return { stream: draws.stream, next: { from: startsOver ? 1 : resume } }
+      const startsOver = rng.int(1, 2) === 1
+      return { stream: rng.stream, next: { from: startsOver ? 1 : resume } }
     }
     if (value.compacted !== undefined) {
-      const reads = draws.int(1, 2) === 1
-      return { stream: draws.stream, next: reads ? 'read' : { from: value.compacted } }
+      const reads = rng.int(1, 2) === 1
+      return { stream: rng.stream, next: reads ? 'read' : { from: value.compacted } }
     }
     const position = positionAfter(value)
-    const seen = (value.notices ?? []).reduce(
-      (most, [revision]) => Math.max(most, revision),
-      newest,
-    )
+    const seen = (value.notices ?? []).reduce((max, [revision]) => Math.max(max, revision), newest)
     // A watch opened at the current revision reveals that revision.
     const isFromNow = typeof next === 'object' && next.from === null
     const after = { newest: isFromNow ? Math.max(seen, position - 1) : seen, resume: position }
-    if (left > 0) return { ...after, next: 'follow', left: left - 1 }
-    const from = drawStart(draws, after.newest)
+    if (callsLeft > 0) return { ...after, next: 'follow', callsLeft: callsLeft - 1 }
+    const from = pickStartRevision(rng, after.newest)
     return {
       ...after,
       next: { from },
-      left: draws.int(CALLS.least, CALLS.most),
-      stream: draws.stream,
+      callsLeft: rng.int(CALLS_PER_WATCH.min, CALLS_PER_WATCH.max),
+      stream: rng.stream,
     }
   }
 }
 
-/** @param from the first revision to report; null means the current one */
+/** Returns the call that opens a new watch. @param from the first revision to report; null means the current revision */
 export const openWatch = (from: number | null, { forMs, progress }: WatchOptions): WatchCall => ({
   f: 'watch',
   value: { from, forMs, ...(progress ? { progress } : {}) },
 })
 
-/** Where the next watch starts: now, where the last one ended, in the past, or in the future. */
-const drawStart = (draws: Draws, newest: number): number | null => {
-  const kind = draws.int(1, 6)
+/** Picks the next watch's start revision: now (null), just after the newest revision seen, in the past, or in the future. */
+const pickStartRevision = (rng: Draws, newest: number): number | null => {
+  const kind = rng.int(1, 6)
   if (kind === 1) return null
   if (kind === 2) return newest + 1
-  return kind <= 4 ? Math.max(1, newest - draws.int(0, PAST)) : newest + draws.int(1, FUTURE)
+  return kind <= 4
+    ? Math.max(1, newest - rng.int(0, MAX_REVISIONS_BACK))
+    : newest + rng.int(1, MAX_REVISIONS_AHEAD)
 }
 
-/** The first revision after those that a call covered. */
+/** Returns the revision at which a watch continues after this call: one past the last reported revision. */
 export const positionAfter = ({ from, notices = [] }: WatchValue): number =>
-  notices.reduce((most, [revision]) => Math.max(most, revision + 1), from ?? 1)
+  notices.reduce((max, [revision]) => Math.max(max, revision + 1), from ?? 1)

@@ -1,4 +1,4 @@
-// The queue as a set: PUT /set/7 adds a job for the number 7, and GET /set lists the numbers whose jobs have run.
+// Exposes the job queue as a set: PUT /set/7 adds a job for the number 7, and GET /set lists the numbers whose jobs have run.
 import { createServer } from 'node:http'
 import { Queue } from 'bullmq'
 import Redis from 'ioredis'
@@ -15,7 +15,7 @@ const answer = async ({ method, url }) => {
 createServer((request, response) =>
   answer(request).then(
     (value) => response.end(JSON.stringify(value)),
-    // Not 4xx, which would claim that the job was certainly not added.
+    // Answer 503, because the job may have been added. schism would read a 4xx status as "certainly not added".
     (error) => response.writeHead(503).end(error.message),
   ),
 ).listen(8080)
