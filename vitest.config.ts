@@ -5,7 +5,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { whyNoEngine } from './harness/cluster/docker/engine.ts'
 import { findOnPath } from './harness/platform.ts'
 import ClosingLine from './scripts/closing-line.ts'
-import { plainExports } from './scripts/plain-exports.ts'
+import { plainExportsPlugin } from './scripts/plain-exports.ts'
 import { listUnportableTests } from './scripts/unportable-tests.ts'
 
 const exclude = ['**/node_modules/**', 'dist/**', 'results/runs/**', ...listUnportableTests()]
@@ -30,7 +30,7 @@ const slow = [
 ]
 
 const unit = {
-  plugins: [plainExports],
+  plugins: [plainExportsPlugin],
   test: {
     name: 'unit',
     setupFiles: ['./scripts/test-seed.ts'],
@@ -67,7 +67,7 @@ const docker = {
 }
 
 const browser = {
-  plugins: [plainExports],
+  plugins: [plainExportsPlugin],
   test: {
     name: 'browser',
     include: ['**/*.browser.test.ts'],

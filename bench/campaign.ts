@@ -7,7 +7,7 @@ import { loadCatalog } from '../harness/catalog.ts'
 import { drawRun } from '../harness/hunt/draw.ts'
 import { listTraits, SeedChooser } from '../harness/hunt/seed-chooser.ts'
 import { runInMemory } from '../harness/run/simulate.ts'
-import { median, table } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const REPETITIONS = 20
 const [system = 'leases', bug = 'LE1'] = process.argv.slice(3)
@@ -42,4 +42,4 @@ for (const [name, count] of Object.entries({ random: countRandom, campaign: coun
   rows.push([name, median(counts), mean, Math.max(...counts), seconds])
 }
 console.log(`runs until ${system} ${bug} shows, in ${REPETITIONS} repetitions`)
-console.log(table(['seeds', 'median', 'mean', 'most', 'mean seconds'], rows))
+console.log(formatTable(['seeds', 'median', 'mean', 'most', 'mean seconds'], rows))

@@ -8,16 +8,23 @@
 import { unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder, INVOKE } from '../checkers/core/history/history.ts'
 import { loadCatalog } from '../harness/catalog.ts'
-import { type Load, queue, type Random, registers, type Service, simulate } from './histories.ts'
-import { median, repeated, table } from './measure.ts'
+import {
+  createQueueService,
+  createRegisterService,
+  type LoadOptions,
+  type Random,
+  type SimulatedService,
+  simulateClients,
+} from './histories.ts'
+import { formatTable, measureCpuRounds, median } from './measure.ts'
 
 const ROUNDS = 5
 const sizes = [10_000, 100_000, 1_000_000]
 
 interface Subject {
   readonly name: string
-  readonly service: (random: Random) => Service
-  readonly load: Omit<Load, 'operations'>
+  readonly service: (random: Random) => SimulatedService
+  readonly load: Omit<LoadOptions, 'operations'>
   readonly model?: string
   readonly checkers: readonly string[]
 }
@@ -25,7 +32,7 @@ interface Subject {
 const subjects: readonly Subject[] = [
   {
     name: 'registers, unique values',
-    service: registers({ keys: 100 }),
+    service: createRegisterService({ keys: 100 }),
     load: { clients: 20, unknownPerMille: 10 },
     checkers: [
       'linearizable',
@@ -38,13 +45,13 @@ const subjects: readonly Subject[] = [
   },
   {
     name: 'registers, 5 values',
-    service: registers({ keys: 10, values: 5 }),
+    service: createRegisterService({ keys: 10, values: 5 }),
     load: { clients: 20 },
     checkers: ['linearizable'],
   },
   {
     name: 'registers, late replicas',
-    service: registers({ keys: 1000, lag: 200 }),
+    service: createRegisterService({ keys: 1000, lag: 200 }),
     load: { clients: 20 },
     checkers: [
       'read-your-writes',
@@ -60,7 +67,7 @@ const subjects: readonly Subject[] = [
   },
   {
     name: 'queue',
-    service: queue,
+    service: createQueueService,
     load: { clients: 10 },
     model: 'queue',
     checkers: ['linearizable', 'total-queue'],
@@ -69,7 +76,7 @@ const subjects: readonly Subject[] = [
 
 const generateHistory = ({ service, load }: Subject, operations: number): History => {
   const builder = new HistoryBuilder()
-  simulate({ ...load, operations }, service, (event) => builder.add(event))
+  simulateClients({ ...load, operations }, service, (event) => builder.add(event))
   return builder.build()
 }
 
@@ -90,13 +97,13 @@ for (const operations of sizes.filter((size) => size <= Number(maxOperations))) 
     )
     if (names.length === 0) return []
     const history = generateHistory(subject, operations)
-    const base = median(repeated(ROUNDS, () => scan(history)))
+    const base = median(measureCpuRounds(ROUNDS, () => scan(history)))
     return names.map((name) => {
       const { check, against } = checkers.get(name)!
       const judge = subject.model === undefined ? check : against?.(models.get(subject.model)!)
       const chosen = typeof judge === 'function' ? judge : check
       const verdict = String(chosen(history, unlimited).valid)
-      const seconds = median(repeated(ROUNDS, () => chosen(history, unlimited)))
+      const seconds = median(measureCpuRounds(ROUNDS, () => chosen(history, unlimited)))
       return [
         subject.name,
         name,
@@ -108,5 +115,7 @@ for (const operations of sizes.filter((size) => size <= Number(maxOperations))) 
     })
   })
   console.log(`${operations} operations`)
-  console.log(`${table(['history', 'checker', 'valid', 'cpu ms', 'ns/op', '÷ scan'], rows)}\n`)
+  console.log(
+    `${formatTable(['history', 'checker', 'valid', 'cpu ms', 'ns/op', '÷ scan'], rows)}\n`,
+  )
 }

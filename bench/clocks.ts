@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises'
 import { loadCatalog } from '../harness/catalog.ts'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { withCluster } from './cluster.ts'
-import { median, startCpuClock, table } from './measure.ts'
+import { formatTable, median, startCpuClock } from './measure.ts'
 
 const ROUNDS = 15
 const SAMPLE_MS = 5000
@@ -62,7 +62,7 @@ await withCluster('redis-sentinel', system, system.sizes.default, {}, async (clu
       median(rounds.map(({ unshifted, shifted }) => shifted / unshifted)),
     ])
   }
-  console.log(table(['pipelined', 'shifted GET/s', 'right GET/s', 'ratio'], rows))
+  console.log(formatTable(['pipelined', 'shifted GET/s', 'right GET/s', 'ratio'], rows))
   const idle = await busyPercent()
   const names = cluster.nodes.map(({ name }) => name)
   await clocks.set(names, anHour)

@@ -4,7 +4,7 @@ import { dockerCluster } from '../harness/cluster/docker/docker.ts'
 import type { Ability } from '../harness/plugin/capabilities/abilities.ts'
 import type { System } from '../harness/plugin/system.ts'
 
-export const never: AbortSignal = new AbortController().signal
+export const neverAbortedSignal: AbortSignal = new AbortController().signal
 
 /** Starts a cluster, runs `work` once it is ready, and removes it. `needs` lists the abilities that each fault requires. */
 export const withCluster = async (
@@ -20,14 +20,14 @@ export const withCluster = async (
     system,
     nodes,
     needs,
-    signal: never,
+    signal: neverAbortedSignal,
     options: Object.fromEntries(
       Object.entries(system.options).map(([name, option]) => [name, option.default]),
     ),
     progress: (line) => console.error(line),
   })
   try {
-    await cluster.awaitReady(120_000, never)
+    await cluster.awaitReady(120_000, neverAbortedSignal)
     await work(cluster)
   } finally {
     await cluster.down()

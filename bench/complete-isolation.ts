@@ -17,7 +17,7 @@ import {
   runDatabase,
 } from '../checkers/testing/databases.ts'
 import { rwRegister } from '../checkers/transactions/rw-register.ts'
-import { repeated, runInChildProcess, table, timed } from './measure.ts'
+import { formatTable, measureCpu, measureCpuRounds, runInChildProcess } from './measure.ts'
 
 interface Row {
   readonly name: string
@@ -64,9 +64,9 @@ const measure = async ({ level, database }: Row, peerPath?: string): Promise<Mea
     peerPath === undefined
       ? prepareOwn(level, database)
       : await preparePeer(level, database, peerPath)
-  const [first, valid] = timed(check)
+  const [first, valid] = measureCpu(check)
   const megabytes = process.resourceUsage().maxRSS / 1e3
-  return { valid, first, best: Math.min(first, ...repeated(3, check)), megabytes }
+  return { valid, first, best: Math.min(first, ...measureCpuRounds(3, check)), megabytes }
 }
 
 const prepareOwn = (level: string, database: DatabaseOptions): (() => unknown) => {
@@ -121,7 +121,7 @@ const main = (maxTransactions: number, peer: string | undefined): void => {
     'peer ÷ first',
     'peer ÷ best',
   ]
-  console.log(table(headings, lines))
+  console.log(formatTable(headings, lines))
 }
 
 const [mode, input, peer] = process.argv.slice(2)

@@ -18,8 +18,8 @@ import type { Fault } from '../harness/plugin/fault.ts'
 import type { Topology } from '../harness/plugin/topology.ts'
 import { random } from '../harness/random.ts'
 import { topologyOf } from '../harness/schedule/topology.ts'
-import { never, withCluster } from './cluster.ts'
-import { median, table } from './measure.ts'
+import { neverAbortedSignal, withCluster } from './cluster.ts'
+import { formatTable, median } from './measure.ts'
 
 const NODES = 5
 const ROUNDS = 20
@@ -38,7 +38,7 @@ const main = async (): Promise<void> => {
     const rows: (number | string)[][] = []
     for (const name of names)
       rows.push([name, ...(await timeFault(cluster, faults.get(name)!, topology))])
-    console.log(table(['fault', 'median ms', 'slowest ms', 'healed ms', 'rounds'], rows))
+    console.log(formatTable(['fault', 'median ms', 'slowest ms', 'healed ms', 'rounds'], rows))
     if (process.argv.includes('--write')) saveMedians(rows)
   })
 }
@@ -82,7 +82,7 @@ const timeFault = async (
         await fault.heal(cluster)
         heals.push(monotonicMs() - healing)
       }
-      await cluster.awaitReady(READY_MS, never)
+      await cluster.awaitReady(READY_MS, neverAbortedSignal)
     }
     return [median(installs), Math.max(...installs), median(heals), installs.length]
   } catch (error) {

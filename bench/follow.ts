@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { follow } from '../harness/judge/growing/follow.ts'
 import { DEFAULT_CHECK_LIMITS as limits } from '../harness/judge/limits.ts'
 import { HistoryLog } from '../results/store.ts'
-import { startCpuClock, table } from './measure.ts'
+import { formatTable, startCpuClock } from './measure.ts'
 
 const [events = 200_000, seconds = 20] = process.argv.slice(3).map(Number)
 
@@ -57,7 +57,7 @@ try {
     ['checked', ...(await measure(join(folder, 'checked.jsonl'), true))],
   ]
   console.log(
-    table(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows),
+    formatTable(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows),
   )
 } finally {
   rmSync(folder, { recursive: true, force: true })

@@ -4,7 +4,7 @@ import type { Call, EventInput } from '../checkers/core/history/history.ts'
 /** Returns a random integer below a limit. The same seed gives the same sequence. */
 export type Random = (below: number) => number
 
-export const randomOf = (seed: number): Random => {
+export const createRandom = (seed: number): Random => {
   let state = seed
   return (below) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
@@ -12,14 +12,14 @@ export const randomOf = (seed: number): Random => {
   }
 }
 
-export interface Service {
+export interface SimulatedService {
   /** Chooses the next operation of a client. */
   nextCall(client: number): Call
   /** Applies an operation and returns its completion. */
   perform(call: Call, client: number): { readonly type: 'ok' | 'fail'; readonly value: unknown }
 }
 
-export interface Load {
+export interface LoadOptions {
   readonly operations: number
   readonly clients: number
   /** The number of indeterminate operations per thousand. */
@@ -31,15 +31,15 @@ export interface Load {
  * Simulates concurrent clients of a service, and passes each history event to `emit`. An operation takes effect at a random
  * moment between its invocation and its completion.
  */
-export const simulate = (
-  { operations, clients, unknownPerMille = 0, seed = 7 }: Load,
-  createService: (random: Random) => Service,
+export const simulateClients = (
+  { operations, clients, unknownPerMille = 0, seed = 7 }: LoadOptions,
+  createService: (random: Random) => SimulatedService,
   emit: (event: EventInput) => void,
 ): void => {
-  const random = randomOf(seed)
+  const random = createRandom(seed)
   const service = createService(random)
   const processes = Array.from({ length: clients }, (_, client) => client)
-  const open = new Map<number, { call: Call; answer?: ReturnType<Service['perform']> }>()
+  const open = new Map<number, { call: Call; answer?: ReturnType<SimulatedService['perform']> }>()
   let time = 0
   for (let completed = 0; completed < operations; ) {
     const client = random(clients)
@@ -72,9 +72,9 @@ interface Registers {
 }
 
 /** Simulates read/write registers. Without `lag`, clients also use compare-and-set. */
-export const registers =
+export const createRegisterService =
   ({ keys, values, lag }: Registers) =>
-  (random: Random): Service => {
+  (random: Random): SimulatedService => {
     const current = new Map<unknown, unknown>()
     const log: (readonly [key: unknown, value: unknown])[] = []
     const replicas = new Map<number, { applied: number; readonly state: Map<unknown, unknown> }>()
@@ -113,7 +113,7 @@ export const registers =
   }
 
 /** Simulates a FIFO queue of unique elements. */
-export const queue = (random: Random): Service => {
+export const createQueueService = (random: Random): SimulatedService => {
   const elements: number[] = []
   let enqueued = 0
   let head = 0

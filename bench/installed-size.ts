@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { lstatSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { table } from './measure.ts'
+import { formatTable } from './measure.ts'
 
 const LARGEST = 10
 
@@ -46,7 +46,7 @@ try {
     megabytes(one.bytes),
     megabytes(one.onDisk),
   ])
-  console.log(table(['installed', 'files', 'MB', 'MB on disk'], rows))
+  console.log(formatTable(['installed', 'files', 'MB', 'MB on disk'], rows))
   console.log(`archive: ${megabytes(lstatSync(join(folder, archive)).size)} MB`)
 } finally {
   rmSync(folder, { recursive: true, force: true })

@@ -14,7 +14,7 @@ import type { Client } from '../harness/plugin/client.ts'
 import { Recorder } from '../harness/recorder.ts'
 import { Interpreter } from '../harness/run/interpreter.ts'
 import { files, HistoryLog } from '../results/store.ts'
-import { median, table } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const OPERATIONS = 300_000
 const ROUNDS = 5
@@ -84,4 +84,4 @@ for (const threads of THREADS) {
     median(controllerRates) / median(bareRates),
   ])
 }
-console.log(table(['clients', 'controller ops/s', 'µs/op', 'bare loop ops/s', 'ratio'], rows))
+console.log(formatTable(['clients', 'controller ops/s', 'µs/op', 'bare loop ops/s', 'ratio'], rows))

@@ -10,7 +10,7 @@ import { monotonicMs } from '../harness/clock.ts'
 import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
 import { pathInPackage } from '../harness/version.ts'
 import { readRun } from '../results/read-run.ts'
-import { median, table } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const ETCD =
   'test etcd --cluster vm --nodes 3 -w register -o reads=serializable --promise linearizable --seed 1'
@@ -46,7 +46,7 @@ await withTempFolder(async (folder) => {
   const shrunk = await schism('shrink latest --shrink 1m --json')
   const { candidates, hunt } = JSON.parse(shrunk.stdout)
   console.log(
-    table(
+    formatTable(
       ['measure', 'value'],
       [
         ['seconds to the first operation, with images and an empty cache', coldS],

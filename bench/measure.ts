@@ -14,15 +14,15 @@ export const startCpuClock = (): (() => number) => {
   }
 }
 
-export const timed = <T>(work: () => T): readonly [cpuSeconds: number, result: T] => {
+export const measureCpu = <T>(work: () => T): readonly [cpuSeconds: number, result: T] => {
   const cpuSeconds = startCpuClock()
   const result = work()
   return [cpuSeconds(), result]
 }
 
 /** Runs `work` several times and returns the CPU seconds of each round. */
-export const repeated = (rounds: number, work: () => unknown): readonly number[] =>
-  Array.from({ length: rounds }, () => timed(work)[0])
+export const measureCpuRounds = (rounds: number, work: () => unknown): readonly number[] =>
+  Array.from({ length: rounds }, () => measureCpu(work)[0])
 
 /** Runs a benchmark file in a new process, so that peak memory reflects one measurement. Returns the JSON that it prints. */
 export const runInChildProcess = <T>(file: string, ...args: readonly string[]): T =>
@@ -45,7 +45,7 @@ export const writeLines = (path: string, fill: (write: (line: string) => void) =
 }
 
 /** Formats a right-aligned table. Fractions below 100 get three significant digits; other numbers are printed as integers. */
-export const table = (
+export const formatTable = (
   headings: readonly string[],
   rows: readonly (readonly (number | string)[])[],
 ): string => {

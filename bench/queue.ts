@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { startQueue, startSchism } from '../harness/testing/queue.ts'
-import { median, table } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const RUNS = 800
 const ROUNDS = 5
@@ -62,7 +62,7 @@ try {
     const queued = await hunt(RUNS, '--queue', queue.address)
     rounds.push([alone, queued, queued / alone])
   }
-  console.log(table(['--jobs 2, runs/s', '4 workers, runs/s', 'ratio'], rounds))
+  console.log(formatTable(['--jobs 2, runs/s', '4 workers, runs/s', 'ratio'], rounds))
   console.log(`median ratio: ${median(rounds.map(([, , ratio]) => ratio)).toFixed(2)}`)
 } finally {
   await queue.stop()

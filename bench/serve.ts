@@ -11,7 +11,7 @@ import { serve } from '../harness/serve/server.ts'
 import { INDEX, RunIndex } from '../results/archive/index.ts'
 import { readRow } from '../results/archive/row.ts'
 import { files, listRuns } from '../results/store.ts'
-import { median, startCpuClock, table } from './measure.ts'
+import { formatTable, median, startCpuClock } from './measure.ts'
 
 const ROUNDS = 5
 
@@ -40,7 +40,7 @@ const main = async (): Promise<void> => {
       `${count} runs, medians of ${ROUNDS}; how many times less work than reading all files`,
     )
     console.log(
-      table(
+      formatTable(
         ['', 'ms', 'cpu ms', 'ratio'],
         [
           row('all files of all runs', every),

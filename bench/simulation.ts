@@ -12,7 +12,7 @@ import { Scheduler } from '../harness/cluster/sim/scheduler.ts'
 import { drawRun, type Hunt } from '../harness/hunt/draw.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { runInMemory, type SimulatedRun } from '../harness/run/simulate.ts'
-import { median, startCpuClock, table } from './measure.ts'
+import { formatTable, median, startCpuClock } from './measure.ts'
 
 const SYSTEM = 'raft'
 /** The rates to measure, in operations per second. Hunts choose 30, 100 or 300, and `schism test` defaults to 200. */
@@ -36,13 +36,15 @@ const main = async (): Promise<void> => {
     const rounds = await measureRounds((seed) => runSteadyLoad(rate, seed), RUNS)
     runs.push([rate, ...(await summarizeRounds(rounds, (round) => round.simulatedS / round.cpuS))])
   }
-  console.log(table([`${RUN_S} s, operations/s`, 'times real time', ...SHARED_COLUMNS], runs))
+  console.log(formatTable([`${RUN_S} s, operations/s`, 'times real time', ...SHARED_COLUMNS], runs))
   const hunts = await measureRounds(
     (seed) => runInMemory(drawRun(target, seed, catalog), catalog),
     TRIALS,
   )
   const row = await summarizeRounds(hunts, (round) => (TRIALS * 60) / round.cpuS)
-  console.log(`\n${table(['hunt', 'runs a minute a core', ...SHARED_COLUMNS], [[SYSTEM, ...row]])}`)
+  console.log(
+    `\n${formatTable(['hunt', 'runs a minute a core', ...SHARED_COLUMNS], [[SYSTEM, ...row]])}`,
+  )
 }
 
 /** The columns that both tables share. */

@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { median, table, writeLines } from './measure.ts'
+import { formatTable, median, writeLines } from './measure.ts'
 
 const ROUNDS = 9
 
@@ -77,4 +77,4 @@ const rows = cases.map(({ name, goal }, at) => [
   ]),
   goal ?? '',
 ])
-console.log(table(['', 'ms', 'times Node', 'processor ms', 'times Node', 'goal'], rows))
+console.log(formatTable(['', 'ms', 'times Node', 'processor ms', 'times Node', 'goal'], rows))

@@ -12,10 +12,10 @@
  *   form one strongly connected component, as in Elle's `huge-scc.edn`.
  */
 import type { EventInput } from '../checkers/core/history/history.ts'
-import { randomOf } from './histories.ts'
+import { createRandom } from './histories.ts'
 
-export type Database = 'serializable' | 'snapshot' | 'none' | 'lagging' | 'stale'
-export type Model = 'list-append' | 'rw-register'
+export type DatabaseKind = 'serializable' | 'snapshot' | 'none' | 'lagging' | 'stale'
+export type TransactionModel = 'list-append' | 'rw-register'
 
 const CLIENTS = 20
 const KEYS = 10
@@ -40,9 +40,9 @@ interface ActiveTransaction {
 }
 
 /** Simulates the given number of transactions, and passes each event to `emit`. */
-export const run = (
-  database: Database,
-  model: Model,
+export const simulateTransactions = (
+  database: DatabaseKind,
+  model: TransactionModel,
   transactions: number,
   emit: (event: EventInput) => void,
 ): void => {
@@ -52,7 +52,7 @@ export const run = (
 }
 
 class Simulation {
-  private readonly random = randomOf(7)
+  private readonly random = createRandom(7)
   private readonly clients: (ActiveTransaction | undefined)[] = Array.from({ length: CLIENTS })
   private readonly processes = Array.from({ length: CLIENTS }, (_, client) => client)
   private readonly activeKeys = Array.from({ length: KEYS }, (_, key) => ({ key, written: 0 }))
@@ -68,8 +68,8 @@ class Simulation {
   private time = 0
 
   constructor(
-    private readonly database: Database,
-    private readonly model: Model,
+    private readonly database: DatabaseKind,
+    private readonly model: TransactionModel,
     private readonly emit: (event: EventInput) => void,
   ) {}
 

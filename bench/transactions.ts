@@ -18,8 +18,18 @@ import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
 import listAppend from '../checkers/transactions/list-append.ts'
 import rwRegister from '../checkers/transactions/rw-register.ts'
 import { readHistory } from '../results/formats/read.ts'
-import { repeated, runInChildProcess, table, timed, writeLines } from './measure.ts'
-import { type Database, type Model, run } from './transaction-histories.ts'
+import {
+  formatTable,
+  measureCpu,
+  measureCpuRounds,
+  runInChildProcess,
+  writeLines,
+} from './measure.ts'
+import {
+  type DatabaseKind,
+  simulateTransactions,
+  type TransactionModel,
+} from './transaction-histories.ts'
 
 /**
  * Histories of at least this length are checked three times. Shorter ones are checked ten times to warm up the JIT, because
@@ -29,8 +39,8 @@ const LONG_HISTORY = 1_000_000
 
 interface Row {
   readonly name: string
-  readonly database: Database
-  readonly model: Model
+  readonly database: DatabaseKind
+  readonly model: TransactionModel
   readonly transactions: number
   readonly level?: string
   /** The sources from which version orders are inferred. */
@@ -42,12 +52,12 @@ interface Row {
 
 const lengths = [10_000, 100_000, 1_000_000, 3_000_000]
 /** Elle's recorded time in seconds for each entry of `lengths`. */
-const elle: Readonly<Record<Model, readonly (number | undefined)[]>> = {
+const elle: Readonly<Record<TransactionModel, readonly (number | undefined)[]>> = {
   'list-append': [0.53, 3.9, 74],
   'rw-register': [0.53, 3.1, 57.8],
 }
 
-const serializable = (model: Model): readonly Row[] =>
+const serializable = (model: TransactionModel): readonly Row[] =>
   lengths.map((transactions, at) => ({
     name: 'strict serializable',
     database: 'serializable',
@@ -132,7 +142,7 @@ const main = (maxTransactions: number): void => {
     const lines = rows
       .filter(({ transactions }) => transactions <= maxTransactions)
       .map((row) => formatRow(row, measureInChild(row, folder)))
-    console.log(table(headings, lines))
+    console.log(formatTable(headings, lines))
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -163,15 +173,15 @@ const measureInChild = (row: Row, folder: string): Measurement => {
 }
 
 const measure = (row: Row, path: string): Measurement => {
-  const [read, history] = timed(() =>
+  const [read, history] = measureCpu(() =>
     row.file === true ? readHistory(path).history : simulated(row),
   )
   const { isolation } = row.model === 'list-append' ? listAppend : rwRegister
   const check = isolation.at(row.level ?? 'strict-serializable', row.sources ?? [])!
   const rounds = row.transactions < LONG_HISTORY ? 10 : 3
-  const [first, verdict] = timed(() => check(history, unlimited))
-  const checks = repeated(rounds - 1, () => check(history, unlimited))
-  const columns = repeated(rounds, () => transactionsOf(history, row.model))
+  const [first, verdict] = measureCpu(() => check(history, unlimited))
+  const checks = measureCpuRounds(rounds - 1, () => check(history, unlimited))
+  const columns = measureCpuRounds(rounds, () => transactionsOf(history, row.model))
   return {
     not: String(verdict.stats?.not),
     read: row.file === true ? read : 0,
@@ -184,13 +194,13 @@ const measure = (row: Row, path: string): Measurement => {
 
 const simulated = ({ database, model, transactions }: Row): History => {
   const builder = new HistoryBuilder()
-  run(database, model, transactions, (event) => builder.add(event))
+  simulateTransactions(database, model, transactions, (event) => builder.add(event))
   return builder.build()
 }
 
 const write = ({ database, model, transactions }: Row, path: string): void => {
   writeLines(path, (line) =>
-    run(database, model, transactions, (event) => line(JSON.stringify(event))),
+    simulateTransactions(database, model, transactions, (event) => line(JSON.stringify(event))),
   )
   console.error(`${transactions} transactions: ${Math.round(statSync(path).size / 1e6)} MB`)
 }

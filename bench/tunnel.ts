@@ -8,7 +8,7 @@ import { monotonicMs } from '../harness/clock.ts'
 import type { System } from '../harness/plugin/system.ts'
 import redisSentinel from '../systems/redis/redis-sentinel/index.ts'
 import { withCluster } from './cluster.ts'
-import { median, table } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const ROUNDS = 5
 const ROUND_MS = 1000
@@ -59,5 +59,7 @@ process.env.SCHISM_TUNNEL = 'always'
 await withCluster('redis-sentinel', oneRedis, 1, {}, async ({ nodes }) => {
   const rows = []
   for (const count of [1, 10, 100]) rows.push(await compare(nodes[0]!.address, count))
-  console.log(table(['clients', 'direct ms', 'added ms', 'direct/s', 'tunnel/s', 'ratio'], rows))
+  console.log(
+    formatTable(['clients', 'direct ms', 'added ms', 'direct/s', 'tunnel/s', 'ratio'], rows),
+  )
 })

@@ -9,8 +9,13 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
 import { htmlReport } from '../results/report/html.ts'
 import type { VerdictRecord } from '../results/run.ts'
-import { type Random, registers, type Service, simulate } from './histories.ts'
-import { median, runInChildProcess, startCpuClock, table } from './measure.ts'
+import {
+  createRegisterService,
+  type Random,
+  type SimulatedService,
+  simulateClients,
+} from './histories.ts'
+import { formatTable, median, runInChildProcess, startCpuClock } from './measure.ts'
 
 const kinds = ['registers', 'transactions'] as const
 type Kind = (typeof kinds)[number]
@@ -35,7 +40,9 @@ const main = async (): Promise<void> => {
       const seen = Object.keys(opened[0]!).map((name) => median(opened.map((one) => one[name]!)))
       const headings = [kind, ...Object.keys(made), 'report MB', ...Object.keys(opened[0]!)]
       const size = statSync(path).size / 1e6
-      console.log(`${table(headings, [[operations, ...Object.values(made), size, ...seen]])}\n`)
+      console.log(
+        `${formatTable(headings, [[operations, ...Object.values(made), size, ...seen]])}\n`,
+      )
     }
   } finally {
     await browser.close()
@@ -122,7 +129,7 @@ const verdict: VerdictRecord = {
 }
 
 /** Transactions that read a list of up to five elements and append to the next one. */
-const lists = (random: Random): Service => {
+const lists = (random: Random): SimulatedService => {
   let appended = 0
   return {
     nextCall: () => {
@@ -143,9 +150,9 @@ const lists = (random: Random): Service => {
 
 const generateHistory = (kind: Kind, operations: number): History => {
   const builder = new HistoryBuilder()
-  const service = kind === 'registers' ? registers({ keys: 100 }) : lists
+  const service = kind === 'registers' ? createRegisterService({ keys: 100 }) : lists
   const load = { operations, clients: CLIENTS, unknownPerMille: 1 }
-  simulate(load, service, (event) => builder.add(event))
+  simulateClients(load, service, (event) => builder.add(event))
   return builder.build()
 }
 

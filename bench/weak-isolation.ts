@@ -15,8 +15,8 @@ import { Meter } from '../checkers/shared/limits.ts'
 import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
 import type { Level } from '../checkers/transactions/isolation/weak/dependencies.ts'
 import { search } from '../checkers/transactions/isolation/weak/search.ts'
-import { randomOf } from './histories.ts'
-import { table, timed } from './measure.ts'
+import { createRandom } from './histories.ts'
+import { formatTable, measureCpu } from './measure.ts'
 
 const rounds = 3
 /** No further round starts once this much CPU time is spent. */
@@ -65,7 +65,7 @@ const main = (): void => {
     (one) => one <= maxTransactions,
   ))
     for (const kind of Object.keys(kinds) as Kind[])
-      console.log(`${table(headings, measureLevels(size, kind))}\n`)
+      console.log(`${formatTable(headings, measureLevels(size, kind))}\n`)
 }
 
 const measureLevels = (size: number, kind: Kind): (string | number)[][] => {
@@ -115,7 +115,7 @@ const measure = (work: (limits: Limits) => string): Measurement => {
   let spent = 0
   for (let round = 0; round < rounds && spent < budgetSeconds; round++) {
     globalThis.gc?.()
-    const [seconds, found] = timed(() => work(limits))
+    const [seconds, found] = measureCpu(() => work(limits))
     result = found
     min = Math.min(min, seconds)
     spent += seconds
@@ -130,7 +130,7 @@ const measure = (work: (limits: Limits) => string): Measurement => {
 const generateHistory = (size: number, kind: Kind): History => {
   const { lag } = kinds[kind]
   const toValue = createValueMapper(size, kind)
-  const randomBelow = randomOf(7)
+  const randomBelow = createRandom(7)
   /**
    * The keys that each transaction wrote. Writes are numbered: write n (from 1) of transaction t has position `t * OPERATIONS
    * + n`.

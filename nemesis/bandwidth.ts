@@ -3,7 +3,7 @@
  * dropped, as at a slow router. This hurts snapshot transfers and rebalancing, while heartbeats often still get through.
  */
 import { z } from 'zod'
-import { defineLinkFault, links, planLinks } from './shared/links.ts'
+import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
 import { compareRoundTrips, type RoundTrip } from './shared/round-trips.ts'
 
 const PAYLOAD_BYTES = 1400
@@ -22,7 +22,7 @@ export default defineLinkFault({
   kind: 'rate',
   summary: 'limits the bandwidth between nodes',
   schema: z.strictObject({
-    links,
+    links: linksSchema,
     /** The limit per link, in kbit/s. */
     kbitS: z.int().min(128).max(20_000),
   }),

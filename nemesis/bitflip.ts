@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { type DataFile, type DataPlace, type Random, random } from '../harness/index.ts'
 import {
-  damageFields,
+  damagePlanFields,
   defineDamageFault,
   findFilesToDamage,
   overwriteRanges,
@@ -15,7 +15,7 @@ import {
 export default defineDamageFault({
   summary: 'flips bits in data files',
   schema: z.strictObject({
-    ...damageFields,
+    ...damagePlanFields,
     /** The number of bits to flip on each node, at most one per byte. */
     flips: z.int().min(1).max(1000),
   }),

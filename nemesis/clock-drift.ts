@@ -4,7 +4,12 @@
  */
 import { z } from 'zod'
 import { planTargets } from '../harness/index.ts'
-import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
+import {
+  checkClocks,
+  clockPlanFields,
+  defineClockFault,
+  nonZeroNumberSchema,
+} from './shared/clocks.ts'
 
 /** The time between the two clock readings that measure the drift. */
 const SAMPLE_INTERVAL_MS = 300
@@ -13,9 +18,9 @@ export default defineClockFault({
   kind: 'drift',
   summary: 'makes clocks run too fast or too slow',
   schema: z.strictObject({
-    ...clockFields,
+    ...clockPlanFields,
     /** The drift in parts per million. At 1,000,000, the clock would run twice as fast. */
-    ppm: nonZero(900_000),
+    ppm: nonZeroNumberSchema(900_000),
   }),
   evidence: 'the speed of every process’s clock, measured over a third of a second',
   plan: (topology, random, nth) => ({

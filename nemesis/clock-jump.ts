@@ -4,7 +4,12 @@
  */
 import { z } from 'zod'
 import type { Random, Targets, Topology } from '../harness/index.ts'
-import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
+import {
+  checkClocks,
+  clockPlanFields,
+  defineClockFault,
+  nonZeroNumberSchema,
+} from './shared/clocks.ts'
 
 const YEAR_MS = 365 * 86_400_000
 
@@ -19,9 +24,9 @@ export default defineClockFault({
   kind: 'jump',
   summary: 'sets clocks forward or back, by milliseconds to days',
   schema: z.strictObject({
-    ...clockFields,
+    ...clockPlanFields,
     /** A positive value moves the clock forward. */
-    ms: nonZero(10 * YEAR_MS),
+    ms: nonZeroNumberSchema(10 * YEAR_MS),
   }),
   evidence: 'the clock of every process, and the time that the system reports, within 5 ms',
   plan: (topology, random, nth) => ({

@@ -4,7 +4,12 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets } from '../harness/index.ts'
-import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
+import {
+  checkClocks,
+  clockPlanFields,
+  defineClockFault,
+  nonZeroNumberSchema,
+} from './shared/clocks.ts'
 
 const DAY_MS = 86_400_000
 
@@ -15,9 +20,9 @@ export default defineClockFault({
   kind: 'strobe',
   summary: 'makes clocks jump back and forth between the right time and a wrong one',
   schema: z.strictObject({
-    ...clockFields,
+    ...clockPlanFields,
     /** The offset of the wrong time. A positive value is ahead. */
-    ms: nonZero(DAY_MS),
+    ms: nonZeroNumberSchema(DAY_MS),
     /** How long the clock shows one time before it flips to the other. */
     periodMs: z.number().min(1).max(60_000),
   }),

@@ -5,8 +5,8 @@
 import { z } from 'zod'
 import { type ClusterWith, type DataFile, type Random, random } from '../harness/index.ts'
 import {
-  type Damage,
-  damageFields,
+  type DamagedRange,
+  damagePlanFields,
   defineDamageFault,
   findFilesToDamage,
   overwriteRanges,
@@ -18,7 +18,7 @@ const ATTEMPTS_PER_COPY = 50
 export default defineDamageFault({
   summary: 'overwrites parts of data files with other parts of the same file',
   schema: z.strictObject({
-    ...damageFields,
+    ...damagePlanFields,
     /** The number of copies on each node. */
     chunks: z.int().min(1).max(100),
     /** The chunk size. It is capped at half the file's size. */
@@ -30,7 +30,7 @@ export default defineDamageFault({
     const found = await findFilesToDamage(cluster, node, glob)
     const files = found.filter((file) => file.bytes >= 2)
     const rng = random(seed).fork(node)
-    const damage: Damage[] = []
+    const damage: DamagedRange[] = []
     for (
       let tries = 0;
       files.length > 0 && damage.length < chunks && tries < chunks * ATTEMPTS_PER_COPY;
@@ -51,7 +51,7 @@ const copyRandomChunk = async (
   { path, bytes: length }: DataFile,
   maxBytes: number,
   rng: Random,
-): Promise<readonly Damage[]> => {
+): Promise<readonly DamagedRange[]> => {
   const bytes = Math.min(maxBytes, Math.floor(length / 2))
   const from = rng.int(0, length - bytes)
   const at = rng.int(0, length - bytes)

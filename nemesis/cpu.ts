@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, monotonicMs, planTargets, targets } from '../harness/index.ts'
-import { countEvidence, defineNodeFault, readStates } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, readStates } from './shared/nodes.ts'
 
 /** How long CPU usage is sampled. This is longer than the timer period of most systems. */
 const SAMPLE_MS = 300
@@ -47,7 +47,7 @@ export default defineNodeFault({
     ).length
     const throttled = now.map((usage, index) => countSince(usage.throttled, before[index]!))
     const description = `nodes limited to ${limits.join(', ')} cores, throttled ${throttled.join(', ')} times so far`
-    const { held, summary } = countEvidence(limited, targets, description)
+    const { held, summary } = buildEvidenceFromCount(limited, targets, description)
     return { held: held && throttled.some((times) => times > 0), summary }
   },
   heal: async (cluster) => cluster.resources.liftCpu(),
@@ -56,7 +56,7 @@ export default defineNodeFault({
     const unlimited = now.filter(({ limitCores }) => limitCores === undefined).length
     const throttled = now.map((usage, index) => countSince(usage.throttled, before[index]!))
     const description = `nodes without a limit, throttled ${throttled.join(', ')} times`
-    return countEvidence(unlimited, targets, description, { throttled })
+    return buildEvidenceFromCount(unlimited, targets, description, { throttled })
   },
 })
 

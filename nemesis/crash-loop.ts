@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, type Processes, planTargets, targets } from '../harness/index.ts'
-import { countEvidence, defineNodeFault, readPids, startNodes } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, readPids, startNodes } from './shared/nodes.ts'
 
 interface CrashLoop {
   crashes: number
@@ -47,7 +47,7 @@ export default defineNodeFault({
     const now = await readPids(cluster, targets)
     const changed = now.filter((pid, index) => pid !== before[index]).length
     const description = `processes were killed, again every ${periodMs} ms`
-    const { held, summary } = countEvidence(changed, targets, description)
+    const { held, summary } = buildEvidenceFromCount(changed, targets, description)
     return { held: held && crashes > 0, summary }
   },
   async heal(cluster) {
@@ -61,7 +61,11 @@ export default defineNodeFault({
     await cluster.sleep(MIN_UPTIME_MS)
     const now = await readPids(cluster, targets)
     const stillRunning = now.filter((pid, index) => pid !== null && pid === before[index]).length
-    return countEvidence(stillRunning, targets, `processes keep running, after ${crashes} kills`)
+    return buildEvidenceFromCount(
+      stillRunning,
+      targets,
+      `processes keep running, after ${crashes} kills`,
+    )
   },
 })
 

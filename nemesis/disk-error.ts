@@ -6,7 +6,12 @@
  */
 import { type ClusterWith, planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
-import { countEvidence, defineNodeFault, nodeNames, targetsOnly } from './shared/nodes.ts'
+import {
+  buildEvidenceFromCount,
+  defineNodeFault,
+  listNodeNames,
+  targetsOnly,
+} from './shared/nodes.ts'
 
 /** A disk repair is retried because it fails if the node is restarted meanwhile: the node keeps the file system busy. */
 const MAX_REPAIR_ATTEMPTS = 3
@@ -23,15 +28,19 @@ export default defineNodeFault({
     await cluster.disks.fail(targets)
   },
   observe: async (cluster, { targets }) =>
-    countEvidence((await findFailing(cluster, targets)).length, targets, 'disks fail with EIO'),
+    buildEvidenceFromCount(
+      (await findFailing(cluster, targets)).length,
+      targets,
+      'disks fail with EIO',
+    ),
   async heal(cluster) {
     for (let repair = 1; repair <= MAX_REPAIR_ATTEMPTS; repair++) {
-      const failing = await findFailing(cluster, nodeNames(cluster))
+      const failing = await findFailing(cluster, listNodeNames(cluster))
       if (failing.length === 0) break
       await cluster.processes.kill(failing)
       await cluster.disks.repair(failing)
     }
-    await cluster.processes.start(nodeNames(cluster))
+    await cluster.processes.start(listNodeNames(cluster))
   },
   healed: checkDisksHealed,
 })

@@ -4,7 +4,7 @@
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
-import { countEvidence, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'fills the disks of nodes (ENOSPC)',
@@ -18,7 +18,7 @@ export default defineNodeFault({
   },
   async observe(cluster, { targets }) {
     const { length } = await findNodesByWriteOutcome(cluster, targets, ['ENOSPC'])
-    return countEvidence(length, targets, 'disks have no space left')
+    return buildEvidenceFromCount(length, targets, 'disks have no space left')
   },
   async heal(cluster) {
     await cluster.disks.empty()

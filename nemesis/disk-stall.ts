@@ -5,7 +5,7 @@
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from './shared/disks.ts'
-import { countEvidence, defineNodeFault, targetsOnly } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, targetsOnly } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'makes disk writes hang for a while',
@@ -21,7 +21,7 @@ export default defineNodeFault({
   },
   async observe(cluster, { targets }) {
     const { length } = await findNodesByWriteOutcome(cluster, targets, ['waits'])
-    return countEvidence(length, targets, 'disks block a test write')
+    return buildEvidenceFromCount(length, targets, 'disks block a test write')
   },
   heal: async (cluster) => cluster.disks.release(),
   healed: checkDisksHealed,

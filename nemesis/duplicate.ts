@@ -1,12 +1,12 @@
 /** Delivers some packets twice, as can happen when a route changes. TCP drops the copies, but UDP requests arrive twice. */
 import { z } from 'zod'
-import { defineLinkFault, links, planLinks } from './shared/links.ts'
+import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
 import { compareRoundTrips, isPlausibleCount, type RoundTrip } from './shared/round-trips.ts'
 
 export default defineLinkFault({
   kind: 'duplicate',
   summary: 'duplicates network packets',
-  schema: z.strictObject({ links, percent: z.number().min(1).max(100) }),
+  schema: z.strictObject({ links: linksSchema, percent: z.number().min(1).max(100) }),
   evidence: 'the kernel’s count of duplicates, and echo requests that are answered twice',
   plan: (topology, random, nth) => ({
     links: planLinks(topology, random, nth),

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets, targets } from '../harness/index.ts'
-import { countEvidence, defineNodeFault, startNodes } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, startNodes } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'limits the number of open files',
@@ -37,7 +37,7 @@ export default defineNodeFault({
     const files = usages.map(
       (usage, index) => `${targets[index]} ${usage?.open ?? 'no'} of ${usage?.limit ?? 'no'} files`,
     )
-    return countEvidence(limited, targets, `nodes limited: ${files.join(', ')}`)
+    return buildEvidenceFromCount(limited, targets, `nodes limited: ${files.join(', ')}`)
   },
   async heal(cluster) {
     await cluster.resources.liftFds()
@@ -47,7 +47,11 @@ export default defineNodeFault({
     const limits = await readLimits(cluster, targets)
     // A restarted process has its own limit, so accept any value above the lowered one.
     const unlimited = limits.filter((limit, index) => limit > done.limits[index]!).length
-    return countEvidence(unlimited, targets, `nodes may open files again: ${limits.join(', ')}`)
+    return buildEvidenceFromCount(
+      unlimited,
+      targets,
+      `nodes may open files again: ${limits.join(', ')}`,
+    )
   },
 })
 

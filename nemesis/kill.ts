@@ -4,8 +4,8 @@
  */
 import { planTargets } from '../harness/index.ts'
 import {
-  checkGone,
-  checkRunning,
+  checkProcessesGone,
+  checkProcessesRunning,
   defineNodeFault,
   startNodes,
   targetsOnly,
@@ -22,7 +22,7 @@ export default defineNodeFault({
   async inject(cluster, targets) {
     await cluster.processes.kill(targets)
   },
-  observe: checkGone,
+  observe: checkProcessesGone,
   heal: startNodes,
-  healed: checkRunning,
+  healed: checkProcessesRunning,
 })

@@ -8,7 +8,7 @@
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed } from './shared/disks.ts'
-import { checkGone, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
+import { checkProcessesGone, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'simulates a power failure: kills nodes and discards data that was not synced to disk',
@@ -32,7 +32,7 @@ export default defineNodeFault({
       done: { losses },
       targets: { length },
     } = injection
-    const gone = await checkGone(cluster, injection)
+    const gone = await checkProcessesGone(cluster, injection)
     const lost = losses.filter(({ lostUnsynced }) => lostUnsynced).length
     const kept = losses.filter(({ keptSynced }) => keptSynced).length
     const files = losses.reduce((sum, { filesBack }) => sum + filesBack, 0)

@@ -4,7 +4,7 @@
  * error.
  */
 import { z } from 'zod'
-import { defineLinkFault, links, planLinks } from './shared/links.ts'
+import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
 import {
   compareRoundTrips,
   isPlausibleCount,
@@ -16,7 +16,7 @@ export default defineLinkFault({
   kind: 'loss',
   summary: 'drops network packets, single ones or in bursts',
   schema: z.strictObject({
-    links,
+    links: linksSchema,
     percent: z.number().min(0.01).max(100),
     /** The number of consecutive packets in each loss. By default, packets are dropped independently. */
     burst: z.int().min(2).max(1000).exactOptional(),

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets, type Targets, targets } from '../harness/index.ts'
-import { countEvidence, defineNodeFault, nodeNames } from './shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, listNodeNames } from './shared/nodes.ts'
 
 const MB = 2 ** 20
 /** Headroom for memory that a node allocates while its limit is being set. */
@@ -54,7 +54,7 @@ export default defineNodeFault({
   async heal(cluster) {
     await cluster.resources.liftMemory()
     const killed = await Promise.all(
-      nodeNames(cluster).map(async (name) => {
+      listNodeNames(cluster).map(async (name) => {
         const { state } = await cluster.processes.state(name)
         return state === 'gone' && (await cluster.resources.wasOutOfMemory(name)) ? [name] : []
       }),
@@ -67,7 +67,7 @@ export default defineNodeFault({
       (usage) => usage !== undefined && usage.limit === undefined,
     ).length
     const hits = usages.map((usage) => usage?.hits ?? 0)
-    return countEvidence(unlimited, targets, 'nodes run without a limit', { hits })
+    return buildEvidenceFromCount(unlimited, targets, 'nodes run without a limit', { hits })
   },
 })
 
@@ -88,7 +88,11 @@ const checkKilled = async (
   const remaining = await listPids(cluster, targets)
   const gone = pids.filter((pid) => !remaining.includes(pid)).length
   const description = `nodes had a process killed by the kernel; ${gone} of ${pids.length} processes gone`
-  const { held, summary } = countEvidence(killed.filter(Boolean).length, targets, description)
+  const { held, summary } = buildEvidenceFromCount(
+    killed.filter(Boolean).length,
+    targets,
+    description,
+  )
   return { held: held && gone >= targets.length, summary }
 }
 
@@ -108,7 +112,7 @@ const checkLimited = async (
     (usage, index) =>
       `${targets[index]} ${formatMb(usage?.used)} of ${formatMb(usage?.limit)} MiB, hit the limit ${usage?.hits ?? 0} times`,
   )
-  return countEvidence(limited, targets, `nodes under ${kind}: ${formatted.join(', ')}`)
+  return buildEvidenceFromCount(limited, targets, `nodes under ${kind}: ${formatted.join(', ')}`)
 }
 
 const formatMb = (bytes: number | undefined): string =>

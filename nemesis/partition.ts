@@ -27,7 +27,7 @@ import {
   unknownEnds,
   unknownTargets,
 } from '../harness/index.ts'
-import { nodeNames } from './shared/nodes.ts'
+import { listNodeNames } from './shared/nodes.ts'
 import { measureRoundTrips } from './shared/round-trips.ts'
 
 const names = z.array(z.string()).min(1).readonly()
@@ -149,7 +149,7 @@ const cutsLinks = (grudge: Grudge): boolean =>
 const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<PartitionPlan> => {
   if ('targets' in plan) return { ...plan, targets: await resolveTargets(cluster, plan.targets) }
   if (plan.shape !== 'random-halves' && plan.shape !== 'minority-third') return plan
-  const all = nodeNames(cluster)
+  const all = listNodeNames(cluster)
   const minority = await resolveTargets(cluster, 'minority')
   // Put the randomly chosen nodes first. The shape decides how many of them form the smaller side.
   const order = [...minority, ...all.filter((name) => !minority.includes(name))]

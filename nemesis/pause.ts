@@ -14,10 +14,10 @@ import {
   targets,
 } from '../harness/index.ts'
 import {
-  countEvidence,
+  buildEvidenceFromCount,
   defineNodeFault,
-  findDamaged,
-  nodeNames,
+  findDamagedNodes,
+  listNodeNames,
   readStates,
 } from './shared/nodes.ts'
 
@@ -50,7 +50,7 @@ export default defineNodeFault({
   }),
   /** @returns the IDs of the stopped processes if the plan has `process` */
   async inject(cluster, nodes, { process }): Promise<{ readonly pids?: readonly number[] }> {
-    const all = nodeNames(cluster)
+    const all = listNodeNames(cluster)
     if (process === undefined) {
       // Resume all other nodes at the same moment, because this pause replaces any earlier one.
       const others = all.filter((name) => !nodes.includes(name))
@@ -79,7 +79,7 @@ export default defineNodeFault({
       ? checkFrozen(cluster, targets)
       : checkStopped(cluster, targets, done.pids),
   async heal(cluster) {
-    await cluster.processes.resume(nodeNames(cluster))
+    await cluster.processes.resume(listNodeNames(cluster))
     await continueProcesses(cluster)
   },
   async healed(cluster, { targets }) {
@@ -87,11 +87,11 @@ export default defineNodeFault({
     const running = states.filter(({ state }) => state === 'running').length
     // Do not expect a node with damaged files to run. If it was paused during startup, it may find the damage only now and
     // exit.
-    const damaged = running < targets.length ? await findDamaged(cluster) : []
+    const damaged = running < targets.length ? await findDamagedNodes(cluster) : []
     const expectedToRun = targets.filter(
       (name, nth) => states[nth]!.state !== 'gone' || !damaged.includes(name),
     )
-    const { held, summary } = countEvidence(running, expectedToRun, 'nodes run again')
+    const { held, summary } = buildEvidenceFromCount(running, expectedToRun, 'nodes run again')
     const isAnyStopped = (await listProcesses(cluster, targets)).some(({ isStopped }) => isStopped)
     return { held: held && !isAnyStopped, summary }
   },
@@ -102,7 +102,7 @@ const continueProcesses = async (
   cluster: ClusterWith<'processes'>,
   except: readonly number[] = [],
 ): Promise<void> => {
-  const stopped = (await listProcesses(cluster, nodeNames(cluster))).filter(
+  const stopped = (await listProcesses(cluster, listNodeNames(cluster))).filter(
     ({ pid, isStopped }) => isStopped && !except.includes(pid),
   )
   await cluster.processes.signal(
@@ -124,7 +124,7 @@ const checkFrozen = async (
     ({ state, cpuNs }, index) => state === 'paused' && cpuNs === before[index]!.cpuNs,
   ).length
   const how = before[0]?.cpuNs === undefined ? 'stopped for' : 'no CPU time in'
-  return countEvidence(frozen, targets, `nodes frozen: ${how} ${SAMPLE_INTERVAL_MS} ms`)
+  return buildEvidenceFromCount(frozen, targets, `nodes frozen: ${how} ${SAMPLE_INTERVAL_MS} ms`)
 }
 
 const checkStopped = async (

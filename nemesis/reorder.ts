@@ -3,7 +3,7 @@
  * the packets out of order.
  */
 import { z } from 'zod'
-import { defineLinkFault, links, planLinks } from './shared/links.ts'
+import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
 import {
   compareRoundTrips,
   isPlausibleCount,
@@ -15,7 +15,7 @@ export default defineLinkFault({
   kind: 'reorder',
   summary: 'reorders network packets',
   schema: z.strictObject({
-    links,
+    links: linksSchema,
     percent: z.number().min(1).max(99),
     /** How long the selected packets are delayed. */
     gapMs: z.number().min(10).max(10_000),

@@ -5,7 +5,13 @@
 import { z } from 'zod'
 import type { Link } from '../harness/index.ts'
 import { defineFault } from '../harness/index.ts'
-import { type Links, linkChecks, links, planLinks, resolveLinks } from './shared/links.ts'
+import {
+  type Links,
+  linksSchema,
+  planLinks,
+  resolveLinks,
+  sharedLinkFaultFields,
+} from './shared/links.ts'
 
 interface ResetRecord {
   readonly shaped: readonly Link[]
@@ -19,8 +25,8 @@ export default defineFault<
   'reset'
 >({
   summary: 'resets TCP connections',
-  schema: z.strictObject({ links }),
-  ...linkChecks,
+  schema: z.strictObject({ links: linksSchema }),
+  ...sharedLinkFaultFields,
   needs: ['reset'],
   evidence: 'the kernel no longer lists the connections',
   plan: (topology, random, nth) => {

@@ -6,8 +6,8 @@
 import { z } from 'zod'
 import { type Cluster, planTargets, targets } from '../harness/index.ts'
 import {
-  checkRunning,
-  countEvidence,
+  buildEvidenceFromCount,
+  checkProcessesRunning,
   defineNodeFault,
   readPids,
   startNodes,
@@ -51,10 +51,10 @@ export default defineNodeFault({
     const restarted = pids.filter((pid, index) => pid !== null && pid !== before[index]).length
     const servedCount = served.filter(Boolean).length
     const description = `nodes run as a new process; the system served again after ${servedCount} of ${served.length} steps`
-    return countEvidence(restarted, targets, description, { pids })
+    return buildEvidenceFromCount(restarted, targets, description, { pids })
   },
   heal: startNodes,
-  healed: checkRunning,
+  healed: checkProcessesRunning,
 })
 
 /**

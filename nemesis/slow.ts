@@ -3,8 +3,8 @@
  * with netem. This finds timeouts that are tuned to a fast network, and leaders that are slow but not dead.
  */
 import { z } from 'zod'
-import { defineLinkFault, links, planLinks } from './shared/links.ts'
-import { compareRoundTrips, medianMs, type RoundTrip } from './shared/round-trips.ts'
+import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
+import { compareRoundTrips, medianRoundTripMs, type RoundTrip } from './shared/round-trips.ts'
 
 export default defineLinkFault({
   kind: 'delay',
@@ -12,7 +12,7 @@ export default defineLinkFault({
   weight: 4,
   schema: z
     .strictObject({
-      links,
+      links: linksSchema,
       /** The delay in each direction. */
       ms: z.number().min(5).max(60_000),
       /** How much the delay varies: half the range of a uniform distribution, or the standard deviation of the others. */
@@ -44,7 +44,7 @@ export default defineLinkFault({
     // the median of a few packets.
     const minDelayMs = 0.9 * ms - 0.5 * jitterMs - 1
     const isAsPlanned = (trip: RoundTrip): boolean => {
-      const median = medianMs(trip)
+      const median = medianRoundTripMs(trip)
       if (trip.ways === 0) return median < Math.max(minDelayMs, 3)
       return median >= trip.ways * minDelayMs && median <= 2 * trip.ways * (ms + jitterMs) + 50
     }
@@ -54,13 +54,13 @@ export default defineLinkFault({
       summary:
         `median round trips: ${formatRange(within)} over ${within.length} delayed connections, ` +
         `${formatRange(others)} over ${others.length} others`,
-      details: { wrong: wrong.map((trip) => ({ ...trip.link, ms: medianMs(trip) })) },
+      details: { wrong: wrong.map((trip) => ({ ...trip.link, ms: medianRoundTripMs(trip) })) },
     }
   },
 })
 
 const formatRange = (trips: readonly RoundTrip[]): string => {
-  const medians = trips.map(medianMs)
+  const medians = trips.map(medianRoundTripMs)
   return medians.length === 0
     ? 'none'
     : `${Math.min(...medians).toFixed(1)} to ${Math.max(...medians).toFixed(1)} ms`

@@ -10,10 +10,10 @@ import {
   checkDamageHealed,
   healDamage,
   planDamageTargets,
-  refuseDamage,
+  rejectMajorityDamage,
   resolveDamageTargets,
 } from './shared/damage.ts'
-import { checkGone, defineNodeFault, nodeNames } from './shared/nodes.ts'
+import { checkProcessesGone, defineNodeFault, listNodeNames } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'restores the data of nodes from an older snapshot',
@@ -24,7 +24,7 @@ export default defineNodeFault({
     /** Allow rolling back more than a minority of the nodes. */
     force: z.literal(true).exactOptional(),
   }),
-  refuses: refuseDamage,
+  refuses: rejectMajorityDamage,
   needs: ['files', 'processes', 'freezer'],
   harm: 'deletes-data',
   acts: 'node',
@@ -56,7 +56,7 @@ export default defineNodeFault({
   },
   async observe(cluster, injection) {
     const { restored, ageMs } = injection.done
-    const gone = await checkGone(cluster, injection)
+    const gone = await checkProcessesGone(cluster, injection)
     const changed = restored.map((one) => `${one.changed} on ${one.node}`).join(', ')
     const equal = restored.filter(({ different }) => different === 0).length
     return {
@@ -67,7 +67,7 @@ export default defineNodeFault({
     }
   },
   async heal(cluster) {
-    await cluster.processes.resume(nodeNames(cluster))
+    await cluster.processes.resume(listNodeNames(cluster))
     await healDamage(cluster)
   },
   healed: (cluster, { targets }) => checkDamageHealed(cluster, { targets, done: { damage: [] } }),

@@ -5,7 +5,12 @@
  */
 import { z } from 'zod'
 import { planTargets, targets } from '../harness/index.ts'
-import { checkGone, checkRunning, defineNodeFault, startNodes } from './shared/nodes.ts'
+import {
+  checkProcessesGone,
+  checkProcessesRunning,
+  defineNodeFault,
+  startNodes,
+} from './shared/nodes.ts'
 
 const endings = {
   itself: 'exited after',
@@ -33,7 +38,7 @@ export default defineNodeFault({
     return { endings: ended.map((ending) => ({ ...ending })) }
   },
   async observe(cluster, injection) {
-    const { held, summary } = await checkGone(cluster, injection)
+    const { held, summary } = await checkProcessesGone(cluster, injection)
     const how = injection.done.endings.map(
       ({ node, by, afterMs }) => `${node} ${endings[by]} ${afterMs} ms`,
     )
@@ -42,5 +47,5 @@ export default defineNodeFault({
     return wereGone ? { ...evidence, changesNothing: true } : evidence
   },
   heal: startNodes,
-  healed: checkRunning,
+  healed: checkProcessesRunning,
 })

@@ -5,17 +5,17 @@
 import { z } from 'zod'
 import { random } from '../harness/index.ts'
 import {
-  type Damage,
-  damageFields,
+  type DamagedRange,
+  damagePlanFields,
   defineDamageFault,
   findFilesToDamage,
-  fingerprint,
+  fingerprintContent,
 } from './shared/damage.ts'
 
 export default defineDamageFault({
   summary: 'truncates data files',
   schema: z.strictObject({
-    ...damageFields,
+    ...damagePlanFields,
     /** The number of files to truncate on each node, if that many match. */
     files: z.int().min(1).max(1000),
     /** The maximum number of bytes to cut from a file. */
@@ -31,11 +31,11 @@ export default defineDamageFault({
       return { path, at: length - cut, bytes: cut }
     })
     const found = await cluster.disks.read(node, ranges)
-    const damage = ranges.map(async ({ path, at, bytes }, index): Promise<Damage[]> => {
+    const damage = ranges.map(async ({ path, at, bytes }, index): Promise<DamagedRange[]> => {
       const length = await cluster.disks.truncate(node, path, at)
       // Report no damage if the node has removed or shortened the file in the meantime.
       if (length === undefined) return []
-      const was = fingerprint(found[index]!)
+      const was = fingerprintContent(found[index]!)
       return [{ node, path, at, bytes, was, is: '', took: length === at }]
     })
     return (await Promise.all(damage)).flat()

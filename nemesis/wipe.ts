@@ -16,10 +16,10 @@ import {
   targets,
 } from '../harness/index.ts'
 import {
-  checkRunning,
-  countInState,
+  checkProcessesRunning,
+  countNodesInState,
   defineNodeFault,
-  findDamaged,
+  findDamagedNodes,
   startNodes,
 } from './shared/nodes.ts'
 
@@ -64,7 +64,7 @@ export default defineNodeFault({
     await (membership === undefined ? killAndWipe() : membership.inTurn(killAndWipe))
   },
   async observe(cluster, { targets }) {
-    const gone = await countInState(cluster, targets, 'gone')
+    const gone = await countNodesInState(cluster, targets, 'gone')
     const wiped = await Promise.all(targets.map((name) => cluster.processes.isWiped(name)))
     const empty = wiped.filter(Boolean).length
     return {
@@ -76,7 +76,7 @@ export default defineNodeFault({
     await cluster.membership?.restore()
     await startNodes(cluster)
   },
-  healed: checkRunning,
+  healed: checkProcessesRunning,
 })
 
 /** How long a wipe waits for previously wiped nodes to recover their data. */
@@ -115,7 +115,7 @@ const pickSafeTargets = async (
   cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
-  const lost = new Set([...(await findNonVoters(cluster)), ...(await findDamaged(cluster))])
+  const lost = new Set([...(await findNonVoters(cluster)), ...(await findDamagedNodes(cluster))])
   const targets: string[] = []
   for (const name of wanted)
     if (

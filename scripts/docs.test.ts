@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
-import { generatePage, pages, readPage } from './docs.ts'
+import { generatedPageNames, generatePage, readPage } from './docs.ts'
 
-test.each(pages)('docs/%s is up to date (update with npx tsx scripts/docs.ts)', async (name) => {
-  expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
-})
+test.each(generatedPageNames)(
+  'docs/%s is up to date (update with npx tsx scripts/docs.ts)',
+  async (name) => {
+    expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
+  },
+)
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
 

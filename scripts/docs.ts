@@ -15,12 +15,12 @@ import {
 import { type Catalog, findPlugInFile, loadCatalog } from '../harness/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import { entryName, optionName, parameterNames, runParameters } from '../results/run-parameters.ts'
-import { typesOfPlans } from './fault-plans.ts'
-import { commandsText, jsonSchema, jsonText } from './json-docs.ts'
+import { generatePlanTypes } from './fault-plans.ts'
+import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
 import { describePromises } from './promise-table.ts'
-import { describeReferences } from './track-record.ts'
+import { describeReferenceSystems } from './track-record.ts'
 
 const folder = join(import.meta.dirname, '..', 'docs')
 
@@ -164,7 +164,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'reference/promises.md': describePromises,
   'reference/faults.md': describeFaults,
   'guides/schedules.md': describeTemplates,
-  'reference/reference-systems.md': describeReferences,
+  'reference/reference-systems.md': describeReferenceSystems,
   'reference/known-bugs.md': describeKnownBugs,
 }
 
@@ -208,13 +208,13 @@ const fullyGeneratedPages: Readonly<
 > = {
   '../harness/plugin/names.ts': generateNameTypes,
   '../harness/judge/built-in.ts': generateBuiltInImports,
-  '../harness/library/cluster/fault-plans.ts': typesOfPlans,
-  'reference/commands.md': commandsText,
-  'reference/json.md': jsonText,
-  'json-schema.json': jsonSchema,
+  '../harness/library/cluster/fault-plans.ts': generatePlanTypes,
+  'reference/commands.md': generateCommandsPage,
+  'reference/json.md': generateJsonPage,
+  'json-schema.json': generateJsonSchema,
 }
 
-export const pages: readonly string[] = [
+export const generatedPageNames: readonly string[] = [
   ...Object.keys(tables),
   ...Object.keys(fullyGeneratedPages),
 ]
@@ -234,5 +234,6 @@ export const generatePage = async (name: string, catalog: Catalog): Promise<stri
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const catalog = await loadCatalog()
-  for (const name of pages) writeFileSync(join(folder, name), await generatePage(name, catalog))
+  for (const name of generatedPageNames)
+    writeFileSync(join(folder, name), await generatePage(name, catalog))
 }

@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { Catalog } from '../harness/catalog.ts'
 import { targets } from '../harness/schedule/targets.ts'
-import { links } from '../nemesis/shared/links.ts'
+import { linksSchema } from '../nemesis/shared/links.ts'
 
 type Schema = z.core.JSONSchema.JSONSchema
 
@@ -17,7 +17,7 @@ const toJson = (schema: z.ZodType): Schema => {
 /** Schemas that many plans share. Their types are in `targets.ts`, next to the generated file. */
 const named = new Map([
   [JSON.stringify(toJson(targets)), 'Targets'],
-  [JSON.stringify(toJson(links)), 'Links'],
+  [JSON.stringify(toJson(linksSchema)), 'Links'],
 ])
 
 const quote = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value))
@@ -45,7 +45,7 @@ const formatType = (schema: Schema, indent: string): string => {
 const formatField = (key: string, schema: Schema, indent: string): string =>
   `${indent}readonly ${key}: ${formatType(schema, indent)}`.replace(': \n', ':\n')
 
-export const typesOfPlans = ({ faults }: Catalog): string =>
+export const generatePlanTypes = ({ faults }: Catalog): string =>
   [
     '/** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */',
     "import type { Links, Targets } from './targets.ts'",

@@ -12,7 +12,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { schism } from './schism.mjs'
+import { runSchismAsJson } from './schism.mjs'
 import { root } from './setup.mjs'
 
 const { values, positionals } = parseArgs({
@@ -39,7 +39,15 @@ const elapsedSeconds = ({ tookMs }) => Math.round(tookMs / 100) / 10
 const huntBug = async (system, bug) => {
   const folder = join(findings, system, bug)
   const options = ['budget', 'shrink', 'jobs'].flatMap((name) => [`--${name}`, values[name]])
-  const document = await schism('hunt', system, '--bug', bug, ...options, '--keep', findings)
+  const document = await runSchismAsJson(
+    'hunt',
+    system,
+    '--bug',
+    bug,
+    ...options,
+    '--keep',
+    findings,
+  )
   if (document.finding !== undefined) {
     rmSync(join(folder, 'missed.json'), { force: true })
     const { runs, huntS, after } = document.hunt
@@ -53,7 +61,7 @@ const huntBug = async (system, bug) => {
 
 const huntCorrect = async (system) => {
   const options = ['--seeds', values.seeds, '--budget', '1h', '--jobs', values.jobs, '--all']
-  const document = await schism('hunt', system, ...options)
+  const document = await runSchismAsJson('hunt', system, ...options)
   const count = (wanted) => document.trials.filter(({ outcome }) => outcome === wanted).length
   const violations = count('violation')
   const unknown = count('unknown')
@@ -66,7 +74,7 @@ const huntCorrect = async (system) => {
 
 const replayInContainers = async (system, bug) => {
   const folder = join(findings, system, bug)
-  const document = await schism(
+  const document = await runSchismAsJson(
     'replay',
     folder,
     '--cluster',
@@ -90,7 +98,7 @@ const planTask = (system, bug) => {
   return { work: () => huntBug(system, bug), done }
 }
 
-const list = await schism('list')
+const list = await runSchismAsJson('list')
 const known = list.systems
   .filter(({ options }) => options.bug !== undefined)
   .map(({ name, options }) => ({ name, bugs: options.bug.choices }))

@@ -51,7 +51,7 @@ type Named = Schema & { readonly $schema?: string; readonly id?: string } & {
 const OPTIONS = { io: 'input', unrepresentable: 'any' } as const
 
 /** Returns the content of docs/json-schema.json. The output of a command is defined at `#/$defs/COMMAND`. */
-export const jsonSchema = (): string => {
+export const generateJsonSchema = (): string => {
   const $schema = 'https://json-schema.org/draft/2020-12/schema'
   const title = 'output of schism with --json'
   // zod names the schema for arbitrary JSON `__schema0`, because it has no ID. It is renamed to `json` below.
@@ -60,7 +60,7 @@ export const jsonSchema = (): string => {
 }
 
 /** The content of docs/reference/json.md. */
-export const jsonText = (): string => {
+export const generateJsonPage = (): string => {
   const all = collectSchemas()
   const section = (name: string): string => {
     const { description } = all[name]!
@@ -157,7 +157,7 @@ const describeType = (schema: Schema): string => {
 }
 
 /** The content of docs/reference/commands.md. */
-export const commandsText = async (): Promise<string> => {
+export const generateCommandsPage = async (): Promise<string> => {
   const helps = Object.entries(commands).map(async ([name, load]) => {
     const command = await load()
     const signal = new AbortController().signal
@@ -167,10 +167,10 @@ export const commandsText = async (): Promise<string> => {
     })
     return `## schism ${name}\n\n\`\`\`\n${help.trimEnd()}\n\`\`\``
   })
-  return `${['# Commands', COMMANDS_INTRODUCTION, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
+  return `${['# Commands', COMMANDS_INTRO, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
 }
 
-const COMMANDS_INTRODUCTION = [
+const COMMANDS_INTRO = [
   'This page contains the output of `schism --help` and of `schism COMMAND --help`.',
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',

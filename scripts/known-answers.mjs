@@ -10,7 +10,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { schism } from './schism.mjs'
+import { runSchismAsJson } from './schism.mjs'
 import { root } from './setup.mjs'
 
 /** Isolates the leader for 20 s, which is longer than Patroni's leader lease plus the time to promote a standby. */
@@ -126,7 +126,7 @@ const checkLevels = async (folder, wanted) => {
   const [, breaks] = /breaks ([\w-]+)/.exec(wanted) ?? []
   const at = async (level) => {
     const options = ['--model', 'list-append', '--consistency', level]
-    return (await schism('check', join(folder, 'history.jsonl'), ...options)).results[0]
+    return (await runSchismAsJson('check', join(folder, 'history.jsonl'), ...options)).results[0]
   }
   const [kept, broken] = [keeps && (await at(keeps)), breaks && (await at(breaks))]
   const says = [
@@ -143,7 +143,7 @@ const isConclusive = ({ outcome }, ok) =>
 
 const test = async ({ wanted, args }, seed) => {
   const command = `test ${args} --time-limit ${values['time-limit']} --seed ${seed}`
-  const document = await schism(...command.split(' '), '--store', values.store)
+  const document = await runSchismAsJson(...command.split(' '), '--store', values.store)
   const [verdict] = document.results
   const all = readFileSync(join(document.folder, 'history.jsonl'), 'utf8')
     .split('\n')

@@ -15,7 +15,7 @@ const replaceGetters = `
   for (let turn = 0; turn < 20; turn++) heir.absent
 })(__vite_ssr_exports__)`
 
-export const plainExports: Plugin = {
+export const plainExportsPlugin: Plugin = {
   name: 'plain-exports',
   enforce: 'post',
   transform: (code, file) =>

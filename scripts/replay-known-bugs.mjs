@@ -9,7 +9,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { schism } from './schism.mjs'
+import { runSchismAsJson } from './schism.mjs'
 import { root } from './setup.mjs'
 
 const { values, positionals } = parseArgs({
@@ -31,7 +31,7 @@ const findViolationTimeS = (run, ops) => {
 }
 
 const replay = async (name, anomaly, ...more) => {
-  const { results } = await schism('replay', name, '--seeds', `1..${values.runs}`, ...more)
+  const { results } = await runSchismAsJson('replay', name, '--seeds', `1..${values.runs}`, ...more)
   const reproductions = results.flatMap(({ input, anomalies }) => {
     const shown = anomalies.find(({ type }) => type === anomaly)
     return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []

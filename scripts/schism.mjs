@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { root } from './setup.mjs'
 
 /** Runs a command with `--json` and returns the parsed output. @throws if the command prints nothing on standard output */
-export const schism = (...args) =>
+export const runSchismAsJson = (...args) =>
   new Promise((resolve, reject) => {
     const command = [join(root, 'bin', 'schism.mjs'), ...args, '--json']
     execFile(process.execPath, command, { cwd: root, maxBuffer: 2 ** 30 }, (error, out, err) => {

@@ -65,7 +65,7 @@ const readFinding = (system: string, bug: string): BugFinding | undefined => {
 }
 
 /** Generates the overview table and one section per system for docs/reference/reference-systems.md. */
-export const describeReferences = async (catalog: Catalog): Promise<string> => {
+export const describeReferenceSystems = async (catalog: Catalog): Promise<string> => {
   const systems = await loadBugs(catalog)
   return [
     ...formatTable(

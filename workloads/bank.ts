@@ -15,7 +15,7 @@ import {
   untilOk,
 } from '../harness/generators/index.ts'
 import { type BankCall, defineWorkload } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const read: BankCall = { f: 'read', value: null }
 
@@ -23,7 +23,7 @@ export default defineWorkload({
   summary: 'transfers between accounts: does every read show the same total?',
   client: 'bank',
   safe: ['read'],
-  promises: promiseTable.bank,
+  promises: promiseLevelsByWorkload.bank,
   options: {
     accounts: {
       type: 'integer',

@@ -22,7 +22,7 @@ import {
   stream,
 } from '../harness/generators/index.ts'
 import { type BroadcastCall, type Checker, defineWorkload } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** One in this many calls is a read. */
 const CALLS_PER_READ = 12
@@ -31,7 +31,7 @@ export default defineWorkload({
   summary: 'broadcast: does every node deliver every message once, in the promised order?',
   client: 'broadcast',
   safe: ['read'],
-  promises: promiseTable.finalState,
+  promises: promiseLevelsByWorkload.finalState,
   options: {
     promise: {
       type: 'choice',

@@ -7,15 +7,15 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { causalReverse } from '../checkers/transactions/causal-reverse.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { anomalyCheckers } from './shared/transactions.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
     'keys written one after another: does any read miss an earlier write but see a later one?',
   client: 'rw-register',
   safe: [],
-  promises: promiseTable['causal-reverse'],
+  promises: promiseLevelsByWorkload['causal-reverse'],
   options: {
     window: {
       type: 'integer',
@@ -38,7 +38,7 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...anomalyCheckers(
+        ...selectAnomalyCheckers(
           { name: 'causal-reverse', check: causalReverse, type: 'rw-register' },
           context,
         ),

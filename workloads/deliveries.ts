@@ -2,8 +2,13 @@
 import { createDeliveryChecker, type Deliveries } from '../checkers/data-types/delivery.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'
-import { drawPerKey, graceOption, readUntilSettled, threadsPerKey } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import {
+  generateCallsPerKey,
+  gracePeriodOption,
+  readUntilSettled,
+  threadsPerKeyOption,
+} from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const isSettled = ({ committed, delivered }: Deliveries): boolean =>
   committed.every((id) => delivered.includes(id))
@@ -12,12 +17,12 @@ export default defineWorkload({
   summary: 'changes and their messages: is every committed change announced, and nothing else?',
   client: 'delivery',
   safe: ['read'],
-  promises: promiseTable.deliveries,
-  options: { 'threads-per-key': threadsPerKey, 'grace-ms': graceOption },
+  promises: promiseLevelsByWorkload.deliveries,
+  options: { 'threads-per-key': threadsPerKeyOption, 'grace-ms': gracePeriodOption },
   plan({ random, options, level }) {
     const graceMs = options['grace-ms']
     return {
-      generator: drawPerKey<DeliveryCall>(
+      generator: generateCallsPerKey<DeliveryCall>(
         random,
         { threads: options['threads-per-key'], calls: 50 },
         (rng, id) => {

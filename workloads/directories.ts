@@ -4,8 +4,8 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { readKeys } from '../harness/generators/index.ts'
 import { type DirectoryCall, defineWorkload } from '../harness/index.ts'
-import { drawPerKey, threadsPerKey } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { generateCallsPerKey, threadsPerKeyOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const PATHS = ['a/x', 'a/y', 'b/x', 'b/y']
 
@@ -13,9 +13,9 @@ export default defineWorkload({
   summary: 'the names in a file system: are create and rename atomic?',
   client: 'directory',
   safe: ['list'],
-  promises: promiseTable.linearizable,
+  promises: promiseLevelsByWorkload.linearizable,
   options: {
-    'threads-per-key': threadsPerKey,
+    'threads-per-key': threadsPerKeyOption,
     'ops-per-key': {
       type: 'integer',
       summary: 'operations on two directories before their threads use new ones',
@@ -25,7 +25,7 @@ export default defineWorkload({
     },
   },
   plan: ({ random, options }) => ({
-    generator: drawPerKey<DirectoryCall>(
+    generator: generateCallsPerKey<DirectoryCall>(
       random,
       { threads: options['threads-per-key'], calls: options['ops-per-key'] },
       (rng, file) => {

@@ -8,15 +8,15 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { dirtyReads } from '../checkers/transactions/dirty-read.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { anomalyCheckers } from './shared/transactions.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
     'rows that are always written together: does any read see half a transaction, or an aborted one?',
   client: 'rw-register',
   safe: [],
-  promises: promiseTable['dirty-read'],
+  promises: promiseLevelsByWorkload['dirty-read'],
   options: {
     rows: {
       type: 'integer',
@@ -40,7 +40,10 @@ export default defineWorkload({
           : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, nextValue]
       }),
       checkers: {
-        ...anomalyCheckers({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),
+        ...selectAnomalyCheckers(
+          { name: 'dirty-read', check: dirtyReads, type: 'rw-register' },
+          context,
+        ),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }

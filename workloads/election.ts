@@ -8,13 +8,13 @@ import { electionSafetyChecker } from '../checkers/data-types/election-safety.ts
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'leader election: does each term have at most one leader?',
   client: 'leader',
   safe: ['leader'],
-  promises: promiseTable.invariant,
+  promises: promiseLevelsByWorkload.invariant,
   options: {},
   plan: () => ({
     generator: repeat({ f: 'leader', value: null }),

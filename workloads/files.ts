@@ -7,8 +7,8 @@ import { createFileContentsChecker } from '../checkers/data-types/file-contents.
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { later, milliseconds, readKeys } from '../harness/generators/index.ts'
 import { defineWorkload, type FileCall } from '../harness/index.ts'
-import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { generateCallsPerKey, listReadCalls, threadsPerKeyOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** The largest record size and the largest write offset. A file is an array of cells, and both are counted in cells. */
 const MAX_RECORD_SIZE = 4
@@ -18,9 +18,9 @@ export default defineWorkload({
   summary: 'files with record appends and writes: are their regions defined and consistent?',
   client: 'file',
   safe: ['read'],
-  promises: promiseTable.files,
+  promises: promiseLevelsByWorkload.files,
   options: {
-    'threads-per-key': threadsPerKey,
+    'threads-per-key': threadsPerKeyOption,
     'ops-per-key': {
       type: 'integer',
       summary: 'operations on a file before its threads use a new one',
@@ -45,14 +45,14 @@ export default defineWorkload({
       calls: options['ops-per-key'],
     }
     return {
-      generator: drawPerKey<FileCall>(random, sharing, (rng, record, key) => {
+      generator: generateCallsPerKey<FileCall>(random, sharing, (rng, record, key) => {
         if (rng.int(0, 1) === 0) return { f: 'read', value: null }
         const size = rng.int(1, MAX_RECORD_SIZE)
         return key % 3 === 1
           ? { f: 'write', value: { record, size, offset: rng.int(0, MAX_WRITE_OFFSET) } }
           : { f: 'append', value: { record, size } }
       }),
-      final: (keys) => later(milliseconds(staleMs + 1), readKeys<FileCall>(listReads(keys))),
+      final: (keys) => later(milliseconds(staleMs + 1), readKeys<FileCall>(listReadCalls(keys))),
       checkers: {
         'file-contents': createFileContentsChecker({ appends, staleMs }),
         stats: createStatsChecker({ needs: ['append', 'read'] }),

@@ -3,13 +3,13 @@ import { uniqueIdsChecker } from '../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload, type IdCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'generated ids: is each one unique, also after a failover?',
   client: 'id',
   safe: [],
-  promises: promiseTable.invariant,
+  promises: promiseLevelsByWorkload.invariant,
   options: {},
   plan: () => ({
     generator: repeat<IdCall>({ f: 'generate', value: null }),

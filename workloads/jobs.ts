@@ -2,8 +2,8 @@
 import { createJobOutputChecker, type JobStatus } from '../checkers/data-types/job-output.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type JobCall } from '../harness/index.ts'
-import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { generateCallsPerKey, gracePeriodOption, readUntilSettled } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const WORDS = ['the', 'quick', 'brown', 'fox', 'jumps', 'over']
 
@@ -11,7 +11,7 @@ export default defineWorkload({
   summary: 'batch jobs that count words: is the output that of a sequential run?',
   client: 'job',
   safe: ['read'],
-  promises: promiseTable.once,
+  promises: promiseLevelsByWorkload.once,
   options: {
     splits: {
       type: 'integer',
@@ -28,12 +28,12 @@ export default defineWorkload({
       max: 10_000,
       default: 15,
     },
-    'grace-ms': graceOption,
+    'grace-ms': gracePeriodOption,
   },
   plan({ random, options }) {
     const graceMs = options['grace-ms']
     return {
-      generator: drawPerKey<JobCall>(
+      generator: generateCallsPerKey<JobCall>(
         random,
         { threads: 1, calls: 1 + options['reads-per-job'] },
         (rng, nth) => {

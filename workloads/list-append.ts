@@ -13,13 +13,13 @@ import {
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'transactions that append to lists: which isolation level does the system keep?',
   client: 'list-append',
   safe: [],
-  promises: promiseTable.transactions,
+  promises: promiseLevelsByWorkload.transactions,
   options: transactionOptions,
   plan({ random, options, level }) {
     return {

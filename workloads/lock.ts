@@ -16,7 +16,7 @@ import {
   type Generator,
   type LockCall,
 } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /**
  * The fraction of a lease that a careful client relies on. Clocks drift, and the client must stop before the system grants
@@ -31,7 +31,7 @@ export default defineWorkload({
   summary: 'locks with a lease: does one client at a time hold the lock?',
   client: 'lock',
   safe: [],
-  promises: promiseTable.lock,
+  promises: promiseLevelsByWorkload.lock,
   options: {
     locks: {
       type: 'integer',

@@ -21,7 +21,7 @@ import {
   untilOk,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type LogCall, type LogPoll } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
@@ -59,7 +59,7 @@ export default defineWorkload({
   summary: 'a log with partitions: are messages lost, repeated, skipped or out of order?',
   client: 'log',
   safe: ['assign', 'subscribe', 'poll'],
-  promises: promiseTable.once,
+  promises: promiseLevelsByWorkload.once,
   options: logOptions,
   plan({ random, options }) {
     const partitions = Array.from({ length: options.partitions }, (_, number) => number)

@@ -8,14 +8,14 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { longFork } from '../checkers/transactions/long-fork.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { anomalyCheckers } from './shared/transactions.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'groups of keys written once: do all clients see the writes in the same order?',
   client: 'rw-register',
   safe: [],
-  promises: promiseTable['long-fork'],
+  promises: promiseLevelsByWorkload['long-fork'],
   options: {
     'group-size': {
       type: 'integer',
@@ -39,7 +39,10 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...anomalyCheckers({ name: 'long-fork', check: longFork, type: 'rw-register' }, context),
+        ...selectAnomalyCheckers(
+          { name: 'long-fork', check: longFork, type: 'rw-register' },
+          context,
+        ),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }

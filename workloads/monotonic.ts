@@ -8,8 +8,8 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { monotonic } from '../checkers/transactions/monotonic/index.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { anomalyCheckers } from './shared/transactions.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 type MonotonicCall = TransactionCall<
   | readonly [kind: 'append', key: number, element: number]
@@ -20,7 +20,7 @@ export default defineWorkload({
   summary: 'lists that only grow: does any client see one shrink, or grow in another order?',
   client: 'list-append',
   safe: [],
-  promises: promiseTable.monotonic,
+  promises: promiseLevelsByWorkload.monotonic,
   options: {
     'group-size': {
       type: 'integer',
@@ -56,7 +56,10 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, appended]
       }),
       checkers: {
-        ...anomalyCheckers({ name: 'monotonic', check: monotonic, type: 'list-append' }, context),
+        ...selectAnomalyCheckers(
+          { name: 'monotonic', check: monotonic, type: 'list-append' },
+          context,
+        ),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }

@@ -9,13 +9,13 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'transactions on several registers: is every transaction atomic?',
   client: 'multi-register',
   safe: [],
-  promises: promiseTable.linearizable,
+  promises: promiseLevelsByWorkload.linearizable,
   options: {
     registers: { type: 'integer', summary: 'registers in a group', min: 2, max: 100, default: 4 },
     'threads-per-key': {

@@ -8,7 +8,7 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { predicateAt } from '../checkers/transactions/predicate.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */
 const listCalls = (key: number, order: string): readonly PredicateCall[] => {
@@ -25,7 +25,7 @@ export default defineWorkload({
   summary: 'insert only if no row matches: do phantoms break this rule?',
   client: 'predicate',
   safe: ['scan'],
-  promises: promiseTable.predicate,
+  promises: promiseLevelsByWorkload.predicate,
   options: {
     order: {
       type: 'choice',

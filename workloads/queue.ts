@@ -8,8 +8,8 @@ import { createTotalQueueChecker } from '../checkers/data-types/total-queue/inde
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
-import { settleOption } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { settleTimeOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const dequeue: QueueCall = { f: 'dequeue', value: null }
 
@@ -17,7 +17,7 @@ export default defineWorkload({
   summary: 'a queue: does every acknowledged message come out?',
   client: 'queue',
   safe: [],
-  promises: promiseTable.queue,
+  promises: promiseLevelsByWorkload.queue,
   options: {
     backlog: {
       type: 'integer',
@@ -36,7 +36,7 @@ export default defineWorkload({
       default: 90_000,
     },
     'settle-ms': {
-      ...settleOption,
+      ...settleTimeOption,
       summary:
         'below linearizable: time for late messages to arrive after the queue was found empty',
     },

@@ -9,15 +9,15 @@ import register from '../checkers/models/register.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { iterateRandomly, limit, perKey, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
-import { settleOption } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { checkRegisters, planFinalReads } from './shared/registers.ts'
+import { settleTimeOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
 export default defineWorkload({
   summary: 'independent registers with read and write',
   client: 'read-write',
   safe: ['read'],
-  promises: promiseTable.registers,
+  promises: promiseLevelsByWorkload.registers,
   options: {
     'threads-per-key': {
       type: 'integer',
@@ -34,7 +34,7 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 150,
     },
-    'settle-ms': settleOption,
+    'settle-ms': settleTimeOption,
   },
   plan({ random, options, level }) {
     const operations = (key: number) =>
@@ -52,7 +52,7 @@ export default defineWorkload({
       ),
       ...planFinalReads<ReadWriteCall>(level, options['settle-ms']),
       checkers: {
-        ...checkRegisters(level, register as Model),
+        ...selectRegisterCheckers(level, register as Model),
         stats: createStatsChecker({ needs: ['read', 'write'] }),
       },
     }

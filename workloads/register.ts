@@ -17,9 +17,9 @@ import {
   type PlanContext,
   type RegisterCall,
 } from '../harness/index.ts'
-import { settleOption } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { checkRegisters, planFinalReads } from './shared/registers.ts'
+import { settleTimeOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
 /** The number of distinct values with `--option values=few`. */
 const DISTINCT_VALUES = 5
@@ -53,7 +53,7 @@ export const registerOptions = {
     max: 1_000_000_000,
     default: 1,
   },
-  'settle-ms': settleOption,
+  'settle-ms': settleTimeOption,
   'stale-ms': {
     type: 'integer',
     summary:
@@ -89,7 +89,7 @@ export const planRegisters = (
     generator,
     ...planFinalReads<RegisterCall>(level, options['settle-ms']),
     checkers: {
-      ...checkRegisters(level, casRegister as Model),
+      ...selectRegisterCheckers(level, casRegister as Model),
       ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
       stats: createStatsChecker({ needs: ['read', 'write', 'cas'] }),
     },
@@ -100,12 +100,12 @@ export default defineWorkload({
   summary: 'independent registers with read, write and compare-and-set',
   client: 'register',
   safe: ['read'],
-  promises: promiseTable.registers,
+  promises: promiseLevelsByWorkload.registers,
   options: registerOptions,
   plan: (context) => planRegisters(context),
 })
 
-type Context = PlanContext<typeof registerOptions, keyof typeof promiseTable.registers>
+type Context = PlanContext<typeof registerOptions, keyof typeof promiseLevelsByWorkload.registers>
 
 interface State {
   readonly stream: Stream

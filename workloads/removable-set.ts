@@ -15,7 +15,7 @@ import {
   untilAgreed,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { countMissing } from './shared/sets.ts'
 
 const read: RemovableSetCall = { f: 'read', value: null }
@@ -27,7 +27,7 @@ export default defineWorkload({
   summary: 'a set with removes: are elements lost, or do removed ones come back?',
   client: 'removable-set',
   safe: ['read'],
-  promises: promiseTable.finalState,
+  promises: promiseLevelsByWorkload.finalState,
   options: {
     'settle-ms': {
       type: 'integer',

@@ -14,14 +14,14 @@ import {
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterOperation } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary:
     'transactions that read and write registers: which isolation level does the system keep?',
   client: 'rw-register',
   safe: [],
-  promises: promiseTable.transactions,
+  promises: promiseLevelsByWorkload.transactions,
   options: {
     'version-order': {
       type: 'choice',

@@ -9,8 +9,8 @@ import {
 } from '../checkers/data-types/saga-outcome.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'
-import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { generateCallsPerKey, gracePeriodOption, readUntilSettled } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const isSettled = (status: SagaStatus): boolean =>
   status.state === 'unknown' ? !hasUncompensatedStep(status) : status.state !== 'running'
@@ -19,7 +19,7 @@ export default defineWorkload({
   summary: 'sagas over several services: is each one completed or fully compensated?',
   client: 'saga',
   safe: ['read'],
-  promises: promiseTable.once,
+  promises: promiseLevelsByWorkload.once,
   options: {
     steps: {
       type: 'integer',
@@ -28,12 +28,12 @@ export default defineWorkload({
       max: 100,
       default: 3,
     },
-    'grace-ms': graceOption,
+    'grace-ms': gracePeriodOption,
   },
   plan({ random, options }) {
     const graceMs = options['grace-ms']
     return {
-      generator: drawPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (rng, nth) => {
+      generator: generateCallsPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (rng, nth) => {
         if (nth > 1) return { f: 'read', value: null }
         return {
           f: 'start',

@@ -11,9 +11,9 @@ import monotonicReads from '../checkers/weak-consistency/monotonic-reads.ts'
 import readYourWrites from '../checkers/weak-consistency/read-your-writes.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
-import { graceOption } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { checkRegisters, planFinalReads } from './shared/registers.ts'
+import { gracePeriodOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
 /**
  * Returns the checkers for the session guarantees that a level implies. They are listed before the general checkers, because
@@ -31,7 +31,7 @@ export default defineWorkload({
     'sessions on replicas: read your writes, monotonic reads, consistent prefix, convergence',
   client: 'session',
   safe: ['read'],
-  promises: promiseTable.registers,
+  promises: promiseLevelsByWorkload.registers,
   options: {
     keys: {
       type: 'integer',
@@ -48,7 +48,7 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 100,
     },
-    'grace-ms': graceOption,
+    'grace-ms': gracePeriodOption,
   },
   plan: ({ random, options, level }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (rng, nth) => {
@@ -61,7 +61,7 @@ export default defineWorkload({
     ...planFinalReads<ReadWriteCall>(level, options['grace-ms']),
     checkers: {
       ...sessionCheckers(level),
-      ...checkRegisters(level, register as Model),
+      ...selectRegisterCheckers(level, register as Model),
       stats: createStatsChecker({ needs: ['read', 'write'] }),
     },
   }),

@@ -7,9 +7,9 @@
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type SetCall } from '../harness/index.ts'
-import { settleOption } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { checkSet, planFinalReads } from './shared/sets.ts'
+import { settleTimeOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { planFinalReads, selectSetChecker } from './shared/sets.ts'
 
 const read: SetCall = { f: 'read', value: null }
 
@@ -17,7 +17,7 @@ export default defineWorkload({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   client: 'set',
   safe: ['read'],
-  promises: promiseTable.set,
+  promises: promiseLevelsByWorkload.set,
   options: {
     'adds-per-read': {
       type: 'integer',
@@ -27,7 +27,7 @@ export default defineWorkload({
       default: 200,
       drawn: [10, 200],
     },
-    'settle-ms': settleOption,
+    'settle-ms': settleTimeOption,
   },
   plan({ options, level }) {
     const period = options['adds-per-read'] + 1
@@ -42,7 +42,7 @@ export default defineWorkload({
       generator,
       ...planFinalReads(level, options['settle-ms']),
       checkers: {
-        set: checkSet(level),
+        set: selectSetChecker(level),
         stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }

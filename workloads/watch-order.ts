@@ -2,17 +2,17 @@
 import { watchOrderChecker } from '../checkers/data-types/watch-order.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type WatchedRegisterCall } from '../harness/index.ts'
-import { drawPerKey, threadsPerKey } from './shared/keys.ts'
-import { promiseTable } from './shared/promise-table.ts'
+import { generateCallsPerKey, threadsPerKeyOption } from './shared/keys.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'one-time watches: is a client notified before it can read the new value?',
   client: 'watched-register',
   safe: ['read'],
-  promises: promiseTable.invariant,
-  options: { 'threads-per-key': threadsPerKey },
+  promises: promiseLevelsByWorkload.invariant,
+  options: { 'threads-per-key': threadsPerKeyOption },
   plan: ({ random, options }) => ({
-    generator: drawPerKey<WatchedRegisterCall>(
+    generator: generateCallsPerKey<WatchedRegisterCall>(
       random,
       { threads: options['threads-per-key'], calls: 300 },
       (rng, nth) => (rng.int(0, 3) === 0 ? { f: 'write', value: nth } : { f: 'read', value: null }),

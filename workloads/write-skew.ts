@@ -8,14 +8,14 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { writeSkew } from '../checkers/transactions/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
-import { promiseTable } from './shared/promise-table.ts'
-import { anomalyCheckers } from './shared/transactions.ts'
+import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'pairs of transactions that read what the other one writes: does write skew occur?',
   client: 'rw-register',
   safe: [],
-  promises: promiseTable['write-skew'],
+  promises: promiseLevelsByWorkload['write-skew'],
   options: {},
   plan: (context) => ({
     generator: iterate<number, RwRegisterCall>(0, (key) => {
@@ -28,7 +28,10 @@ export default defineWorkload({
       return [{ f: 'txn', value }, key + 1]
     }),
     checkers: {
-      ...anomalyCheckers({ name: 'write-skew', check: writeSkew, type: 'rw-register' }, context),
+      ...selectAnomalyCheckers(
+        { name: 'write-skew', check: writeSkew, type: 'rw-register' },
+        context,
+      ),
       stats: createStatsChecker({ needs: ['txn'] }),
     },
   }),

@@ -28,7 +28,7 @@ const TOLERANCE_MS = 5
 const MAX_POLLING_MS = 1200
 
 /** The fields of every plan that skews clocks. */
-export const clockFields = {
+export const clockPlanFields = {
   targets,
   /** Skew CLOCK_MONOTONIC as well. */
   monotonic: z.literal(true).exactOptional(),
@@ -37,7 +37,7 @@ export const clockFields = {
 }
 
 /** The schema of a non-zero number between -`max` and `max`. */
-export const nonZero = (max: number) =>
+export const nonZeroNumberSchema = (max: number) =>
   z
     .number()
     .min(-max)
@@ -45,11 +45,11 @@ export const nonZero = (max: number) =>
     .refine((value) => value !== 0, 'expected a number other than 0')
 
 /** How many processes of each node had a skewed clock at injection time. This proves the skew for a node that has exited since. */
-export type SkewedProcesses = Readonly<Record<string, number>>
+export type SkewedProcessCounts = Readonly<Record<string, number>>
 
 type ClockPlan = Json & ClockScope & { readonly targets: Targets }
 type SkewRecord = Skew & { readonly [field: string]: Json }
-type InstalledSkew<S extends SkewRecord> = S & { readonly skewed: SkewedProcesses }
+type InstalledSkew<S extends SkewRecord> = S & { readonly skewed: SkewedProcessCounts }
 
 interface ClockFault<P extends ClockPlan, S extends SkewRecord>
   extends Pick<
@@ -91,7 +91,7 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
 export const checkClocks = async (
   cluster: ClusterWith<'clocks'>,
   nodes: readonly string[],
-  skewed: SkewedProcesses = {},
+  skewed: SkewedProcessCounts = {},
   isMoving = false,
 ): Promise<Evidence> => {
   const readings = await cluster.clocks.read(nodes)

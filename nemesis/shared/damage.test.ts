@@ -2,16 +2,16 @@ import { describe, expect, test } from 'vitest'
 import type { ClusterWith } from '../../harness/index.ts'
 import { testCluster, testTopology } from '../../harness/testing/faults.ts'
 import {
-  damageFields,
+  damagePlanFields,
   findFilesToDamage,
-  fingerprint,
-  refuseDamage,
+  fingerprintContent,
+  rejectMajorityDamage,
   resolveDamageTargets,
 } from './damage.ts'
 
 describe('file damage', () => {
-  const refused = (targets: Parameters<typeof refuseDamage>[0]['targets'], size = 5) =>
-    refuseDamage({ targets }, testTopology(size))
+  const refused = (targets: Parameters<typeof rejectMajorityDamage>[0]['targets'], size = 5) =>
+    rejectMajorityDamage({ targets }, testTopology(size))
 
   test('is rejected on more than a minority', () => {
     expect(refused(['n1', 'n2', 'n3'])).toBe(
@@ -31,7 +31,7 @@ describe('file damage', () => {
     expect(refused('all', 1)).toBeUndefined()
   })
   test('is allowed on all nodes if the plan sets "force"', () => {
-    expect(refuseDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
+    expect(rejectMajorityDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
   })
   test('is also rejected at injection time if the targets are a majority', async () => {
     const cluster = testCluster(3) as ClusterWith<'disks' | 'processes'>
@@ -51,13 +51,13 @@ test('the error for a glob that matches nothing lists existing files', async () 
 })
 
 test('a fingerprint is hex for short content and a hash for long content', () => {
-  expect(fingerprint(Buffer.from([0, 255]))).toBe('00ff')
-  expect(fingerprint(Buffer.alloc(17))).toMatch(/^sha256:[0-9a-f]{16}$/)
+  expect(fingerprintContent(Buffer.from([0, 255]))).toBe('00ff')
+  expect(fingerprintContent(Buffer.alloc(17))).toMatch(/^sha256:[0-9a-f]{16}$/)
 })
 
 test('a glob that could take minutes to match is refused', () => {
   const globs = ['**/*.{wal,snap}', `${'*?'.repeat(10)}X`, '+(+(?))X', '{?,?}'.repeat(30)]
-  expect(globs.map((glob) => damageFields.glob.safeParse(glob).success)).toEqual([
+  expect(globs.map((glob) => damagePlanFields.glob.safeParse(glob).success)).toEqual([
     true,
     false,
     false,
@@ -68,10 +68,10 @@ test('a glob that could take minutes to match is refused', () => {
 test.each(['**/{?,?}+X', '[a-z]+[a-z]+X', '*|*X', `{${'?,'.repeat(50)}?}X`, '*'.repeat(40)])(
   'the glob %s, which could repeat or branch without limit, is refused',
   (glob) => {
-    expect(damageFields.glob.safeParse(glob).success).toBe(false)
+    expect(damagePlanFields.glob.safeParse(glob).success).toBe(false)
   },
 )
 
 test.each(['**/[0-9]*.sst', 'rabbit@n1/**/*', 'base/[^_]*'])('the glob %s is accepted', (glob) => {
-  expect(damageFields.glob.safeParse(glob).success).toBe(true)
+  expect(damagePlanFields.glob.safeParse(glob).success).toBe(true)
 })

@@ -29,7 +29,7 @@ import {
   targets,
   unknownTargets,
 } from '../../harness/index.ts'
-import { nodeNames, readStates } from './nodes.ts'
+import { listNodeNames, readStates } from './nodes.ts'
 
 const GLOB_ERROR =
   'expected at most 3 stars (** counts as one), 2 pairs of braces, 6 commas and 200 characters: ' +
@@ -50,7 +50,7 @@ const isSimpleGlob = (glob: string): boolean => {
 }
 
 /** The fields of every plan that damages files. */
-export const damageFields = {
+export const damagePlanFields = {
   targets,
   /** The files that may be hit, relative to the data folder. */
   glob: z.string().min(1).refine(isSimpleGlob, GLOB_ERROR).default('**/*'),
@@ -61,11 +61,11 @@ export const damageFields = {
   /** Allow damage on more than a minority of the nodes. */
   force: z.literal(true).exactOptional(),
 }
-const fields = z.strictObject(damageFields)
+const fields = z.strictObject(damagePlanFields)
 export type DamagePlan = z.output<typeof fields>
 
 /** One damaged byte range. */
-export type Damage = {
+export type DamagedRange = {
   readonly node: string
   readonly path: string
   readonly at: number
@@ -76,7 +76,7 @@ export type Damage = {
   /** Whether the damage took effect: reading the range back right away showed the planned change. */
   readonly took: boolean
 }
-type DamageRecord = { readonly killed: boolean; readonly damage: readonly Damage[] }
+type DamageRecord = { readonly killed: boolean; readonly damage: readonly DamagedRange[] }
 
 interface DamageFault<P extends DamagePlan>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence'> {
@@ -87,7 +87,7 @@ interface DamageFault<P extends DamagePlan>
     cluster: ClusterWith<'disks' | 'processes'>,
     node: string,
     plan: P,
-  ): Promise<readonly Damage[]>
+  ): Promise<readonly DamagedRange[]>
 }
 
 export const defineDamageFault = <P extends DamagePlan>({
@@ -98,7 +98,7 @@ export const defineDamageFault = <P extends DamagePlan>({
   defineFault<P, DamageRecord, 'files' | 'processes'>({
     ...fault,
     unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
-    refuses: refuseDamage,
+    refuses: rejectMajorityDamage,
     needs: ['files', 'processes'],
     harm: 'damages-data',
     plan: (topology, random) =>
@@ -132,7 +132,7 @@ export const planDamageTargets = ({ members }: Topology): Targets => [
 ]
 
 /** Returns an error message if the plan could hit more than a minority and does not set `force`. */
-export const refuseDamage = (
+export const rejectMajorityDamage = (
   { targets, force }: { readonly targets: Targets; readonly force?: true },
   { members }: Pick<Topology, 'members'>,
 ): string | undefined => {
@@ -167,7 +167,7 @@ export const resolveDamageTargets = async (
   { targets, killFirst, force }: Pick<DamagePlan, 'targets' | 'killFirst' | 'force'>,
 ): Promise<readonly string[]> => {
   const nodes = await resolveTargets(cluster, targets)
-  const refusal = refuseDamage(
+  const refusal = rejectMajorityDamage(
     { targets: nodes, ...(force && { force }) },
     { members: cluster.nodes },
   )
@@ -200,7 +200,7 @@ export const findFilesToDamage = async (
 }
 
 /** Identifies file content in a record: up to 16 bytes in hex, longer content by a SHA-256 prefix. */
-export const fingerprint = (content: Buffer): string =>
+export const fingerprintContent = (content: Buffer): string =>
   content.length <= 16
     ? content.toString('hex')
     : `sha256:${createHash('sha256').update(content).digest('hex').slice(0, 16)}`
@@ -215,13 +215,13 @@ export const overwriteRanges = async (
   cluster: ClusterWith<'disks'>,
   node: string,
   changes: readonly Change[],
-): Promise<readonly Damage[]> => {
+): Promise<readonly DamagedRange[]> => {
   const readBack = await cluster.disks.write(node, changes)
-  return changes.flatMap(({ path, at, was, content }, index): Damage[] => {
+  return changes.flatMap(({ path, at, was, content }, index): DamagedRange[] => {
     const found = readBack[index]!
     if (found.length === 0) return []
     const took = found.equals(content) && !found.equals(was)
-    const [before, after] = [fingerprint(was), fingerprint(found)]
+    const [before, after] = [fingerprintContent(was), fingerprintContent(found)]
     return [{ node, path, at, bytes: was.length, was: before, is: after, took }]
   })
 }
@@ -244,7 +244,7 @@ export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise
 }
 
 const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
-  const ended = await findGone(cluster, nodeNames(cluster))
+  const ended = await findGone(cluster, listNodeNames(cluster))
   // Ignore start failures: a node that rejects its damaged data is repaired below.
   await Promise.all(ended.map((name) => cluster.processes.start([name]).catch(() => {})))
   const damaged = await cluster.disks.damaged()
@@ -259,7 +259,7 @@ const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promi
   // read its damaged data yet.
   if (damaged.length > 0)
     await cluster.awaitReady?.(SLOW_START_MS, new AbortController().signal).catch(() => {})
-  const gone = await findGone(cluster, nodeNames(cluster))
+  const gone = await findGone(cluster, listNodeNames(cluster))
   const repairable = damaged.filter(
     (name) => gone.includes(name) && isMajorityRunning(cluster.nodes, name, gone),
   )
@@ -331,13 +331,13 @@ export const checkDamageHealed = async (
 const countRemainingDamage = async (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
-  damage: readonly Damage[],
+  damage: readonly DamagedRange[],
 ): Promise<number> => {
   const left = await Promise.all(
     nodes.map(async (node) => {
       const nodeDamage = damage.filter((one) => one.node === node)
       const now = await cluster.disks.read(node, nodeDamage)
-      return nodeDamage.filter(({ is }, index) => fingerprint(now[index]!) === is)
+      return nodeDamage.filter(({ is }, index) => fingerprintContent(now[index]!) === is)
     }),
   )
   return left.flat().length

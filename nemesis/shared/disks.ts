@@ -1,6 +1,6 @@
 /** Evidence for disk faults, based on a 4 KiB test write to each node's data folder. */
 import type { ClusterWith, DiskAnswer, Evidence, Injection } from '../../harness/index.ts'
-import { countInState } from './nodes.ts'
+import { countNodesInState } from './nodes.ts'
 
 /** The nodes on which a test write has one of the `wanted` outcomes. */
 export const findNodesByWriteOutcome = async (
@@ -19,7 +19,7 @@ export const checkDisksHealed = async (
 ): Promise<Evidence> => {
   const [{ length: written }, running] = await Promise.all([
     findNodesByWriteOutcome(cluster, targets, ['written']),
-    countInState(cluster, targets, 'running'),
+    countNodesInState(cluster, targets, 'running'),
   ])
   return {
     held: written === targets.length && running === targets.length,

@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Cluster, random, type Topology } from '../../harness/index.ts'
-import { type Links, linkChecks, links, planLinks, resolveLinks } from './links.ts'
+import { type Links, linksSchema, planLinks, resolveLinks, sharedLinkFaultFields } from './links.ts'
 
-const findUnknownEnds = (links: Links, of: Topology) => linkChecks.unknownNodes({ links }, of)
-const refuseLinks = (links: Links, of: Topology) => linkChecks.refuses({ links }, of)
+const findUnknownEnds = (links: Links, of: Topology) =>
+  sharedLinkFaultFields.unknownNodes({ links }, of)
+const refuseLinks = (links: Links, of: Topology) => sharedLinkFaultFields.refuses({ links }, of)
 
 const topology = (size: number, hasPrimaries = true): Topology => ({
   members: Array.from({ length: size }, (_, n) => ({
@@ -65,7 +66,7 @@ describe('the links of a fault plan', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(9), fc.integer(), (size, nth, seed) => {
         const plan = planLinks(topology(size), random(seed), nth)
-        expect(links.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
+        expect(linksSchema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
         expect(findUnknownEnds(plan, topology(size))).toEqual([])
         expect(refuseLinks(plan, topology(size))).toBeUndefined()
         expect(planLinks(topology(size), random(seed), nth)).toEqual(plan)

@@ -32,7 +32,7 @@ const end = z.string().min(1)
  * The schema of a plan's `links`: either a list of directed links, or all links of the nodes in `of`. `with` selects the
  * other end: nodes (the default), clients or all. `way` selects the direction: both (the default), in or out.
  */
-export const links = z.union(
+export const linksSchema = z.union(
   [
     z.strictObject({
       of: targets,
@@ -49,10 +49,10 @@ export const links = z.union(
       'expected {"of": TARGETS, "with": nodes|clients|all, "way": both|in|out} or a list of {"from": END, "to": END}',
   },
 )
-export type Links = z.infer<typeof links>
+export type Links = z.infer<typeof linksSchema>
 
 /** Validation shared by all plans that name links. */
-export const linkChecks = {
+export const sharedLinkFaultFields = {
   unknownNodes({ links }: { readonly links: Links }, topology: Topology): readonly string[] {
     if ('of' in links) return unknownTargets(links.of, topology)
     const ends = new Set(links.flatMap(({ from, to }) => [from, to]))
@@ -95,7 +95,7 @@ export const defineLinkFault = <K extends ShapingKind, P extends LinkPlan<K>>({
 }: LinkFault<K, P>): Fault<P, P & { readonly shaped: readonly Link[] }> =>
   defineFault<P, P & { readonly shaped: readonly Link[] }, ShapingKind>({
     ...fault,
-    ...linkChecks,
+    ...sharedLinkFaultFields,
     needs: [kind],
     async inject(cluster, plan) {
       const { targets, links: shaped } = await resolveLinks(cluster, plan.links)

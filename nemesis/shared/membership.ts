@@ -8,7 +8,7 @@ import {
   type Targets,
   type Topology,
 } from '../../harness/index.ts'
-import { nodeNames } from './nodes.ts'
+import { listNodeNames } from './nodes.ts'
 
 /** Removes nodes one at a time, and calls `next` after each. @throws Error if no majority would be left */
 export const removeMembers = async (
@@ -63,7 +63,7 @@ export const planRemoval = (
 export const membershipHealing = {
   heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
   async healed(cluster: ClusterWith<'membership'>): Promise<Evidence> {
-    const originalNodes = nodeNames(cluster)
+    const originalNodes = listNodeNames(cluster)
     const { members, pending, views } = await cluster.membership.view()
     const lists = [members, ...Object.values(views).map((view) => view.members)]
     return {

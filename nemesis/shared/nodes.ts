@@ -11,7 +11,7 @@ import type {
 export { defineNodeFault, targetsOnly } from '../../harness/index.ts'
 
 /** Builds evidence that confirms a fault if `count` equals the number of targets. Its summary reads like `2 of 3 nodes frozen`. */
-export const countEvidence = (
+export const buildEvidenceFromCount = (
   count: number,
   { length }: readonly string[],
   description: string,
@@ -22,15 +22,16 @@ export const countEvidence = (
   ...(details === undefined ? {} : { details }),
 })
 
-export const nodeNames = ({ nodes }: Cluster): readonly string[] => nodes.map(({ name }) => name)
+export const listNodeNames = ({ nodes }: Cluster): readonly string[] =>
+  nodes.map(({ name }) => name)
 
 /** The nodes whose files a fault has damaged. Empty if the cluster gives no access to files. */
-export const findDamaged = async ({ disks }: Cluster): Promise<readonly string[]> =>
+export const findDamagedNodes = async ({ disks }: Cluster): Promise<readonly string[]> =>
   (await disks?.damaged().catch(() => undefined)) ?? []
 
 /** Starts every node that is not running. */
 export const startNodes = (cluster: ClusterWith<'processes'>): Promise<void> =>
-  cluster.processes.start(nodeNames(cluster))
+  cluster.processes.start(listNodeNames(cluster))
 
 export const readStates = (
   cluster: ClusterWith<'processes'>,
@@ -45,7 +46,7 @@ export const readPids = async (
 ): Promise<readonly (number | null)[]> =>
   (await readStates(cluster, nodes)).map(({ pid }) => pid ?? null)
 
-export const countInState = async (
+export const countNodesInState = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
   wanted: ProcessState['state'],
@@ -53,19 +54,23 @@ export const countInState = async (
   (await readStates(cluster, nodes)).filter(({ state }) => state === wanted).length
 
 /** Checks that the processes of all targets have exited. */
-export const checkGone = async (
+export const checkProcessesGone = async (
   cluster: ClusterWith<'processes'>,
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> =>
-  countEvidence(await countInState(cluster, targets, 'gone'), targets, 'processes gone')
+  buildEvidenceFromCount(
+    await countNodesInState(cluster, targets, 'gone'),
+    targets,
+    'processes gone',
+  )
 
 /** Checks after healing that all targets are running again. */
-export const checkRunning = async (
+export const checkProcessesRunning = async (
   cluster: ClusterWith<'processes'>,
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> => {
   const states = await readStates(cluster, targets)
   const running = states.filter(({ state }) => state === 'running').length
   const pids = states.map(({ pid }) => pid ?? null)
-  return countEvidence(running, targets, 'processes run again', { pids })
+  return buildEvidenceFromCount(running, targets, 'processes run again', { pids })
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isPlausibleCount, lossRate, medianMs, roundTripPercent } from './round-trips.ts'
+import { isPlausibleCount, lossRate, medianRoundTripMs, roundTripPercent } from './round-trips.ts'
 
 describe('round-trip statistics', () => {
   const echo = (...sequences: number[]) => ({
@@ -8,8 +8,8 @@ describe('round-trip statistics', () => {
     replies: sequences.map((sequence) => ({ sequence, ms: sequence, atMs: 0 })),
   })
   test('the median and the loss rate are computed from the replies', () => {
-    expect(medianMs(echo(3, 1, 2))).toBe(2)
-    expect(medianMs(echo())).toBeNaN()
+    expect(medianRoundTripMs(echo(3, 1, 2))).toBe(2)
+    expect(medianRoundTripMs(echo())).toBeNaN()
     expect(lossRate(echo(0, 1, 1))).toBe(0.5)
   })
   test('a count of affected packets is plausible only near its expected value, with more tolerance for bursts', () => {

@@ -66,7 +66,7 @@ export const compareRoundTrips = async (
 }
 
 /** The median round-trip time in ms, or NaN if there were no replies. */
-export const medianMs = ({ replies }: Echo): number => {
+export const medianRoundTripMs = ({ replies }: Echo): number => {
   const sorted = replies.map(({ ms }) => ms).toSorted((a, b) => a - b)
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
 }

@@ -10,7 +10,7 @@ import {
   type Fault,
   minorityOf,
 } from '../../harness/index.ts'
-import { checkRunning, nodeNames, startNodes } from './nodes.ts'
+import { checkProcessesRunning, listNodeNames, startNodes } from './nodes.ts'
 
 const GRACE_MS = 10_000
 
@@ -68,7 +68,7 @@ export const defineVersionFault = (
       return { targets, done: { from, to: readVersions(cluster) } }
     },
     async observe(cluster, { targets, done: { from, to } }) {
-      const { held, summary } = await checkRunning(cluster, { targets })
+      const { held, summary } = await checkProcessesRunning(cluster, { targets })
       const changed = targets.filter((name) => to[name] !== from[name]).length
       return {
         held: held && changed > 0,
@@ -80,7 +80,9 @@ export const defineVersionFault = (
       while (isMixed(cluster)) await moveOneVersion(cluster, 1, { order: 'rolling', nodes: 'all' })
     },
     async healed(cluster): Promise<Evidence> {
-      const { held, summary } = await checkRunning(cluster, { targets: nodeNames(cluster) })
+      const { held, summary } = await checkProcessesRunning(cluster, {
+        targets: listNodeNames(cluster),
+      })
       const running = readVersions(cluster)
       return {
         held: held && !isMixed(cluster),
@@ -90,7 +92,7 @@ export const defineVersionFault = (
   })
 
 const readVersions = (cluster: ClusterWith<'versions'>): NodeVersions =>
-  Object.fromEntries(nodeNames(cluster).map((name) => [name, cluster.versions.of(name)]))
+  Object.fromEntries(listNodeNames(cluster).map((name) => [name, cluster.versions.of(name)]))
 
 const isMixed = (cluster: ClusterWith<'versions'>): boolean =>
   new Set(Object.values(readVersions(cluster))).size > 1
@@ -112,9 +114,9 @@ const moveOneVersion = async (
   { order, nodes }: Plan,
 ): Promise<readonly string[]> => {
   const { steps, of, finish } = cluster.versions
-  const [from, to] = listVersionPath(steps, nodeNames(cluster).map(of), direction)
+  const [from, to] = listVersionPath(steps, listNodeNames(cluster).map(of), direction)
   if (to === undefined) return []
-  const behind = nodeNames(cluster).filter((name) => of(name) === from)
+  const behind = listNodeNames(cluster).filter((name) => of(name) === from)
   const chosen = nodes === 'all' ? behind : behind.slice(0, nodes)
   await changeNodes(cluster, chosen, to, order)
   if (chosen.length === behind.length) await finish()

@@ -3,17 +3,29 @@ import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { root } from '../setup.mjs'
-import { entries, listExports, listImported, listReached, manifest } from './declarations.mjs'
-import { compile, findExamples, listExamples, runExamples, writeProject } from './examples.ts'
+import {
+  listExports,
+  listReferencedDeclarations,
+  listTransitiveImports,
+  packageEntryPoints,
+  packageManifest,
+} from './declarations.mjs'
+import {
+  compileProject,
+  findExamples,
+  listExamples,
+  runExamples,
+  writeExampleProject,
+} from './examples.ts'
 
-const exported = entries.flatMap(({ name: entry, types }) =>
+const exported = packageEntryPoints.flatMap(({ name: entry, types }) =>
   listExports(types).map(([name, declaration]) => ({ entry, name, declaration })),
 )
 
 const describeApi = (): string => {
   const block = (title: string, lines: readonly string[]) =>
     `## ${title}\n\n\`\`\`ts\n${lines.join('\n\n')}\n\`\`\`\n`
-  const sections = entries.map(({ name: title }) => {
+  const sections = packageEntryPoints.map(({ name: title }) => {
     const entryExports = exported.filter(({ entry }) => entry === title)
     const lines = entryExports.map(({ name, declaration }) => {
       if (declaration === undefined) return `// ${name}: from another package`
@@ -24,7 +36,7 @@ const describeApi = (): string => {
     return block(title, lines)
   })
   const named = exported.flatMap(({ declaration }) => declaration ?? [])
-  const others = listReached(named)
+  const others = listReferencedDeclarations(named)
     .filter((one) => !named.includes(one))
     .toSorted((a, b) => (`${a.name} ${a.signature}` < `${b.name} ${b.signature}` ? -1 : 1))
     .map(({ signature }) => signature)
@@ -33,7 +45,7 @@ const describeApi = (): string => {
 }
 
 test('the exports of package.json contain no wildcards', () => {
-  expect(Object.keys(manifest.exports).filter((name) => name.includes('*'))).toEqual([])
+  expect(Object.keys(packageManifest.exports).filter((name) => name.includes('*'))).toEqual([])
 })
 
 test('the public API matches its snapshot', async () => {
@@ -59,8 +71,8 @@ test('each exported value has a docstring, and each function an example that use
 })
 
 test('the public types import only dependencies, peer dependencies and Node modules', () => {
-  const installed = { ...manifest.dependencies, ...manifest.peerDependencies }
-  const missing = [...listImported().packages]
+  const installed = { ...packageManifest.dependencies, ...packageManifest.peerDependencies }
+  const missing = [...listTransitiveImports().packages]
     .filter(([name]) => !name.startsWith('node:') && !(name in installed))
     .map(([name, file]) => `${relative(root, file)} imports ${name}`)
   expect(missing, 'Move the public types to a file whose exports do not name this package').toEqual(
@@ -70,9 +82,9 @@ test('the public types import only dependencies, peer dependencies and Node modu
 
 describe('the examples in docstrings', async () => {
   const examples = listExamples()
-  const { folder, project } = writeProject(examples)
+  const { folder, project } = writeExampleProject(examples)
   afterAll(() => rmSync(folder, { recursive: true }))
-  const errors = await compile(project, {})
+  const errors = await compileProject(project, {})
   const advice =
     'A file here is an example, named FILE-DECLARATION. Correct it, then: npm run build'
 
@@ -83,7 +95,7 @@ describe('the examples in docstrings', async () => {
   test('compile in a strict project for a bundler', async () => {
     // Skip checking the declaration files, which the previous test did. This test only checks that a bundler resolves them.
     const options = { module: 'esnext', moduleResolution: 'bundler', skipLibCheck: true }
-    expect(await compile(project, { ...options, noEmit: true }), advice).toEqual([])
+    expect(await compileProject(project, { ...options, noEmit: true }), advice).toEqual([])
   })
 
   test('run without errors in plain Node', async () => {

@@ -18,10 +18,10 @@ import { root } from '../setup.mjs'
  * @property {string[]} uses the names that it mentions
  */
 
-export const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+export const packageManifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /** @type {{ name: string, types: string }[]} each name that users import, with its declaration file */
-export const entries = Object.entries(manifest.exports)
+export const packageEntryPoints = Object.entries(packageManifest.exports)
   .map(([key, entry]) => [key, entry.default ?? entry])
   .filter(([, path]) => path.endsWith('.js'))
   .map(([key, path]) => ({
@@ -163,7 +163,7 @@ export const listUsed = ({ uses, file }) => [
  * Returns the given declarations and every declaration that they reference, directly or indirectly.
  * @type {(declarations: Declaration[]) => Declaration[]}
  */
-export const listReached = (declarations) => {
+export const listReferencedDeclarations = (declarations) => {
   const reached = new Set(declarations)
   for (const declaration of reached) for (const used of listUsed(declaration)) reached.add(used)
   return [...reached]
@@ -174,8 +174,8 @@ export const listReached = (declarations) => {
  * imports it.
  * @type {() => { files: string[], packages: Map<string, string> }}
  */
-export const listImported = () => {
-  const files = new Set(entries.map(({ types }) => types))
+export const listTransitiveImports = () => {
+  const files = new Set(packageEntryPoints.map(({ types }) => types))
   const packages = new Map()
   for (const file of files)
     for (const source of readModule(file).sources)

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { root } from '../setup.mjs'
-import { entries, listImported } from './declarations.mjs'
+import { listTransitiveImports, packageEntryPoints } from './declarations.mjs'
 
-export interface Example {
+export interface DocstringExample {
   /** The example's file name without an extension, derived from the source file and the declaration. */
   readonly name: string
   readonly code: string
@@ -20,7 +20,7 @@ export const findExamples = (comments: string): readonly string[] =>
     .map(([, code]) => code!)
     .filter((code) => comments.includes('@example') && /['"]schism(\/\w+)?['"]/.test(code))
 
-const findNeeds = (code: string): Example['needs'] => {
+const findNeeds = (code: string): DocstringExample['needs'] => {
   if (/['"](schism\/jest|@jest\/globals)['"]/.test(code)) return 'jest'
   if (/['"]schism\/cluster['"]/.test(code)) return 'docker'
   return /['"](schism\/)?vitest['"]/.test(code) ? 'vitest' : 'node'
@@ -31,8 +31,8 @@ const DOCSTRING =
   /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
 
 /** Lists the docstring examples in all of the package's declaration files. */
-export const listExamples = (): readonly Example[] =>
-  listImported()
+export const listExamples = (): readonly DocstringExample[] =>
+  listTransitiveImports()
     .files.flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(DOCSTRING)].flatMap(([, docstring, name]) =>
         findExamples(docstring!).map((code) => ({
@@ -44,14 +44,16 @@ export const listExamples = (): readonly Example[] =>
     .map(({ name, code }, nth) => ({ name: `${name}-${nth}`, code, needs: findNeeds(code) }))
 
 /** Writes a project that has schism and all packages of this clone installed. The caller removes `folder`. */
-export const writeProject = (examples: readonly Example[]) => {
+export const writeExampleProject = (examples: readonly DocstringExample[]) => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-examples-'))
   const project = join(folder, 'project')
   mkdirSync(join(project, 'node_modules'), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
   symlinkSync(root, join(project, 'node_modules/schism'))
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
-  const imports = entries.map(({ name }, at) => `export * as entry${at} from '${name}'\n`)
+  const imports = packageEntryPoints.map(
+    ({ name }, at) => `export * as entry${at} from '${name}'\n`,
+  )
   writeFileSync(join(project, 'entries.ts'), imports.join(''))
   for (const { name, code } of examples) writeFileSync(join(project, `${name}.ts`), code)
   return { folder, project }
@@ -61,7 +63,10 @@ export const writeProject = (examples: readonly Example[]) => {
  * Compiles the project in strict mode, and checks the declaration files too.
  * @returns the errors, except those inside other packages
  */
-export const compile = async (project: string, options: object): Promise<readonly string[]> => {
+export const compileProject = async (
+  project: string,
+  options: object,
+): Promise<readonly string[]> => {
   const compilerOptions = {
     target: 'ES2023',
     lib: ['ES2023', 'ESNext.Disposable'],
@@ -88,7 +93,7 @@ export const compile = async (project: string, options: object): Promise<readonl
  */
 export const runExamples = async (
   project: string,
-  examples: readonly Example[],
+  examples: readonly DocstringExample[],
   timeoutMs: number,
 ): Promise<string | undefined> => {
   const lines = examples.map(

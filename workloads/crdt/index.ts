@@ -19,10 +19,10 @@ import {
   untilAgreed,
 } from '../../harness/generators/index.ts'
 import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { countMissing } from '../shared/sets.ts'
 import { restrictToType } from './on-type.ts'
-import { drawUpdate } from './updates.ts'
+import { generateUpdate } from './updates.ts'
 
 const names = crdts.map(({ name }) => name)
 
@@ -40,7 +40,7 @@ export default defineWorkload({
   summary: 'replicated data types: do replicas with the same updates have the same, correct state?',
   client: 'crdt',
   safe: ['read'],
-  promises: promiseTable.finalState,
+  promises: promiseLevelsByWorkload.finalState,
   options: {
     type: {
       type: 'choice',
@@ -68,7 +68,7 @@ export default defineWorkload({
     const generator = iterateRandomly<number, CrdtCall>(randomStream, 1, (rng, id) => {
       const key = keys[rng.int(0, keys.length - 1)]!
       if (rng.int(1, CALLS_PER_READ) === 1) return [read(key), id]
-      return [{ ...drawUpdate(key.split('/')[0]!, id, rng), key }, id + 1]
+      return [{ ...generateUpdate(key.split('/')[0]!, id, rng), key }, id + 1]
     })
     const settleNs = milliseconds(options['settle-ms'])
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [

@@ -5,7 +5,7 @@ import type { CrdtUpdate } from '../../harness/index.ts'
 /** The number of distinct set elements and map keys. */
 const DISTINCT_VALUES = 4
 
-export const drawUpdate = (type: string, id: number, rng: Draws): CrdtUpdate => {
+export const generateUpdate = (type: string, id: number, rng: Draws): CrdtUpdate => {
   const operand = rng.int(1, DISTINCT_VALUES)
   const isUndoing = rng.int(0, 2) === 0
   switch (type) {

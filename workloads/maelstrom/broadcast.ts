@@ -1,7 +1,7 @@
 /** Maelstrom's broadcast workload, checked as a grow-only set of messages. Each node is told its neighbours, and may ignore them. */
 import type { ProgramWorkload } from '../../harness/index.ts'
-import set, { openSet } from './g-set.ts'
-import { maelstromClaim } from './shared.ts'
+import set, { defineSetClient } from './g-set.ts'
+import { createMaelstromClaim } from './shared.ts'
 
 /** Whether the nodes with indexes `lower` and `higher` are neighbours in a cluster of `all` nodes. */
 type Topology = (lower: number, higher: number, all: number) => boolean
@@ -27,7 +27,7 @@ const topologies: Readonly<Record<string, Topology>> = {
 export default {
   ...set,
   summary: 'does every acknowledged message reach every node?',
-  claim: maelstromClaim('eventual', 'every acknowledged message reaches every node'),
+  claim: createMaelstromClaim('eventual', 'every acknowledged message reaches every node'),
   options: {
     ...set.options,
     topology: {
@@ -48,5 +48,5 @@ export default {
       },
     ]
   },
-  open: openSet('broadcast', 'message', 'messages'),
+  open: defineSetClient('broadcast', 'message', 'messages'),
 } satisfies ProgramWorkload

@@ -3,10 +3,15 @@ import { z } from 'zod'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/generators/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
-import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
+import {
+  createMaelstromClaim,
+  defineProgramClient,
+  defineProgramWorkload,
+  requiredValueSchema,
+} from './shared.ts'
 
-const replySchema = z.object({ echo: anyValue })
+const replySchema = z.object({ echo: requiredValueSchema })
 
 const echo = defineChecker('echo', (history) => {
   const wrong = [...history.operations()].find(
@@ -22,9 +27,9 @@ const echo = defineChecker('echo', (history) => {
 
 export default defineProgramWorkload({
   summary: 'does a node answer with what it was sent?',
-  claim: maelstromClaim('linearizable', 'the answer has the payload of the request'),
+  claim: createMaelstromClaim('linearizable', 'the answer has the payload of the request'),
   safe: ['echo'],
-  promises: promiseTable.invariant,
+  promises: promiseLevelsByWorkload.invariant,
   options: {},
   plan: () => ({
     generator: iterate(0, (nth) => [{ f: 'echo', value: `Please echo ${nth}` }, nth + 1]),

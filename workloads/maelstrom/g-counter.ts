@@ -1,4 +1,7 @@
 /** A counter that only grows. */
-import { defineCounter } from './pn-counter.ts'
+import { defineCounterWorkload } from './pn-counter.ts'
 
-export default defineCounter('a grow-only counter: do all nodes read the sum in the end?', 0)
+export default defineCounterWorkload(
+  'a grow-only counter: do all nodes read the sum in the end?',
+  0,
+)

@@ -9,15 +9,15 @@ import {
   timeLimit,
 } from '../../harness/generators/index.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
-import { checkSet, planFinalReads } from '../shared/sets.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
+import { planFinalReads, selectSetChecker } from '../shared/sets.ts'
 import {
+  createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
   FINAL_READ_RETRY_NS,
-  findWaitNs,
-  listOf,
-  maelstromClaim,
+  finalReadDelayNs,
+  nullableListSchema,
   settleOptions,
   unknownUnlessSettled,
 } from './shared.ts'
@@ -30,8 +30,12 @@ const read: SetCall = { f: 'read', value: null }
  * @param elementField the field of an add that holds the element
  * @param elementsField the field of `read_ok` that holds all elements
  */
-export const openSet = (type: string, elementField: string, elementsField: string): OpenClient => {
-  const replySchema = z.object({ [elementsField]: listOf(z.number()) })
+export const defineSetClient = (
+  type: string,
+  elementField: string,
+  elementsField: string,
+): OpenClient => {
+  const replySchema = z.object({ [elementsField]: nullableListSchema(z.number()) })
   return defineProgramClient(() => async ({ f, value }, ask) => {
     // Maelstrom treats the list as a set, so ignore duplicates.
     if (f === 'read') return [...new Set((await ask({ type: 'read' }, replySchema))[elementsField])]
@@ -40,11 +44,15 @@ export const openSet = (type: string, elementField: string, elementsField: strin
   })
 }
 
-export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof promiseTable.set>({
+export default defineProgramWorkload<
+  SetCall,
+  typeof settleOptions,
+  keyof typeof promiseLevelsByWorkload.set
+>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
-  claim: maelstromClaim('eventual', 'every acknowledged element reaches every node'),
+  claim: createMaelstromClaim('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
-  promises: promiseTable.set,
+  promises: promiseLevelsByWorkload.set,
   options: settleOptions,
   plan({ random, options, level }) {
     const withinMs = options['read-early'] ? options['settle-ms'] : 0
@@ -56,14 +64,14 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
       ),
       observe,
       final: later(
-        findWaitNs(options),
+        finalReadDelayNs(options),
         timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final),
       ),
       checkers: {
-        set: unknownUnlessSettled(checkSet(level)),
+        set: unknownUnlessSettled(selectSetChecker(level)),
         stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }
   },
-  open: openSet('add', 'element', 'value'),
+  open: defineSetClient('add', 'element', 'value'),
 })

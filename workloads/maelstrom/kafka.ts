@@ -17,14 +17,19 @@ import {
   transactions,
 } from '../../harness/generators/index.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
-import { type Draw, findEnd, readLogs, sendsAndPolls } from '../shared/keyed-logs.ts'
-import { promiseTable } from '../shared/promise-table.ts'
 import {
+  findEndOffset,
+  generateSendsAndPolls,
+  readLogs,
+  type SendOrPoll,
+} from '../shared/keyed-logs.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
+import {
+  createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
-  findWaitNs,
-  listOf,
-  maelstromClaim,
+  finalReadDelayNs,
+  nullableListSchema,
   type SendRequest,
   settleOptions,
   unknownUnlessSettled,
@@ -32,7 +37,7 @@ import {
 
 const sendReply = z.object({ offset: z.int() })
 const pollReply = z.object({
-  msgs: z.record(z.string(), listOf(z.tuple([z.int(), z.number()]))).nullable(),
+  msgs: z.record(z.string(), nullableListSchema(z.tuple([z.int(), z.number()]))).nullable(),
 })
 const committedOffsetsReply = z.object({ offsets: z.record(z.string(), z.int()).nullable() })
 
@@ -125,12 +130,12 @@ const options = {
 
 export default defineProgramWorkload<LogCall, typeof options>({
   summary: 'logs by key: are messages lost, repeated, skipped or out of order?',
-  claim: maelstromClaim('sequential', 'each offset has one message, and polls skip none'),
+  claim: createMaelstromClaim('sequential', 'each offset has one message, and polls skip none'),
   safe: ['assign', 'poll'],
-  promises: promiseTable.once,
+  promises: promiseLevelsByWorkload.once,
   options,
   plan({ random, options }) {
-    const keyChoices = transactions<Draw>(
+    const keyChoices = transactions<SendOrPoll>(
       stream(random.fork('keys').seed),
       {
         keys: options.keys,
@@ -142,10 +147,10 @@ export default defineProgramWorkload<LogCall, typeof options>({
     )
     const randomStream = stream(random.fork('assignments').seed)
     const ends = new Map<number, number>()
-    const waitNs = findWaitNs(options)
+    const waitNs = finalReadDelayNs(options)
     const idleTimeoutNs = milliseconds(options['read-ms'])
     return {
-      generator: sendsAndPolls({
+      generator: generateSendsAndPolls({
         keyChoices,
         randomStream,
         positions: new Map(),
@@ -153,7 +158,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
       }),
       observe: (event) => {
         if (event.type !== 'ok' || event.f !== 'send') return
-        const [key, end] = findEnd(event.value)
+        const [key, end] = findEndOffset(event.value)
         ends.set(key, Math.max(end, ends.get(key) ?? end))
       },
       final: () =>

@@ -5,25 +5,25 @@
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
 import register, { planRegisters, registerOptions } from '../register.ts'
-import { promiseTable } from '../shared/promise-table.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
-  anyValue,
+  createMaelstromClaim,
+  DefiniteErrorReply,
   defineProgramClient,
   defineProgramWorkload,
-  maelstromClaim,
-  Refusal,
+  requiredValueSchema,
 } from './shared.ts'
 
-const readReply = z.object({ value: anyValue })
+const readReply = z.object({ value: requiredValueSchema })
 
 export default defineProgramWorkload({
   summary: register.summary,
   safe: ['read'],
-  promises: promiseTable.registers,
+  promises: promiseLevelsByWorkload.registers,
   options: registerOptions,
   // Start with one operation of each kind. At Maelstrom's 5 operations per second, a short run would often miss one.
   plan: (context) => planRegisters(context, ['write', 'cas', 'read']),
-  claim: maelstromClaim('linearizable', 'a linearizable key-value store'),
+  claim: createMaelstromClaim('linearizable', 'a linearizable key-value store'),
   open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {
       if (f === 'read') return (await ask({ type: f, key }, readReply)).value
@@ -32,7 +32,7 @@ export default defineProgramWorkload({
       )
       return value
     } catch (error) {
-      const code = error instanceof Refusal ? error.code : undefined
+      const code = error instanceof DefiniteErrorReply ? error.code : undefined
       const isMissing = code === errorCodes['key-does-not-exist'].code
       if (f === 'read' && isMissing) return null
       if (f === 'cas' && (isMissing || code === errorCodes['precondition-failed'].code))

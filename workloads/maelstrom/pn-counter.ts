@@ -14,12 +14,12 @@ import {
   timeLimit,
 } from '../../harness/generators/index.ts'
 import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
+  createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
   FINAL_READ_RETRY_NS,
-  maelstromClaim,
   settleOptions,
   unknownUnlessSettled,
   withHints,
@@ -58,12 +58,12 @@ const mentionStaleRead = (verdict: Verdict, history: History): readonly string[]
   ]
 }
 
-export const defineCounter = (summary: string, minDelta: number): ProgramWorkload =>
+export const defineCounterWorkload = (summary: string, minDelta: number): ProgramWorkload =>
   defineProgramWorkload<Call, typeof options>({
     summary,
-    claim: maelstromClaim('eventual', 'in the end, every node reads the sum of all deltas'),
+    claim: createMaelstromClaim('eventual', 'in the end, every node reads the sum of all deltas'),
     safe: ['read'],
-    promises: promiseTable.counter,
+    promises: promiseLevelsByWorkload.counter,
     options,
     plan({ random, options, level }) {
       return {
@@ -95,7 +95,7 @@ export const defineCounter = (summary: string, minDelta: number): ProgramWorkloa
     }),
   })
 
-export default defineCounter(
+export default defineCounterWorkload(
   'a counter with increments and decrements: do all nodes read the sum in the end?',
   -5,
 )

@@ -22,7 +22,7 @@ import {
 } from '../../harness/index.ts'
 
 /** An `error` reply with a definite code: the operation did not take effect. */
-export class Refusal extends DefiniteError {
+export class DefiniteErrorReply extends DefiniteError {
   constructor(
     readonly code: number,
     message: string,
@@ -39,14 +39,16 @@ export class Refusal extends DefiniteError {
 export type SendRequest = <Answer>(body: Body, answer?: z.ZodType<Answer>) => Promise<Answer>
 
 /** Accepts null as an empty list, because Go encodes a nil slice as null. */
-export const listOf = <T>(item: z.ZodType<T>) =>
+export const nullableListSchema = <T>(item: z.ZodType<T>) =>
   z
     .array(item)
     .nullable()
     .transform((items) => items ?? [])
 
 /** The schema of a required field of any type. */
-export const anyValue = z.unknown().refine((value) => value !== undefined, 'expected a value')
+export const requiredValueSchema = z
+  .unknown()
+  .refine((value) => value !== undefined, 'expected a value')
 
 /**
  * Defines a client that sends Maelstrom requests to a node of the user's program.
@@ -75,7 +77,7 @@ const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answe
     if (!Number.isInteger(answer.code)) throw new MalformedAnswer(answer, 'an integer as code')
     const code = answer.code as number
     const text = `error ${code}: ${String(answer.text ?? 'no text').slice(0, 300)}`
-    throw isDefinite(code) ? new Refusal(code, text) : new Error(text)
+    throw isDefinite(code) ? new DefiniteErrorReply(code, text) : new Error(text)
   }
   const { data, error } = schema?.safeParse(answer) ?? {}
   if (answer.type === type && error === undefined) return data as Answer
@@ -87,7 +89,7 @@ const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answe
   throw new MalformedAnswer(answer, expected)
 }
 
-export const maelstromClaim = (model: Claim['model'], says: string): Claim => ({
+export const createMaelstromClaim = (model: Claim['model'], says: string): Claim => ({
   model,
   says: `${says} (Maelstrom)`,
 })
@@ -136,7 +138,7 @@ export const settleOptions = {
 } as const
 
 /** Returns the delay before the final reads: none with `read-early`, and otherwise the full settling time, as in Maelstrom. */
-export const findWaitNs = (options: OptionValues<typeof settleOptions>): number =>
+export const finalReadDelayNs = (options: OptionValues<typeof settleOptions>): number =>
   options['read-early'] ? 0 : milliseconds(options['settle-ms'])
 
 /**

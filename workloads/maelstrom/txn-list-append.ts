@@ -14,10 +14,10 @@ import {
 } from '../../harness/index.ts'
 import listAppend from '../list-append.ts'
 import {
+  createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
-  listOf,
-  maelstromClaim,
+  nullableListSchema,
   withHints,
 } from './shared.ts'
 
@@ -69,7 +69,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
 }
 
 /** Adapts a transactional workload to Maelstrom's `txn` messages. @param read the schema of a read's result */
-export const defineTransactions = (workload: Workload, read: z.ZodType): ProgramWorkload => {
+export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): ProgramWorkload => {
   const step = z.union(
     [
       z.tuple([z.literal('r'), z.unknown(), read]),
@@ -84,7 +84,7 @@ export const defineTransactions = (workload: Workload, read: z.ZodType): Program
     ...workload,
     options: { ...workload.options, also },
     plan: (context) => planLevels(workload, context),
-    claim: maelstromClaim(
+    claim: createMaelstromClaim(
       'strict-serializable',
       'the default; choose another level with --promise',
     ),
@@ -99,4 +99,4 @@ export const defineTransactions = (workload: Workload, read: z.ZodType): Program
   })
 }
 
-export default defineTransactions(listAppend, listOf(z.number()))
+export default defineTransactionWorkload(listAppend, nullableListSchema(z.number()))

@@ -3,16 +3,21 @@ import { z } from 'zod'
 import { uniqueIdsChecker } from '../../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { repeat } from '../../harness/generators/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
-import { anyValue, defineProgramClient, defineProgramWorkload, maelstromClaim } from './shared.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
+import {
+  createMaelstromClaim,
+  defineProgramClient,
+  defineProgramWorkload,
+  requiredValueSchema,
+} from './shared.ts'
 
-const answer = z.object({ id: anyValue.refine((id) => id !== null, 'expected an id') })
+const answer = z.object({ id: requiredValueSchema.refine((id) => id !== null, 'expected an id') })
 
 export default defineProgramWorkload({
   summary: 'are all generated ids different?',
-  claim: maelstromClaim('linearizable', 'ids are globally unique'),
+  claim: createMaelstromClaim('linearizable', 'ids are globally unique'),
   safe: [],
-  promises: promiseTable.invariant,
+  promises: promiseLevelsByWorkload.invariant,
   options: {},
   plan: () => ({
     generator: repeat({ f: 'generate', value: null }),

@@ -6,16 +6,16 @@ import { type Draws, milliseconds } from '../../harness/generators/index.ts'
 import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
 
 /** An offset for each key. */
-export type Offsets = ReadonlyMap<number, number>
+export type OffsetsByKey = ReadonlyMap<number, number>
 
 /** An `assign` call of the final reads. Unlike other assignments, it does not make the client fetch the committed offsets. */
-export type Rewind = LogCall & { readonly isRewind: true }
+export type RewindCall = LogCall & { readonly isRewind: true }
 
 /**
  * The next action of a client: `[key, message]` sends the message, and `[key]` polls. For a poll, the key is only used if the
  * client must first be assigned a key.
  */
-export type Draw = readonly [key: number, message?: number]
+export type SendOrPoll = readonly [key: number, message?: number]
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
@@ -25,7 +25,7 @@ const CALLS_PER_ASSIGNMENT = 64
 const CATCH_UP_ONE_IN = 3
 
 /** For each key, the offset after the last message that a poll returned. */
-const findNextOffsets = (polls: readonly LogPoll[]): Offsets =>
+const findNextOffsets = (polls: readonly LogPoll[]): OffsetsByKey =>
   new Map(
     polls
       .flatMap(([, messages]) => Object.entries(messages ?? {}))
@@ -34,22 +34,22 @@ const findNextOffsets = (polls: readonly LogPoll[]): Offsets =>
   )
 
 /** The key of an acknowledged send, and the offset after its message. */
-export const findEnd = ([[, key, placed]]: readonly [LogSend]): readonly [number, number] => [
+export const findEndOffset = ([[, key, placed]]: readonly [LogSend]): readonly [number, number] => [
   key,
   (placed as readonly [number, number])[0] + 1,
 ]
 
 export interface SendPollState {
-  readonly keyChoices: Generator<{ readonly f: 'txn'; readonly value: readonly Draw[] }>
+  readonly keyChoices: Generator<{ readonly f: 'txn'; readonly value: readonly SendOrPoll[] }>
   readonly randomStream: Draws['stream']
   /** The next poll offsets of each thread. A thread has no entry until its first assignment, and loses its entry after an error. */
-  readonly positions: ReadonlyMap<number, Offsets>
+  readonly positions: ReadonlyMap<number, OffsetsByKey>
   /** The end offsets of the logs that still have messages no poll has returned. */
-  readonly unread: Offsets
+  readonly unread: OffsetsByKey
 }
 
 /** Generates sends and polls forever. Sends need no assignment, so a failed assignment does not block them. */
-export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
+export const generateSendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
   step(context) {
     const step = state.keyChoices.step(context)
     if (step.kind !== 'call') return { kind: 'pending', next: this }
@@ -65,12 +65,16 @@ export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
       return {
         ...step,
         call: { f: 'assign', value },
-        next: sendsAndPolls({ ...state, randomStream, keyChoices }),
+        next: generateSendsAndPolls({ ...state, randomStream, keyChoices }),
       }
     }
     const call: LogCall =
       message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
-    return { ...step, call, next: sendsAndPolls({ ...state, randomStream, keyChoices: step.next }) }
+    return {
+      ...step,
+      call,
+      next: generateSendsAndPolls({ ...state, randomStream, keyChoices: step.next }),
+    }
   },
   update(context, event) {
     if (event.process === 'nemesis' || event.type === 'invoke') return this
@@ -80,14 +84,14 @@ export const sendsAndPolls = (state: SendPollState): Generator<LogCall> => ({
     if (event.type !== 'ok') positions.delete(thread)
     else if (event.f === 'assign') positions.set(thread, new Map(event.value))
     else if (event.f === 'send') {
-      const [key, end] = findEnd(event.value)
+      const [key, end] = findEndOffset(event.value)
       unread.set(key, Math.max(end, unread.get(key) ?? end))
     } else if (event.f === 'poll') {
       const next = findNextOffsets(event.value)
       positions.set(thread, new Map([...(positions.get(thread) ?? []), ...next]))
       for (const [key, offset] of next) if (offset >= (unread.get(key) ?? 0)) unread.delete(key)
     }
-    return sendsAndPolls({ ...state, positions, unread })
+    return generateSendsAndPolls({ ...state, positions, unread })
   },
 })
 
@@ -99,7 +103,7 @@ const PAUSE_NS = milliseconds(50)
 
 interface Reader {
   /** For each key, the offset after the last acknowledged message. */
-  readonly ends: Offsets
+  readonly ends: OffsetsByKey
   readonly idleTimeoutNs: number
   /** The keys that are not fully read yet, each with the next offset to poll. */
   readonly unfinished: readonly (readonly [key: number, offset: number])[]
@@ -111,7 +115,7 @@ interface Reader {
 }
 
 /** Makes one client read every log to its end. It gives up after `idleTimeoutNs` without a new message. */
-export const readLogs = (ends: Offsets, idleTimeoutNs: number): Generator<LogCall> => {
+export const readLogs = (ends: OffsetsByKey, idleTimeoutNs: number): Generator<LogCall> => {
   const unfinished = [...ends.keys()].map((key) => [key, 0] as const)
   return read({ ends, idleTimeoutNs, unfinished, assigned: 0, progressAt: undefined, nextAt: 0 })
 }
@@ -121,7 +125,7 @@ const read = (reader: Reader): Generator<LogCall> => ({
     const { unfinished, assigned, idleTimeoutNs, progressAt = time, nextAt } = reader
     if (thread === undefined) return { kind: 'pending', next: this }
     if (unfinished.length === 0 || time - progressAt > idleTimeoutNs) return { kind: 'done' }
-    const rewind: Rewind = {
+    const rewind: RewindCall = {
       f: 'assign',
       value: unfinished.slice(0, KEYS_PER_POLL),
       isRewind: true,

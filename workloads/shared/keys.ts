@@ -11,7 +11,7 @@ import {
 } from '../../harness/generators/index.ts'
 import type { Call, Generator, Key, Random } from '../../harness/index.ts'
 
-export const threadsPerKey = {
+export const threadsPerKeyOption = {
   type: 'integer',
   summary: 'client threads that share a key',
   min: 1,
@@ -19,7 +19,7 @@ export const threadsPerKey = {
   default: 5,
   drawn: [2, 5, 12],
 } as const
-export const settleOption = {
+export const settleTimeOption = {
   type: 'integer',
   summary: 'time for late writes to reach every replica at the end',
   unit: 'ms',
@@ -27,7 +27,7 @@ export const settleOption = {
   max: 600_000,
   default: 10_000,
 } as const
-export const graceOption = {
+export const gracePeriodOption = {
   type: 'integer',
   summary: 'how long work may go on after the last fault',
   unit: 'ms',
@@ -40,7 +40,7 @@ export const graceOption = {
  * Each group of `threads` threads makes `calls` calls on a key, and then moves to a new key.
  * @param generateCall generates a call; `nth` counts from 1 for each key
  */
-export const drawPerKey = <C extends Call>(
+export const generateCallsPerKey = <C extends Call>(
   random: Random,
   { threads, calls }: { readonly threads: number; readonly calls: number },
   generateCall: (rng: Draws, nth: number, key: number) => C,
@@ -55,7 +55,7 @@ export const drawPerKey = <C extends Call>(
     ),
   )
 
-export const listReads = (keys: readonly Key[]) =>
+export const listReadCalls = (keys: readonly Key[]) =>
   keys.map((key) => ({ f: 'read' as const, key, value: null }))
 
 /**
@@ -66,7 +66,7 @@ export const readUntilSettled =
   <C extends Call>(graceMs: number, isSettled: (value: never) => boolean) =>
   (keys: readonly Key[]): Generator<C> =>
     untilSettled(
-      listReads(keys) as Call[] as C[],
+      listReadCalls(keys) as Call[] as C[],
       (value) => isSettled(value as never),
       milliseconds(2 * graceMs + 1000),
     )

@@ -24,7 +24,7 @@ import { simulate } from '../../harness/run/simulate-calls.ts'
 import { findStops } from '../../harness/testing/prefixes.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
 import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
-import type { Stores } from '../testing/store.ts'
+import type { StoresByPromise } from '../testing/store.ts'
 import {
   bankStores,
   listStores,
@@ -39,7 +39,7 @@ const workloads = new Map<string, Workload>([
 ])
 
 /** The in-memory stores for each workload, keyed by the workload's client type, or by its name for Maelstrom workloads. */
-const storesByType: Readonly<Record<string, Stores>> = {
+const storesByType: Readonly<Record<string, StoresByPromise>> = {
   register: registerStores,
   'read-write': registerStores,
   session: registerStores,
@@ -59,7 +59,7 @@ const storesByType: Readonly<Record<string, Stores>> = {
   'program g-counter': counterStores,
   'program pn-counter': counterStores,
 }
-const findStores = (name: string): Stores | undefined =>
+const findStores = (name: string): StoresByPromise | undefined =>
   storesByType[name] ?? storesByType[workloads.get(name)!.client]
 
 /** Workload options that make anomalies likely in a short run: many keys, frequent reads and short waits. */
@@ -100,7 +100,7 @@ const planAt = (workload: Workload, claimed: string, seed: number) =>
 const recordHistory = async (
   workload: Workload,
   promise: string,
-  store: Stores[string],
+  store: StoresByPromise[string],
   seed: number,
 ) => {
   const { generator, final = done, observe } = planAt(workload, promise, seed)

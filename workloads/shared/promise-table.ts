@@ -74,7 +74,7 @@ const invariant = {
 /** The row for workloads that check only the final state. They cannot verify a promise about earlier reads. */
 const finalState = { eventual: ['eventual', 'best-effort'] } as const
 
-export const promiseTable = {
+export const promiseLevelsByWorkload = {
   registers,
   set: {
     linearizable: linearizableOperations,

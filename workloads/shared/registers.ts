@@ -1,4 +1,4 @@
-/** The checkers and final reads of the register workloads, for each level of `promiseTable.registers`. */
+/** The checkers and final reads of the register workloads, for each level of `promiseLevelsByWorkload.registers`. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import { implies } from '../../checkers/shared/promises.ts'
@@ -11,13 +11,13 @@ import { eventualWith } from '../../checkers/weak-consistency/eventual/index.ts'
 import { atLevel } from '../../checkers/weak-consistency/spectrum/at-level.ts'
 import { milliseconds, readKeys, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
-import { listReads } from './keys.ts'
-import type { promiseTable } from './promise-table.ts'
+import { listReadCalls } from './keys.ts'
+import type { promiseLevelsByWorkload } from './promise-table.ts'
 
-export type RegisterLevel = keyof typeof promiseTable.registers
+export type RegisterLevel = keyof typeof promiseLevelsByWorkload.registers
 
 /** Returns the checkers for a level. Every level also requires that the replicas converge without losing an acknowledged write. */
-export const checkRegisters = (
+export const selectRegisterCheckers = (
   level: RegisterLevel,
   model: Model,
 ): Readonly<Record<string, Checker>> => {
@@ -57,13 +57,13 @@ export const planFinalReads = <C extends RegisterCall>(
   level: RegisterLevel,
   settleMs: number,
 ): Pick<Plan<C>, 'final' | 'observe'> => {
-  if (level === 'linearizable') return { final: (keys) => readKeys(listReads(keys) as C[]) }
+  if (level === 'linearizable') return { final: (keys) => readKeys(listReadCalls(keys) as C[]) }
   const overwritten = new OverwrittenValues(findWriteOrder(level))
   return {
     observe: (event) => overwritten.observe(event),
     final: (keys) =>
       untilAgreed<C>({
-        reads: listReads(keys) as C[],
+        reads: listReadCalls(keys) as C[],
         seen: String,
         countMissing: (value, key) => (overwritten.has(key, value) ? 1 : 0),
         withinNs: milliseconds(settleMs),

@@ -1,11 +1,11 @@
-/** The checker and final reads of the grow-only set workloads, for each level of `promiseTable.set`. */
+/** The checker and final reads of the grow-only set workloads, for each level of `promiseLevelsByWorkload.set`. */
 import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
 import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
-import type { promiseTable } from './promise-table.ts'
+import type { promiseLevelsByWorkload } from './promise-table.ts'
 
-type SetLevel = keyof typeof promiseTable.set
+type SetLevel = keyof typeof promiseLevelsByWorkload.set
 
 const causal = [
   'read-your-writes',
@@ -26,7 +26,7 @@ const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
   eventual: [],
 }
 
-export const checkSet = (level: SetLevel): Checker =>
+export const selectSetChecker = (level: SetLevel): Checker =>
   createSetChecker({ linearizable: level === 'linearizable', order: orders[level] })
 
 /** Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed. */

@@ -20,7 +20,7 @@ export interface TargetAnomaly {
  * runs first, because its proofs are easier to read.
  * @param level `read-committed` if the promised level allows the anomaly
  */
-export const anomalyCheckers = (
+export const selectAnomalyCheckers = (
   { name, check, type }: TargetAnomaly,
   { level, claimed }: { readonly level: string; readonly claimed: string },
 ): Readonly<Record<string, Checker>> => {

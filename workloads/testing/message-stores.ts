@@ -1,7 +1,7 @@
 /** For tests: queues, outboxes, files and watches that deliver late, twice or not at all. */
 import type { FileMutation } from '../../checkers/data-types/file-contents.ts'
 import { DefiniteError } from '../../harness/index.ts'
-import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
+import { type InMemoryStore, LAG_MS, type StoresByPromise, toStore } from './store.ts'
 import { type WatchBug, WatchServer } from './watch-server.ts'
 
 interface Behaviour {
@@ -18,7 +18,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   nothing: { lagMs: 0, copies: 0 },
 }
 
-const defineStores = (create: (behaviour: Behaviour) => Store): Stores =>
+const defineStores = (create: (behaviour: Behaviour) => InMemoryStore): StoresByPromise =>
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [promise, () => create(behaviour)]),
   )
@@ -74,9 +74,9 @@ export const fileStores = defineStores((behaviour) => {
   })
 })
 
-const serveWatches = (bug?: WatchBug) => () => new WatchServer(bug).invoke as Store
+const serveWatches = (bug?: WatchBug) => () => new WatchServer(bug).invoke as InMemoryStore
 
-export const watchStores: Stores = {
+export const watchStores: StoresByPromise = {
   linearizable: serveWatches(),
   eventual: serveWatches('stale-reads'),
   'best-effort': serveWatches('drops'),

@@ -1,6 +1,6 @@
 /** For tests: registers, sets and counters backed by one log of writes. Each read sees a subset of the log. */
 import { type Call, type Random, Refused } from '../../harness/index.ts'
-import { LAG_MS, type Stores, toStore } from './store.ts'
+import { LAG_MS, type StoresByPromise, toStore } from './store.ts'
 
 interface Write {
   readonly key: unknown
@@ -102,7 +102,7 @@ class Log {
 
 const defineStores = (
   perform: (log: Log, call: Call, process: number, nowMs: number) => unknown,
-): Stores =>
+): StoresByPromise =>
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [
       promise,

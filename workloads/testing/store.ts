@@ -3,10 +3,15 @@ import type { Call, Random } from '../../harness/index.ts'
 import type { Moment, Reaction } from '../../harness/run/simulate-calls.ts'
 
 /** An in-memory store. It applies each call at the moment of its invocation, and returns the result with a latency. */
-export type Store = (call: Call, client: number, nth: number, when: Moment) => Reaction<Call>
+export type InMemoryStore = (
+  call: Call,
+  client: number,
+  nth: number,
+  when: Moment,
+) => Reaction<Call>
 
 /** Factories for the stores of one data type, keyed by the consistency model that each store provides. */
-export type Stores = Readonly<Record<string, (random: Random) => Store>>
+export type StoresByPromise = Readonly<Record<string, (random: Random) => InMemoryStore>>
 
 /** The latency of every call, in ms. */
 export const LATENCY_MS = 10
@@ -16,7 +21,7 @@ export const LAG_MS = 150
 
 /** Turns a function into a store that returns its result or error after `LATENCY_MS`. */
 export const toStore =
-  (perform: (call: Call, process: number, nowMs: number) => unknown): Store =>
+  (perform: (call: Call, process: number, nowMs: number) => unknown): InMemoryStore =>
   (call, _, __, { thread, nowMs }) => {
     try {
       return { afterMs: LATENCY_MS, value: perform(call, thread, nowMs) }

@@ -1,6 +1,6 @@
 /** For tests: databases backed by one log of commits. Each transaction sees a subset of the log. */
 import { type Call, DefiniteError, type Random } from '../../harness/index.ts'
-import { LAG_MS, LATENCY_MS, type Stores, toStore } from './store.ts'
+import { LAG_MS, LATENCY_MS, type StoresByPromise, toStore } from './store.ts'
 
 interface Commit {
   readonly writes: readonly (readonly [key: unknown, value: unknown])[]
@@ -127,7 +127,7 @@ class Database {
 
 type Perform = (database: Database, call: Call, process: number, nowMs: number) => unknown
 
-const defineStores = (perform: Perform): Stores =>
+const defineStores = (perform: Perform): StoresByPromise =>
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [
       promise,
@@ -190,7 +190,7 @@ const isolatedBanks = defineStores((database, { f, value }, process, nowMs) => {
   )
 })
 
-export const bankStores: Stores = {
+export const bankStores: StoresByPromise = {
   ...isolatedBanks,
   nothing: () => toStore(({ f, value }) => (f === 'read' ? {} : value)),
 }

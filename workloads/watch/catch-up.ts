@@ -4,7 +4,12 @@
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
-import { openWatch, PAUSE_NS, positionAfter, type WatchOptions } from './watcher.ts'
+import {
+  createOpenWatchCall,
+  findNextRevision,
+  PAUSE_AFTER_ERROR_NS,
+  type WatchOptions,
+} from './watcher.ts'
 
 interface CatchUpOptions extends WatchOptions {
   /** The time limit of the whole phase. */
@@ -25,14 +30,14 @@ interface State {
   readonly at: number
 }
 
-export class CatchUp implements Generator<WatchCall> {
+export class CatchUpGenerator implements Generator<WatchCall> {
   private constructor(
     private readonly options: CatchUpOptions,
     private readonly state: State,
   ) {}
 
-  static start(options: CatchUpOptions): CatchUp {
-    return new CatchUp(options, {
+  static start(options: CatchUpOptions): CatchUpGenerator {
+    return new CatchUpGenerator(options, {
       positions: new Map(),
       starts: new Map(),
       written: new Set(),
@@ -55,7 +60,7 @@ export class CatchUp implements Generator<WatchCall> {
     return isOver ? { kind: 'done' } : { kind: 'pending', until: end, next }
   }
 
-  update({ threadOf, time }: Context, event: HistoryEvent<WatchCall>): CatchUp {
+  update({ threadOf, time }: Context, event: HistoryEvent<WatchCall>): CatchUpGenerator {
     const { f, type, value } = event
     if (type === 'invoke' || event.process === 'nemesis') return this
     const thread = threadOf(event.process)
@@ -68,10 +73,10 @@ export class CatchUp implements Generator<WatchCall> {
           })
         : this
     // After an error, reopen the watch: the harness has closed the client, and the watch with it.
-    if (type !== 'ok') return updated.reopen(thread).with({ at: time + PAUSE_NS })
+    if (type !== 'ok') return updated.reopen(thread).with({ at: time + PAUSE_AFTER_ERROR_NS })
     if (f !== 'watch') return updated
     if (value.compacted !== undefined) return updated.reopen(thread, value.compacted)
-    const positions = new Map(this.state.positions).set(thread, positionAfter(value))
+    const positions = new Map(this.state.positions).set(thread, findNextRevision(value))
     return updated.with({ positions })
   }
 
@@ -79,7 +84,8 @@ export class CatchUp implements Generator<WatchCall> {
     const { positions, starts, written, last } = this.state
     const { forMs, withinNs, progress } = this.options
     const position = positions.get(thread)
-    if (position === undefined) return openWatch(starts.get(thread) ?? 1, { forMs, progress })
+    if (position === undefined)
+      return createOpenWatchCall(starts.get(thread) ?? 1, { forMs, progress })
     // Write once all watches are open, or after a fifth of the phase, so that an unreachable node does not block the other
     // threads.
     const mayWrite = positions.size === threads.length || time > end - 0.8 * withinNs
@@ -91,14 +97,14 @@ export class CatchUp implements Generator<WatchCall> {
     return isBehind ? { f: 'watch', value: { forMs } } : undefined
   }
 
-  private reopen(thread: number, from = this.state.positions.get(thread)): CatchUp {
+  private reopen(thread: number, from = this.state.positions.get(thread)): CatchUpGenerator {
     const positions = new Map(this.state.positions)
     positions.delete(thread)
     const starts = new Map(this.state.starts)
     return this.with({ positions, starts: from === undefined ? starts : starts.set(thread, from) })
   }
 
-  private with(changes: Partial<State>): CatchUp {
-    return new CatchUp(this.options, { ...this.state, ...changes })
+  private with(changes: Partial<State>): CatchUpGenerator {
+    return new CatchUpGenerator(this.options, { ...this.state, ...changes })
   }
 }

@@ -12,16 +12,16 @@ import { createWatchChecker, type WatchPromise } from '../../checkers/data-types
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { milliseconds, reserve, stream } from '../../harness/generators/index.ts'
 import { defineWorkload } from '../../harness/index.ts'
-import { promiseTable } from '../shared/promise-table.ts'
-import { CatchUp } from './catch-up.ts'
-import { Watcher } from './watcher.ts'
-import { Writer } from './writer.ts'
+import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
+import { CatchUpGenerator } from './catch-up.ts'
+import { WatcherGenerator } from './watcher.ts'
+import { WriterGenerator } from './writer.ts'
 
 export default defineWorkload({
   summary: 'watches: is every change reported once, in order, and from the requested revision on?',
   client: 'watch',
   safe: ['read', 'watch'],
-  promises: promiseTable.watch,
+  promises: promiseLevelsByWorkload.watch,
   options: {
     keys: {
       type: 'integer',
@@ -83,7 +83,7 @@ export default defineWorkload({
     const forMs = options['watch-ms']
     const graceMs = options['grace-ms']
     const writers = Math.max(1, Math.floor(threads * WRITER_FRACTION))
-    const writer = Writer.start(stream(random.fork('writer').seed), {
+    const writer = WriterGenerator.start(stream(random.fork('writer').seed), {
       keys: options.keys,
       deleteEvery: options.deletes,
       loadMs: options['load-ms'],
@@ -92,7 +92,7 @@ export default defineWorkload({
     const watchOptions = { forMs, progress: options.progress }
     const watchers = Array.from({ length: threads - writers }, (_, nth) => {
       const choices = stream(random.fork(`watcher ${nth}`).seed)
-      return [1, Watcher.start(choices, watchOptions)] as const
+      return [1, WatcherGenerator.start(choices, watchOptions)] as const
     })
     return {
       generator: reserve(
@@ -101,7 +101,7 @@ export default defineWorkload({
       ),
       // The phase lasts 1.6 grace periods, so that a full grace period remains even if the final writes start a fifth of the
       // way in.
-      final: CatchUp.start({ ...watchOptions, withinNs: milliseconds(1.6 * graceMs) }),
+      final: CatchUpGenerator.start({ ...watchOptions, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
         watch: createWatchChecker({ promise: guaranteeByLevel[level], graceMs }),
         stats: createStatsChecker({ needs: ['write', 'watch'] }),
@@ -113,8 +113,9 @@ export default defineWorkload({
 /** The fraction of threads that write. */
 const WRITER_FRACTION = 0.4
 
-const guaranteeByLevel: Readonly<Record<keyof typeof promiseTable.watch, WatchPromise>> = {
-  linearizable: 'linearizable',
-  eventual: 'complete',
-  'best-effort': 'ordered',
-}
+const guaranteeByLevel: Readonly<Record<keyof typeof promiseLevelsByWorkload.watch, WatchPromise>> =
+  {
+    linearizable: 'linearizable',
+    eventual: 'complete',
+    'best-effort': 'ordered',
+  }

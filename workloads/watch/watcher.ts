@@ -36,20 +36,20 @@ interface State {
 }
 
 /** How long a thread waits after an error, in ns. */
-export const PAUSE_NS = milliseconds(200)
+export const PAUSE_AFTER_ERROR_NS = milliseconds(200)
 
-export class Watcher implements Generator<WatchCall> {
+export class WatcherGenerator implements Generator<WatchCall> {
   private constructor(
     private readonly options: WatchOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, options: WatchOptions): Watcher {
+  static start(stream: Stream, options: WatchOptions): WatcherGenerator {
     const rng = new Draws(stream)
     const next = { from: pickStartRevision(rng, 0) }
     const callsLeft = rng.int(CALLS_PER_WATCH.min, CALLS_PER_WATCH.max)
     const state = { stream: rng.stream, next, newest: 0, resume: next.from, callsLeft, at: 0 }
-    return new Watcher(options, state)
+    return new WatcherGenerator(options, state)
   }
 
   step({ free, time }: Context): Step<WatchCall> {
@@ -64,10 +64,10 @@ export class Watcher implements Generator<WatchCall> {
     }
   }
 
-  update({ time }: Context, event: HistoryEvent<WatchCall>): Watcher {
+  update({ time }: Context, event: HistoryEvent<WatchCall>): WatcherGenerator {
     if (event.type === 'invoke') return this
-    const at = event.type === 'ok' ? time : time + PAUSE_NS
-    return new Watcher(this.options, { ...this.state, ...this.after(event), at })
+    const at = event.type === 'ok' ? time : time + PAUSE_AFTER_ERROR_NS
+    return new WatcherGenerator(this.options, { ...this.state, ...this.after(event), at })
   }
 
   private call(): WatchCall {
@@ -75,7 +75,7 @@ export class Watcher implements Generator<WatchCall> {
     if (next === 'read') return { f: 'read', value: null }
     const { options } = this
     if (next === 'follow') return { f: 'watch', value: { forMs: options.forMs } }
-    return openWatch(next.from, options)
+    return createOpenWatchCall(next.from, options)
   }
 
   private after({ f, type, value }: HistoryEvent<WatchCall>): Partial<State> {
@@ -93,7 +93,7 @@ export class Watcher implements Generator<WatchCall> {
       const reads = rng.int(1, 2) === 1
       return { stream: rng.stream, next: reads ? 'read' : { from: value.compacted } }
     }
-    const position = positionAfter(value)
+    const position = findNextRevision(value)
     const seen = (value.notices ?? []).reduce((max, [revision]) => Math.max(max, revision), newest)
     // A watch opened at the current revision reveals that revision.
     const isFromNow = typeof next === 'object' && next.from === null
@@ -110,7 +110,10 @@ export class Watcher implements Generator<WatchCall> {
 }
 
 /** Returns the call that opens a new watch. @param from the first revision to report; null means the current revision */
-export const openWatch = (from: number | null, { forMs, progress }: WatchOptions): WatchCall => ({
+export const createOpenWatchCall = (
+  from: number | null,
+  { forMs, progress }: WatchOptions,
+): WatchCall => ({
   f: 'watch',
   value: { from, forMs, ...(progress ? { progress } : {}) },
 })
@@ -126,5 +129,5 @@ const pickStartRevision = (rng: Draws, newest: number): number | null => {
 }
 
 /** Returns the revision at which a watch continues after this call: one past the last reported revision. */
-export const positionAfter = ({ from, notices = [] }: WatchValue): number =>
+export const findNextRevision = ({ from, notices = [] }: WatchValue): number =>
   notices.reduce((max, [revision]) => Math.max(max, revision + 1), from ?? 1)

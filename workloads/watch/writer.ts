@@ -30,31 +30,31 @@ interface State {
   readonly compacted: number
 }
 
-export class Writer implements Generator<WatchCall> {
+export class WriterGenerator implements Generator<WatchCall> {
   private constructor(
     private readonly options: WriterOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, options: WriterOptions): Writer {
+  static start(stream: Stream, options: WriterOptions): WriterGenerator {
     const none = { count: 0, value: 0, target: 0, compacted: 0 }
-    return new Writer(options, { stream, next: 'write', ...none })
+    return new WriterGenerator(options, { stream, next: 'write', ...none })
   }
 
   step({ free, time }: Context): Step<WatchCall> {
     const [thread] = free
     if (thread === undefined) return { kind: 'pending', next: this }
     const [call, after] = this.call()
-    const next = new Writer(this.options, { ...this.state, ...after })
+    const next = new WriterGenerator(this.options, { ...this.state, ...after })
     return { kind: 'call', call, at: time, thread, next }
   }
 
-  update(_: Context, { f, type, value }: HistoryEvent<WatchCall>): Writer {
+  update(_: Context, { f, type, value }: HistoryEvent<WatchCall>): WriterGenerator {
     if (f !== 'write' || type !== 'ok') return this
     const { changes, revision = 0 } = value
     const isTarget = this.options.deleteEvery === 0 || changes.some(([, to]) => to === null)
     if (revision <= this.state.target || !isTarget) return this
-    return new Writer(this.options, { ...this.state, target: revision })
+    return new WriterGenerator(this.options, { ...this.state, target: revision })
   }
 
   private call(): readonly [WatchCall, Partial<State>] {

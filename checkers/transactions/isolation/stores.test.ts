@@ -1,19 +1,23 @@
 /** Checks histories of 3,000 transactions from simulated databases with known isolation levels. */
 import { expect, test } from 'vitest'
-import { type Database, type Model, run } from '../../../bench/transaction-histories.ts'
+import {
+  type DatabaseKind,
+  simulateTransactions,
+  type TransactionModel,
+} from '../../../bench/transaction-histories.ts'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type History, HistoryBuilder } from '../../core/history/history.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import { sources } from './register/order.ts'
 
-const history = (database: Database, model: Model): History => {
+const history = (database: DatabaseKind, model: TransactionModel): History => {
   const builder = new HistoryBuilder()
-  run(database, model, 3000, (event) => builder.add(event))
+  simulateTransactions(database, model, 3000, (event) => builder.add(event))
   return builder.build()
 }
 
-const checkers: Readonly<Record<Model, (level: string) => Checker>> = {
+const checkers: Readonly<Record<TransactionModel, (level: string) => Checker>> = {
   'list-append': listAppend,
   'rw-register': (level) => rwRegister(level, sources),
 }
@@ -21,7 +25,7 @@ const checkers: Readonly<Record<Model, (level: string) => Checker>> = {
 test.each(['list-append', 'rw-register'] as const)(
   '%s histories from simulated databases pass the levels that the database provides, and fail stronger ones',
   (model) => {
-    const judge = (database: Database, level: string) =>
+    const judge = (database: DatabaseKind, level: string) =>
       checkers[model](level)(history(database, model), unlimited)
     expect(judge('serializable', 'strict-serializable').valid).toBe(true)
     expect(judge('snapshot', 'strong-snapshot-isolation').valid).toBe(true)

@@ -4,7 +4,12 @@
  */
 import { readFileSync } from 'node:fs'
 import GithubSlugger from 'github-slugger'
-import { entries, listExports, listReached, listUsed } from '../../../scripts/api/declarations.mjs'
+import {
+  listExports,
+  listReferencedDeclarations,
+  listUsed,
+  packageEntryPoints,
+} from '../../../scripts/api/declarations.mjs'
 import { write } from '../files.mjs'
 
 const SECTIONS = { function: 'Functions', value: 'Classes and constants', type: 'Types' }
@@ -57,7 +62,7 @@ const layOutEntry = ({ name, types }) => {
 
 const layOutSupportingTypes = (entryPages) => {
   const exported = entryPages.flatMap(({ items }) => items.map(({ declaration }) => declaration))
-  const others = listReached(exported)
+  const others = listReferencedDeclarations(exported)
     .filter((declaration) => !exported.includes(declaration))
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
   const introduction =
@@ -95,7 +100,7 @@ const renderPage = (page, pages) => {
 }
 
 export const writeApiPages = () => {
-  const entryPages = entries.map(layOutEntry)
+  const entryPages = packageEntryPoints.map(layOutEntry)
   const pages = [...entryPages, layOutSupportingTypes(entryPages)]
   for (const page of pages) write(`docs/reference/api/${page.file}`, renderPage(page, pages))
   // The sidebar and docs/reference/api/index.md include this list.
