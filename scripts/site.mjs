@@ -32,7 +32,7 @@ const generate = () => {
 
 const steps = {
   links: [() => checkLinks('sources')],
-  build: [() => checkLinks('sources'), generate, vitepress, () => checkLinks('site')],
+  build: [generate, vitepress, () => checkLinks('sources'), () => checkLinks('site')],
   preview: [vitepress],
   dev: [generate, vitepress],
 }

@@ -13,6 +13,8 @@ export default defineConfig({
   lang: 'en',
   base,
   head: [['link', { rel: 'icon', href: `${base}logo.svg` }]],
+  // check/ finds dead links after the build, and dead anchors too.
+  ignoreDeadLinks: true,
   srcExclude: ['**/_*.md'],
   // Keeps the sidebar and the list of pages out of each HTML file.
   metaChunk: true,

@@ -45,6 +45,8 @@ export const renderLikeGitHub = (md) => {
   md.core.ruler.push('rewrite-html', rewriteHtml)
   const { rules } = md.renderer
   const { fence, code_inline: code, text } = rules
+  // Vue would drop a line break between two elements, such as code and a link.
+  rules.softbreak = () => ' '
   // Vue would evaluate {{ … }}.
   rules.code_inline = (...args) => code(...args).replace('<code', '<code v-pre')
   rules.text = (...args) => text(...args).replaceAll('{{', '{<!---->{')

@@ -34,7 +34,7 @@ export const pageOf = (path) => {
 /** The page of a folder with more files lists only their names. */
 const MAX_FILES_SHOWN = 8
 /** Highlighting makes a page many times larger, so larger files are shown as plain text. */
-const MAX_HIGHLIGHTED_LENGTH = 30_000
+const MAX_HIGHLIGHTED_LENGTH = 5000
 const LANGUAGES = /(?<=\.)(ts|tsx|mjs|js|json|jsonl|yml|yaml|py|sh|go|rs)$/
 
 const showFile = (path) => {
