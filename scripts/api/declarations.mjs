@@ -172,10 +172,10 @@ export const listReferencedDeclarations = (declarations) => {
 /**
  * Lists the declaration files and packages that the entry points import, transitively. Each package maps to a file that
  * imports it.
- * @type {() => { files: string[], packages: Map<string, string> }}
+ * @type {(roots?: typeof packageEntryPoints) => { files: string[], packages: Map<string, string> }}
  */
-export const listTransitiveImports = () => {
-  const files = new Set(packageEntryPoints.map(({ types }) => types))
+export const listTransitiveImports = (roots = packageEntryPoints) => {
+  const files = new Set(roots.map(({ types }) => types))
   const packages = new Map()
   for (const file of files)
     for (const source of readModule(file).sources)
