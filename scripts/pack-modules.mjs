@@ -3,10 +3,12 @@
  * and a command needs hundreds, so modules that are always loaded together are joined into one file.
  *
  * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
- * therefore shares all classes and state with schism. npm packages are not bundled. See `harness/packed.ts` for how code
- * finds files.
+ * therefore shares all classes and state with schism. See `harness/packed.ts` for how code finds files.
+ *
+ * Of the npm packages, only zod is bundled. Every run loads zod in two threads, and its 95 files take four times as long to
+ * load as one bundle.
  */
-import { readdirSync, rmSync } from 'node:fs'
+import { copyFileSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
@@ -107,10 +109,13 @@ const schism = {
   },
 }
 
+const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
+
 const build = await rolldown({
   input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
-  external: (name, from) => from !== undefined && !name.startsWith('.'),
+  external: (name, from, isResolved) =>
+    from !== undefined && !isResolved && !name.startsWith('.') && name !== 'zod',
   preserveEntrySignatures: 'allow-extension',
   plugins: [schism],
   checks: { ineffectiveDynamicImport: false, pluginTimings: false },
@@ -124,9 +129,13 @@ const { output } = await build.write({
   minifyInternalExports: false,
   codeSplitting: {
     includeDependenciesRecursively: false,
-    groups: [{ debugName: 'steps', name: (file) => joinedNames.get(file) }],
+    groups: [{ debugName: 'steps', name: (file) => (isZod(file) ? 'zod' : joinedNames.get(file)) }],
   },
 })
+copyFileSync(
+  new URL('../node_modules/zod/LICENSE', import.meta.url),
+  join(packed, 'joined/zod.LICENSE'),
+)
 for (const { fileName, moduleIds } of output)
   if (!fileName.startsWith('joined/') && moduleIds.some((file) => usesImportMeta.has(file)))
     throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)
