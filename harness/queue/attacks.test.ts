@@ -1,11 +1,12 @@
 /** Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis. */
+
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Job } from '../executor/executor.ts'
 import { commandIn } from '../testing/command.ts'
-import { queueEnv, startQueue } from '../testing/queue.ts'
+import { queueEnv, startQueue, type TestQueue } from '../testing/queue.ts'
 import { packDelivery, unpackDelivery } from './delivery.ts'
 import { signJob } from './jobs.ts'
 import { NO_PERMISSION } from './permission.ts'
@@ -14,11 +15,16 @@ import { connect, openQueue, sessionsIn, workersIn } from './redis.ts'
 import { Signer } from './signer.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-attacks-'))
-const queue = await startQueue()
-const redis = await connect(queue.address)
+let queue: TestQueue
+let redis: Awaited<ReturnType<typeof connect>>
+let channel: { redis: typeof redis; signer: Signer; report: () => void }
+beforeAll(async () => {
+  queue = await startQueue()
+  redis = await connect(queue.address)
+  channel = { redis, signer, report: () => {} }
+}, 180_000)
 const signer = new Signer(queueEnv.SCHISM_QUEUE_SECRET)
 const stranger = new Signer('the secret of a stranger')
-const channel = { redis, signer, report: () => {} }
 const schism = commandIn({ cwd, env: queueEnv })
 afterEach(async () => {
   await queue.stopWorkers()

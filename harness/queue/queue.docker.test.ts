@@ -1,13 +1,16 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openEngine } from '../cluster/docker/engine.ts'
 import { leftOf } from '../cluster/docker/testing/toy-cluster.ts'
-import { startQueue, startSchism } from '../testing/queue.ts'
+import { startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-queue-'))
-const queue = await startQueue()
+let queue: TestQueue
+beforeAll(async () => {
+  queue = await startQueue()
+}, 180_000)
 afterAll(async () => {
   await queue.stop()
   rmSync(cwd, { recursive: true })

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { collectBrowserErrors, launchChromium } from '../../results/report/testing/chromium.ts'
-import { startQueue, startSchism } from '../testing/queue.ts'
+import { type Started, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
-const [queue, browser] = await Promise.all([startQueue(), launchChromium()])
 const options = [
   '--bug',
   'RA4',
@@ -20,9 +20,19 @@ const options = [
   '--budget',
   '5m',
 ]
-const campaign = startSchism(['campaign', 'raft', ...options, '--queue', queue.address], { cwd })
-await campaign.awaitText(/waiting for a worker/)
-const server = startSchism(['serve', '--port', '0', '--queue', queue.address], { cwd })
+let queue: TestQueue
+let browser: Browser
+let campaign: Started
+let server: Started
+
+beforeAll(async () => {
+  queue = await startQueue()
+  browser = await launchChromium()
+  campaign = startSchism(['campaign', 'raft', ...options, '--queue', queue.address], { cwd })
+  await campaign.awaitText(/waiting for a worker/)
+  server = startSchism(['serve', '--port', '0', '--queue', queue.address], { cwd })
+})
+
 afterAll(async () => {
   for (const { child } of [campaign, server]) child.kill()
   await Promise.all([campaign.child, server.child, browser.close()])

@@ -83,3 +83,5 @@ export const startQueue = async () => {
     stop: () => stopWorkers().then(kill),
   }
 }
+
+export type TestQueue = Awaited<ReturnType<typeof startQueue>>
