@@ -75,7 +75,7 @@ const runAndPollEvidence = async (
     await wait(50)
     evidence = await ask()
   }
-  process.stdout.write(`  ${label}, ${tookMs} ms: ${evidence.summary}\n`)
+  console.log(`  ${label}, ${tookMs} ms: ${evidence.summary}`)
   return evidence
 }
 
@@ -139,7 +139,7 @@ describe('disk faults', () => {
       slow = await commit()
     })
     const after = await commit()
-    process.stdout.write(`  commits: ${[before, slow, after].map(Math.round).join(', ')} ms\n`)
+    console.log(`  commits: ${[before, slow, after].map(Math.round).join(', ')} ms`)
     expect(slow).toBeGreaterThan(1000)
     expect(slow).toBeGreaterThan(3 * after)
   })

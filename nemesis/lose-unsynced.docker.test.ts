@@ -45,8 +45,8 @@ const countSurvivingAdds = async (
     await reader.close()
     counts.acknowledged = added.length
     counts.kept = added.filter((value) => found.includes(value)).length
-    process.stdout.write(
-      `  ${systemName} ${JSON.stringify(options)}: ${counts.kept} of ${ADDS} acknowledged adds kept; ${evidence.summary}\n`,
+    console.log(
+      `  ${systemName} ${JSON.stringify(options)}: ${counts.kept} of ${ADDS} acknowledged adds kept; ${evidence.summary}`,
     )
   })
   return counts

@@ -113,9 +113,7 @@ const runEpisode = async <P extends Json, D extends Json>(
   await cluster.awaitReady(60_000, neverAborted)
   const [install, heal] = [installed - begun, healed - healing].map(Math.round)
   const ready = Math.round(performance.now() - healing)
-  process.stdout.write(
-    `  ${name}: ${install} ms, healed ${heal} ms, serves ${ready} ms: ${summary}\n`,
-  )
+  console.log(`  ${name}: ${install} ms, healed ${heal} ms, serves ${ready} ms: ${summary}`)
 }
 const pollOptions = { timeout: 30_000, interval: 50 }
 const awaitWritable = (name: string) => expect.poll(() => canWrite(name), pollOptions).toBe(true)

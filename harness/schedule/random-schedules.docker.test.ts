@@ -13,7 +13,7 @@ it('after three random schedules etcd accepts writes, no fault lingers, and ever
     schedules: 3,
     seed: FIRST_SEED,
     secondsEach: 10,
-    say: (line) => process.stdout.write(`  ${line}\n`),
+    say: (line) => console.log(`  ${line}`),
   })
   expect(
     outcomes.flatMap(({ seed, problems }) => problems.map((one) => `${seed}: ${one}`)),

@@ -103,6 +103,6 @@ export const leftOf = async (runId: string): Promise<readonly string[]> => {
 export const measured = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
   const start = monotonicMs()
   const result = await work()
-  process.stdout.write(`  ${what}: ${Math.round(monotonicMs() - start)} ms\n`)
+  console.log(`  ${what}: ${Math.round(monotonicMs() - start)} ms`)
   return result
 }
