@@ -1,0 +1,27 @@
+#!/bin/bash
+# Installs everything that the tests need on Debian: a Docker engine, Chromium, QEMU and Redis. Run it as root.
+# It installs only the missing packages, so it is safe to run it again.
+set -euo pipefail
+
+say() { printf 'install-test-tools: %s\n' "$*"; }
+fail() { say "$*" >&2; exit 1; }
+
+bash "$(dirname "$0")/install-docker.sh"
+
+missing=()
+[[ -x /usr/bin/chromium ]] || missing+=(chromium)
+[[ -x /usr/bin/qemu-system-x86_64 ]] || missing+=(qemu-system-x86)
+# The package redis-server would also start a server and leave it running.
+command -v redis-server >/dev/null || missing+=(redis-tools)
+if ((${#missing[@]} == 0)); then
+  say 'Chromium, QEMU and Redis are installed'
+  exit 0
+fi
+
+[[ $(id -u) == 0 ]] || fail "run as root to install ${missing[*]}"
+say "installing ${missing[*]}"
+export DEBIAN_FRONTEND=noninteractive
+apt-get update -qq || fail 'apt-get update failed: see the lines above'
+apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || fail 'apt-get install failed: see the lines above'
+# redis-check-rdb is the same program as the server. The name under which it starts selects its role.
+command -v redis-server >/dev/null || ln -sf /usr/bin/redis-check-rdb /usr/local/bin/redis-server
