@@ -1,14 +1,28 @@
-import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { whyNoEngine } from './harness/cluster/docker/engine.ts'
-import { findOnPath } from './harness/platform.ts'
-import ClosingLine from './scripts/closing-line.ts'
-import { plainExportsPlugin } from './scripts/plain-exports.ts'
-import { listUnportableTests } from './scripts/unportable-tests.ts'
+import { share } from './checkers/testing/runs.ts'
+import { plainExportsPlugin } from './scripts/suite/plain-exports.ts'
+import { ShortReporter } from './scripts/suite/reporter.ts'
+import {
+  findMissingTools,
+  INSTALL_COMMAND,
+  listMissingFor,
+  maySkipTests,
+} from './scripts/suite/tools.ts'
+import { listUnportableTests } from './scripts/suite/unportable-tests.ts'
 
-const exclude = ['**/node_modules/**', 'dist/**', 'results/runs/**', ...listUnportableTests()]
+const missingTools = await findMissingTools()
+if (missingTools.length > 0 && !maySkipTests()) {
+  const reasons = missingTools.map(({ reason }) => reason).join('; ')
+  throw new Error(
+    `CI must run every test, but ${reasons}. To install the tools: ${INSTALL_COMMAND}`,
+  )
+}
+const has = (tool: string): boolean => !missingTools.some(({ name }) => name === tool)
+
+const unportable = listUnportableTests()
+const exclude = ['**/node_modules/**', 'dist/**', 'results/runs/**', ...unportable]
 
 /** Node loads the built code itself. */
 const server = { deps: { external: [/\/dist\//] } }
@@ -19,32 +33,36 @@ const env = { NODE_EXTRA_CA_CERTS: '' }
 /** A busy machine needs time; one that is not never waits that long. */
 const expect = { poll: { timeout: 30_000 } }
 
-/** Left to `npm test` by `npm run check`, which is to be quick: whole matrices and hunts, hard searches, much memory. */
-const slow = [
-  ...['campaign', 'ci', 'exit-codes', 'hunt', 'model'].map((name) => `harness/cli/${name}.test.ts`),
-  ...['determinism', 'memory'].map((name) => `harness/hunt/${name}.test.ts`),
-  ...['attacks', 'queue'].map((name) => `harness/queue/${name}.test.ts`),
-  'harness/user-systems/programs.test.ts',
-  'harness/judge/hard-history.test.ts',
-  'checkers/transactions/isolation/memory.test.ts',
+/** `scripts/suite/sample.ts` applies these tags. */
+const tags = [
+  {
+    name: 'matrix',
+    description: 'One of many similar, costly cases. A plain `npm test` runs a sample of them.',
+  },
+  {
+    name: 'slow',
+    description: 'Takes many seconds, and cannot be scaled down. A plain `npm test` skips it.',
+  },
 ]
 
 const unit = {
   plugins: [plainExportsPlugin],
   test: {
     name: 'unit',
-    setupFiles: ['./scripts/test-seed.ts'],
+    setupFiles: ['./scripts/suite/sample.ts'],
+    tags,
     include: ['**/*.test.ts'],
+    // Without Docker or Chromium, this project counts their tests, because it has already loaded most of the modules.
     exclude: [
       ...exclude,
-      '**/*.{docker,browser}.test.ts',
-      ...(process.env.SCHISM_SHARE === undefined ? [] : slow),
+      ...(has('Docker') ? ['**/*.docker.test.ts'] : []),
+      ...(has('Chromium') ? ['**/*.browser.test.ts'] : []),
     ],
     expect,
     // Files share a process, and what it has loaded: none changes what another one sees.
     isolate: false,
     // Some files mostly wait for the processes that they start.
-    maxWorkers: availableParallelism() + 1,
+    maxWorkers: availableParallelism() + 2,
     server,
     env,
     testTimeout: 180_000,
@@ -56,7 +74,8 @@ const docker = {
   test: {
     name: 'docker',
     include: ['**/*.docker.test.ts'],
-    exclude,
+    // .ci/run starts the tests of the virtual machine separately, long before the others.
+    exclude: process.env.SCHISM_MACHINE_APART ? [...exclude, 'harness/vm/**'] : exclude,
     server,
     expect,
     maxWorkers: 3,
@@ -82,59 +101,36 @@ const browser = {
   },
 }
 
-/** Tests that this machine cannot run are left out loudly; in CI that is a failure, unless the job allows it. */
-const unless = (missing: boolean, what: string): boolean => {
-  if (!missing) return true
-  if (process.env.CI === 'true' && process.env.SCHISM_MAY_SKIP !== 'true')
-    throw new Error(`CI runs every test, but ${what}`)
-  console.warn(`\n  SKIPPED: ${what}\n`)
-  return false
-}
-
-const noEngine = await whyNoEngine()
-const engine = unless(noEngine !== undefined, `no test runs against real systems: ${noEngine}`)
-const qemu = unless(
-  !existsSync('/usr/bin/qemu-system-x86_64'),
-  'there is no QEMU, so nothing is replayed in the deterministic machine (apt-get install qemu-system-x86)',
-)
-// .ci/run starts the test of the machine by itself, long before the others.
-if (!qemu || process.env.SCHISM_MACHINE_APART) docker.test.exclude = [...exclude, 'harness/vm/**']
-const redis = unless(
-  findOnPath('redis-server') === undefined,
-  'there is no Redis, so no test uses a queue (apt-get install redis-server)',
-)
-if (!redis)
-  for (const { test } of [unit, docker, browser])
-    test.exclude = [
-      ...test.exclude,
-      '**/queue/**',
-      '**/exit-codes.test.ts',
-      '**/campaign.browser.test.ts',
-    ]
-const chromium = unless(
-  !existsSync('/usr/bin/chromium'),
-  'there is no /usr/bin/chromium, so the report is not opened in a browser (apt-get install chromium)',
-)
-
 /** Vitest begins with the largest files. These take long for their size: if one began last, the others would wait for it. */
 const LONGEST = [
   /\/(machine|conformance|guide|random-schedules|hunt|queue|known-bug|versions|replay|ci)\.docker\.test/,
   /\/(programs|queue|campaign|exit-codes|hunt\/memory|hunt\/determinism|transactional-store)\.test/,
 ]
 
-class LongestFirst extends BaseSequencer {
+/** Matches no test, so Vitest loads the file and reports all its tests as skipped, without running any hook. */
+const NO_TEST = /(?!)/
+
+/** Starts the longest files first. Files that need a missing tool come last, and are only counted. */
+class Sequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
       Number(!LONGEST.some((names) => names.test(moduleId)))
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+    const canRun = ({ moduleId }: TestSpecification): boolean =>
+      listMissingFor(moduleId, missingTools).length === 0
+    const sorted = (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+    const onlyCounted = sorted
+      .filter((file) => !canRun(file))
+      // Vitest recognizes a specification by its identity, so a copy would not work.
+      .map((file) => Object.assign(file, { testNamePattern: NO_TEST }))
+    return [...sorted.filter(canRun), ...onlyCounted]
   }
 }
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: LongestFirst },
-    globalSetup: './scripts/test-folder.ts',
-    reporters: ['default', new ClosingLine()],
-    projects: [unit, ...(engine ? [docker] : []), ...(chromium ? [browser] : [])],
+    sequence: { sequencer: Sequencer },
+    globalSetup: './scripts/suite/test-folder.ts',
+    reporters: [new ShortReporter({ missingTools, share, unportable })],
+    projects: [unit, ...(has('Docker') ? [docker] : []), ...(has('Chromium') ? [browser] : [])],
   },
 })

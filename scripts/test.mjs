@@ -1,5 +1,10 @@
-/** `npm test`: sets up what is missing, then runs the tests named, or all of them. */
+/** `npm test`: installs and builds what is missing, then runs the named tests, or else the whole suite. */
 import { run, setUp } from './setup.mjs'
 
+const args = process.argv.slice(2)
+// A plain `npm test` runs a sample, so that it ends within five minutes. CI and named tests run in full.
+const isPlain = args.length === 0 && process.env.CI !== 'true'
+const env = { SCHISM_SHARE: process.env.SCHISM_SHARE ?? (isPlain ? '0.2' : '1') }
+
 await setUp()
-run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...process.argv.slice(2)])
+run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...args], { env })

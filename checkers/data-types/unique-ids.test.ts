@@ -4,9 +4,10 @@ import { unlimited } from '../core/checker.ts'
 import { findDuplicateIds } from '../testing/basics.ts'
 import { lines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { uniqueIdsChecker } from './unique-ids.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 const generate = (process: number, id: unknown): string[] => [
   `${process} invoke generate`,

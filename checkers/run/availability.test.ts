@@ -4,9 +4,10 @@ import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { findFaultWindows } from '../shared/fault-windows.ts'
 import { interleavings } from '../testing/interleavings.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { availabilityChecker } from './availability.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 
 /** Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`. */

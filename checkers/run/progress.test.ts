@@ -3,9 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { interleavings } from '../testing/interleavings.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import plugIn, { createProgressChecker, MIN_FAILED_ATTEMPTS } from './progress.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 
 type Row = readonly [ms: number, process: number, type: string, error?: string]

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { writtenOnceHistories } from '../testing/written-once.ts'
@@ -15,7 +16,7 @@ import { writeSkew } from './write-skew.ts'
 const { oneByOne: history, concurrent: concurrently } = createHistoryBuilders('rw-register')
 const lists = createHistoryBuilders('list-append').oneByOne
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 2000)
+const numRuns = propertyRuns(2000)
 
 const anomalyTypes = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
 

@@ -2,10 +2,11 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { lines } from '../testing/histories.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { predicate, predicateAt } from './predicate.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
+const numRuns = propertyRuns(1000)
 
 describe('predicate', () => {
   test('reports two successful inserts for one key as G2', () => {

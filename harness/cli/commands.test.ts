@@ -85,7 +85,7 @@ describe('--json prints a document that matches its schema', () => {
     fits(command, stdout)
   })
 
-  test('for a hunt that finds a violation', async () => {
+  test('for a hunt that finds a violation', { tags: ['slow'] }, async () => {
     const args = ['--bug', 'RA3', '--shrink', '1s', '--jobs', '1', '--keep', 'findings']
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)

@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
-import { queueEnv, startQueue, startSchism } from '../testing/queue.ts'
+import { queueEnv, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 /** A scenario for a run. harness/testing/lin-kv-node.mjs describes the modes. */
 interface Way {
@@ -60,9 +60,10 @@ const program = {
   entry: (mode: string) => ({ system: { program: `node store.mjs ${mode}`, workload: 'lin-kv' } }),
 }
 
-const system = process.env.SCHISM_PROGRAMS === 'true' ? program : simulated
+const isNightly = process.env.SCHISM_PROGRAMS === 'true'
+const system = isNightly ? program : simulated
 const cwd = mkdtempSync(join(tmpdir(), 'schism-exit-codes-'))
-let queue: Awaited<ReturnType<typeof startQueue>>
+let queue: TestQueue
 let count = 0
 
 const listParameters = ({ parameters }: Way) =>
@@ -167,16 +168,15 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 }, 180_000)
 
-/** With SCHISM_HALF_TABLE=true, as in `.ci/run`, each command runs each scenario once, alternating local and queue. */
+/** Each command runs each scenario once, alternately locally and through the queue. `npm run nightly` runs both. */
 const listWays = (where: string, command: string) => {
   const shift = Object.keys(commands).indexOf(command) + Number(where === 'locally')
-  const isHalf = process.env.SCHISM_HALF_TABLE === 'true'
-  return Object.entries(ways).filter((_, nth) => !isHalf || (nth + shift) % 2 === 0)
+  return Object.entries(ways).filter((_, nth) => isNightly || (nth + shift) % 2 === 0)
 }
 
 describe.each(['locally', 'through a queue'])('%s', (where) => {
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(listWays(where, name))('%s', async (_, way) => {
+    test.each(listWays(where, name))('%s', { tags: ['matrix'] }, async (_, way) => {
       const { exitCode, stdout, stderr } = await execute(way, [
         ...(await makeArguments(way)),
         ...[name === 'ci' ? '--output' : '--store', way.store ?? `store-${count++}`],

@@ -46,20 +46,24 @@ describe('the run that a command names', () => {
     Object.assign(names, { id: basename(folder), folder, file, report })
   }, 120_000)
 
-  test.each(Object.keys(names) as (keyof typeof names)[])('may be given as %s', async (kind) => {
-    const run = names[kind]
-    const expected = [
-      [['show', run], 1],
-      [['check', run], 1],
-      [['diff', run, 'finding'], 0],
-      [['convert', run, '--to', 'edn'], 0],
-      [['replay', run], 1],
-    ] as const
-    for (const [args, code] of expected) {
-      const { exitCode, stderr } = await schism(...args)
-      expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
-    }
-  })
+  test.each(Object.keys(names) as (keyof typeof names)[])(
+    'may be given as %s',
+    { tags: ['matrix'] },
+    async (kind) => {
+      const run = names[kind]
+      const expected = [
+        [['show', run], 1],
+        [['check', run], 1],
+        [['diff', run, 'finding'], 0],
+        [['convert', run, '--to', 'edn'], 0],
+        [['replay', run], 1],
+      ] as const
+      for (const [args, code] of expected) {
+        const { exitCode, stderr } = await schism(...args)
+        expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
+      }
+    },
+  )
 
   test.each([
     ['replay', 'finding/plan.json/x'],
@@ -81,7 +85,9 @@ describe('the run that a command names', () => {
     expect(replayed.stdout).toMatch(/1 of 1 replays gave the recorded history/)
   })
 
-  test('can be minimized if it tests a program, and the finding names the program', async () => {
+  test('can be minimized if it tests a program, and the finding names the program', {
+    tags: ['slow'],
+  }, async () => {
     cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
     const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')

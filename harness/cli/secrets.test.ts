@@ -92,7 +92,9 @@ test('ci has no secret in its files, whether it comes from a variable or from th
   ])
 })
 
-test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
+test('a hunt, its child processes and its finding show no secret, and neither does serve', {
+  tags: ['slow'],
+}, async () => {
   const words =
     `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
     `--jobs 1 --keep results/findings`

@@ -2,9 +2,10 @@
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { sampleSize } from '../../checkers/testing/runs.ts'
 import { digestsOf } from '../testing/digests.ts'
 
-const SEEDS = 50
+const SEEDS = sampleSize(50)
 const file = join(import.meta.dirname, '../testing/digests.ts')
 
 /** The digests of some seeds, computed in another process, where each run follows different runs than it does here. */

@@ -12,7 +12,7 @@ const collect = runInNewContext('gc') as () => void
 const MOST_A_RUN = 20_000
 const RUNS = 80
 
-test('the heap does not grow with the number of runs', async () => {
+test('the heap does not grow with the number of runs', { tags: ['slow'] }, async () => {
   const catalog = await loadCatalog()
   const systems = [...catalog.systems].flatMap(([name, { program }]) =>
     program === undefined ? [] : [name],
@@ -31,4 +31,4 @@ test('the heap does not grow with the number of runs', async () => {
   const before = await heapAfter(1, RUNS)
   const after = await heapAfter(RUNS + 1, 2 * RUNS)
   expect((after - before) / RUNS).toBeLessThan(MOST_A_RUN)
-}, 180_000)
+})

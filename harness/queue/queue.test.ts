@@ -14,10 +14,10 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { CiRecord } from '../../results/ci/record.ts'
 import { commandIn } from '../testing/command.ts'
-import { queueEnv, startQueue, startSchism } from '../testing/queue.ts'
+import { queueEnv, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -28,7 +28,10 @@ const makeFolder = (name: string): string => {
 }
 const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
 const SIM = ['--cluster', 'sim', '--jobs', '1', '--allow-code']
-const queue = await startQueue()
+let queue: TestQueue
+beforeAll(async () => {
+  queue = await startQueue()
+}, 180_000)
 afterEach(() => queue.stopWorkers())
 afterAll(async () => {
   await queue.stop()
@@ -37,7 +40,9 @@ afterAll(async () => {
 const schism = commandIn({ cwd, env: queueEnv })
 const HUNT = ['hunt', 'outbox', '--time-limit', '2', '--json']
 
-test('each run counts once, although a worker is killed and Redis loses everything', async () => {
+test('each run counts once, although a worker is killed and Redis loses everything', {
+  tags: ['slow'],
+}, async () => {
   const [doomed] = await Promise.all(
     ['a', 'b'].map((name) => queue.startWorker(name, here, ...SIM)),
   )
@@ -99,7 +104,9 @@ test('ci gives the same results, files and exit code with a local queue as witho
   expect(await play('--queue')).toEqual(alone)
 })
 
-test('workers with a different build, a different file or a full disk are reported, and the others do the work', async () => {
+test('workers with a different build, a different file or a full disk are reported, and the others do the work', {
+  tags: ['slow'],
+}, async () => {
   const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
     string,
     string,
@@ -143,7 +150,9 @@ test('workers with a different build, a different file or a full disk are report
   }
 })
 
-test('a run that times out is an error, and the next run still executes', async () => {
+test('a run that times out is an error, and the next run still executes', {
+  tags: ['slow'],
+}, async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim' }
   const runs = [
     { ...run, timeLimit: '24h' },
@@ -160,7 +169,9 @@ test('a run that times out is an error, and the next run still executes', async 
   expect(exitCode).toBe(253)
 })
 
-test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
+test('a worker on which every run fails is excluded, and its runs are retried elsewhere', {
+  tags: ['slow'],
+}, async () => {
   const broken = makeFolder('broken')
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')

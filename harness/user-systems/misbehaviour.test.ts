@@ -42,6 +42,7 @@ test.each([
   ['print-garbage', 1, 'protocol-error'],
 ])(
   'a program in the mode %s exits with %i, also when it is checked again',
+  { tags: ['matrix'] },
   async (mode, code, type) => {
     expect((await runProgram(mode)).exitCode).toBe(code)
     const verdict = readVerdict()
@@ -50,11 +51,17 @@ test.each([
   },
 )
 
-test.each(['die', 'hang'])('a program in the mode %s makes no progress', async (mode) => {
-  expectNoProgress((await runProgram(mode)).exitCode)
-})
+test.each(['die', 'hang'])(
+  'a program in the mode %s makes no progress',
+  { tags: ['matrix'] },
+  async (mode) => {
+    expectNoProgress((await runProgram(mode)).exitCode)
+  },
+)
 
-test('a node that answers no client leaves the run without a verdict', async () => {
+test('a node that answers no client leaves the run without a verdict', {
+  tags: ['slow'],
+}, async () => {
   expect((await runProgram('mute-n1', '2')).exitCode).toBe(2)
   expect(readVerdict().reasons.map(({ code }) => code)).toContain('not-recovered')
 })

@@ -66,15 +66,19 @@ test.each([
   ['txn-list-append', '', 'found by list-append'],
   ['txn-rw-register', '', 'found by rw-register'],
   ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
-])('%s: one node passes, and two that share nothing fail', async (workload, hurry, anomaly) => {
-  const program = `${writeNode()} ${workload}`
-  expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
-    /^0 VALID/,
-  )
-  expect(await run(program, `-w ${workload} --node-count 2 --concurrency 2n${hurry}`)).toMatch(
-    new RegExp(`^1 VIOLATION .*(${anomaly})`),
-  )
-})
+])(
+  '%s: one node passes, and two that share nothing fail',
+  { tags: ['matrix'] },
+  async (workload, hurry, anomaly) => {
+    const program = `${writeNode()} ${workload}`
+    expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
+      /^0 VALID/,
+    )
+    expect(await run(program, `-w ${workload} --node-count 2 --concurrency 2n${hurry}`)).toMatch(
+      new RegExp(`^1 VIOLATION .*(${anomaly})`),
+    )
+  },
+)
 
 test.each([
   [
@@ -139,9 +143,13 @@ test.each([
     '',
     /^0 .*n0 answered request 1 of c\d twice.*n0 ignored SIGTERM/,
   ],
-])('schism diagnoses a program that %s', async (_, mistake, more, expected) => {
-  expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
-})
+])(
+  'schism diagnoses a program that %s',
+  { tags: ['matrix'] },
+  async (_, mistake, more, expected) => {
+    expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
+  },
+)
 
 test('kafka: messages that no poll ever returns are a violation', async () => {
   expect(
@@ -157,7 +165,7 @@ test.each([
      if (answer.offsets && requests % 2) Object.assign(answer, error(20))`,
     /^0 VALID/,
   ],
-])('kafka: a program that %s', async (_, mistake, expected) => {
+])('kafka: a program that %s', { tags: ['matrix'] }, async (_, mistake, expected) => {
   const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
   expect(await run(writeNode(mistake), words)).toMatch(expected)
 })
@@ -247,6 +255,7 @@ describe('the example program in', () => {
 })
 
 test('docs/tutorials/maelstrom-programs.md works block by block', {
+  tags: ['slow'],
   timeout: 600_000,
 }, async () => {
   const folder = join(cwd, 'guide')

@@ -6,9 +6,10 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
 import register from '../../checkers/models/register.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
+import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { readHistoryFrom } from './read.ts'
 
-const runs = { seed: 20261222, numRuns: Number(process.env.SCHISM_RUNS ?? 1000) }
+const runs = { seed: 20261222, numRuns: propertyRuns(1000) }
 
 /** An EDN value: its canonical text, and several ways to write it. */
 interface Written {

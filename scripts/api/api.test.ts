@@ -98,7 +98,7 @@ describe('the examples in docstrings', async () => {
     expect(await compileProject(project, { ...options, noEmit: true }), advice).toEqual([])
   })
 
-  test('run without errors in plain Node', async () => {
+  test('run without errors in plain Node', { tags: ['slow'] }, async () => {
     const plain = examples.filter(({ needs }) => needs === 'node')
     expect(plain.length).toBeGreaterThan(0)
     expect(await runExamples(project, plain, 150_000), advice).toBeUndefined()

@@ -4,10 +4,11 @@ import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import { bankHistories, corruptBalance } from '../../testing/banks.ts'
 import { lines } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
 import { bankChecker, createBankChecker } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
+const numRuns = propertyRuns(1000)
 
 const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
 const historyWithReads = (...values: readonly string[]) =>

@@ -5,9 +5,10 @@ import { History } from '../../core/history/history.ts'
 import { countReadsOutOfBounds } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { counterChecker, createCounterChecker } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 const judge = (...text: readonly string[]) => counterChecker(lines(...text), unlimited)
 

@@ -7,9 +7,10 @@ import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { hasFencingViolation, hasTwoHolders } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>

@@ -3,9 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { correctLogHistories, findLogAnomalies, logHistories } from '../../testing/log.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261223
 const judge = (...text: readonly string[]): Verdict => logChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>

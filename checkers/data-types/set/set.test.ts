@@ -4,6 +4,7 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { createSetChecker, setChecker } from './index.ts'
 
 const strict = createSetChecker({ linearizable: true })
@@ -332,7 +333,7 @@ describe('initial elements', () => {
           found(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),
         )
       }),
-      { numRuns: Number(process.env.SCHISM_RUNS ?? 2000), seed: 20261121 },
+      { numRuns: propertyRuns(2000), seed: 20261121 },
     )
   })
 })

@@ -4,9 +4,10 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { classifyQueueElements } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const numRuns = propertyRuns(3000)
 const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => totalQueueChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>

@@ -11,7 +11,7 @@ import {
   restrictToOperations,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { propertyRuns, sampleSize } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
@@ -285,9 +285,9 @@ describe('a proof', () => {
             expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
-        { numRuns: 5000, seed },
+        { numRuns: sampleSize(5000), seed },
       )
-      expect(proofs).toBeGreaterThan(500)
+      expect(proofs).toBeGreaterThan(sampleSize(500))
     })
 
   test('of at most five operations is found when a stale read is injected into a long valid history', () => {

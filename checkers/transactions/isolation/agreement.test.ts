@@ -12,11 +12,12 @@ import {
   type RequiredOrder,
   satisfiesLevel,
 } from '../../testing/isolation-oracle.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 150)
+const numRuns = propertyRuns(150)
 const seed = Number(process.env.SCHISM_SEED ?? 20261218)
 
 const checkers: Readonly<Record<DataType, (level: string, initial?: InitialState) => Checker>> = {

@@ -4,13 +4,14 @@ import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { createHistoryBuilders } from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 8)
+const numRuns = propertyRuns(8)
 
 const checkers: Readonly<Record<DataType, (level: string) => Checker>> = {
   'list-append': listAppend,

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { lines } from '../../testing/histories.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import { boundedStaleness } from '../bounded-staleness/index.ts'
 import { atLevel } from './at-level.ts'
@@ -47,6 +48,6 @@ test('with repeated values, the verdicts respect the implications between levels
           if (verdicts.get(weaker) === false) expect(verdicts.get(name)).toBe(false)
         }
     }),
-    { seed: 20261121, numRuns: Number(process.env.SCHISM_RUNS ?? 300) },
+    { seed: 20261121, numRuns: propertyRuns(300) },
   )
 })

@@ -5,10 +5,11 @@ import type { History, Operation } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { crdtHistories, toCanonicalState } from '../../testing/replicas.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { type Crdt, crdts } from './crdts.ts'
 import { strongEventual, strongEventualWith } from './index.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 400)
+const numRuns = propertyRuns(400)
 const typeNamed = (wanted: string): Crdt => crdts.find(({ name }) => name === wanted)!
 const gCounter = typeNamed('g-counter')
 const orSet = typeNamed('or-set')

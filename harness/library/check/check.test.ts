@@ -7,6 +7,7 @@ import { DefiniteError } from '../../errors.ts'
 import { builtInCheckers, builtInModels } from '../../judge/built-in.ts'
 import { commandIn } from '../../testing/command.ts'
 import '../matchers/vitest.ts'
+import { sampleSize } from '../../../checkers/testing/runs.ts'
 import {
   assertLinearizable,
   assertValid,
@@ -96,7 +97,7 @@ describe('a model of init and step', () => {
         isLinearizable(calls) ? passed : 'violation',
       )
     })
-    await fc.assert(property, { numRuns: 1500 })
+    await fc.assert(property, { numRuns: sampleSize(1500) })
     expect(stack.init).toEqual([])
   })
 

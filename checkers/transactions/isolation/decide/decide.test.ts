@@ -11,6 +11,7 @@ import {
 } from '../../../testing/databases.ts'
 import { restrictToOperations } from '../../../testing/histories.ts'
 import { satisfiesLevel } from '../../../testing/isolation-oracle.ts'
+import { propertyRuns } from '../../../testing/runs.ts'
 import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
 import { seededRandom } from '../../../testing/stores.ts'
 import { createHistoryBuilders } from '../../../testing/transactions.ts'
@@ -25,7 +26,7 @@ import { type Problem, readProblem } from './read-footprints.ts'
 import { replays } from './replay.ts'
 import { Attempt, type SearchResult, searchOrder } from './search.ts'
 
-const RUNS = Number(process.env.SCHISM_RUNS ?? 300)
+const RUNS = propertyRuns(300)
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
 const names = Object.keys(storeLevels) as StoreLevel[]
 

@@ -7,9 +7,10 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import { transactionalHistories } from '../../../testing/isolation-histories.ts'
+import { propertyRuns } from '../../../testing/runs.ts'
 import { rwRegister } from '../../rw-register.ts'
 
-const numRuns = Number(process.env.SCHISM_RUNS ?? 300)
+const numRuns = propertyRuns(300)
 
 type Step = readonly [f: string, key: string, value: unknown]
 type Txn = readonly Step[]

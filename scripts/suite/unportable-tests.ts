@@ -39,11 +39,10 @@ const posixOnly = [
   'harness/node/{journal,world}',
 ]
 
-/** Returns patterns for Vitest's `exclude`, and prints them so that a partial run is not mistaken for the full suite. */
+/** Returns patterns for Vitest's `exclude`. */
 export const listUnportableTests = (): readonly string[] => {
   const { platform } = process
   if (platform === 'linux') return []
   const names = platform === 'win32' ? [...linuxOnly, ...posixOnly] : linuxOnly
-  console.warn(`\n  SKIPPED: these tests do not run on ${platform}: ${names.join(' ')}\n`)
   return names.map((name) => `${name}.test.ts`)
 }

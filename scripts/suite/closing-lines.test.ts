@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { isInSample, NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
+import { formatClosingLines } from './closing-lines.ts'
+import { maySkipTests } from './tools.ts'
+
+const complete = { missingTools: [], share: 1, unportable: [] }
+const passed = { file: 'a.test.ts', state: 'passed' } as const
+const skipped = (file: string, note?: string) => ({ file, state: 'skipped', note }) as const
+
+test('a complete run ends with the totals alone', () => {
+  expect(formatClosingLines([passed], complete)).toEqual(['1 passed, 0 failed, 0 skipped'])
+})
+
+test('each skipped test is counted once under its reason, with the command that runs it', () => {
+  const missingTools = [
+    { name: 'Docker', reason: 'no engine answers', files: /docker/ },
+    { name: 'Redis', reason: 'no server', files: /queue/ },
+  ]
+  const blocked = ['a.docker.test.ts', 'queue.docker.test.ts', 'queue.test.ts'].map((file) =>
+    skipped(file),
+  )
+  const tests = [passed, ...blocked, skipped('a.test.ts', NOT_IN_SAMPLE), skipped('a.test.ts')]
+  expect(formatClosingLines(tests, { ...complete, missingTools, share: 0.2 })).toEqual([
+    'Skipped 2 tests for lack of Docker: no engine answers',
+    'Skipped 1 test for lack of Redis: no server',
+    expect.stringContaining('sudo bash scripts/install-test-tools.sh'),
+    expect.stringMatching(/^Skipped 1 test to save time, .* 20 %/),
+    expect.stringContaining('SCHISM_SHARE=1 npm test'),
+    expect.stringMatching(/^Skipped 1 test for other reasons/),
+    '1 passed, 0 failed, 5 skipped',
+  ])
+})
+
+test('CI may skip tests only if the job allows it', () => {
+  const environments = [{}, { CI: 'true' }, { CI: 'true', SCHISM_MAY_SKIP: 'true' }]
+  expect(environments.map((env) => maySkipTests(env))).toEqual([true, false, true])
+})
+
+test('a sample has its share of the cases, from every column of a matrix', () => {
+  const cases = Array.from({ length: 100 }, (_, index) => index)
+  const fifth = cases.filter((index) => isInSample(index, 0.2))
+  expect(Math.abs(fifth.length - 20)).toBeLessThanOrEqual(1)
+  expect(new Set(fifth.map((index) => index % 5)).size).toBe(5)
+  expect(cases.filter((index) => isInSample(index, 1))).toEqual(cases)
+})
