@@ -96,7 +96,10 @@ const commands = [
   '',
 ]
 
-test('the exit code of each command matches the snapshot', { timeout: 300_000 }, async () => {
+test('the exit code of each command matches the snapshot', {
+  tags: ['slow'],
+  timeout: 300_000,
+}, async () => {
   const codes: [string, number][] = []
   const inEmpty = commandIn({ cwd: empty })
   for (const line of commands) {

@@ -17,7 +17,9 @@ const schism = commandIn({ cwd })
 const readExample = (path: string): string =>
   readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
 
-test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', async () => {
+test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', {
+  tags: ['slow'],
+}, async () => {
   const play = async (...more: readonly string[]) => {
     const options = ['-w', 'register', '-f', 'partition', '--nodes', '3', '--time-limit', '3']
     const { exitCode, stdout, stderr } = await schism(

@@ -179,7 +179,9 @@ test('shards are merged, and a missing one is an error', async () => {
   expect(half.stdout).toMatch(/^not ok 1 - shards\.json: shard 1 of 2 is missing/m)
 })
 
-test('Ctrl-C keeps the results so far, writes the reports and returns 130', async () => {
+test('Ctrl-C keeps the results so far, writes the reports and returns 130', {
+  tags: ['slow'],
+}, async () => {
   const config = configOf('long.json', { runs: [{ ...runs.valid, seeds: 200 }] })
   const args = ['ci', config, '--output', 'interrupted', '--events']
   const running = execa('node', [bin, ...args], {

@@ -74,7 +74,9 @@ describe('the run that a command names', () => {
     expect((await schism(...args)).exitCode).toBe(254)
   })
 
-  test('can be minimized if it is a simulation, and the finding replays', async () => {
+  test('can be minimized if it is a simulation, and the finding replays', {
+    tags: ['slow'],
+  }, async () => {
     const run = 'test raft --cluster sim --bug RA4 -w register --time-limit 3 --seed 1 --runs 4'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
     const shrunk = await schism('shrink', folder, '--shrink', '5s', '--keep', 'kept', '--json')

@@ -145,7 +145,9 @@ test('without --allow-code, a worker runs no program, file or image, even if the
   expect(stderr).toContain(`worker w takes no runs: ${NO_PERMISSION}`)
 })
 
-test('malformed entries and forged results neither stop a hunt nor change what it finds', async () => {
+test('malformed entries and forged results neither stop a hunt nor change what it finds', {
+  tags: ['slow'],
+}, async () => {
   await redis.set('schism:workers', 'no set')
   await redis.set('schism:queues', 'no hash')
   await redis.sadd('schism:sessions', 'broken', 'empty', 'list')

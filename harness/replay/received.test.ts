@@ -177,7 +177,9 @@ describe('code named in a received file', () => {
   })
 })
 
-test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
+test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', {
+  tags: ['slow'],
+}, async () => {
   const [own, other] = [makeProject(), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
   await own.schism('test ./mine.mjs --cluster sim --time-limit 1 --rate 30 --seed 1')

@@ -95,7 +95,9 @@ test('a valid run is unknown once its last event is cut off', async () => {
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-test('a server that stops answering, also to the readiness check, makes no progress', async () => {
+test('a server that stops answering, also to the readiness check, makes no progress', {
+  tags: ['slow'],
+}, async () => {
   let requests = 0
   const server = createServer(({ method }, response) => {
     if (++requests < 10) response.writeHead(method === 'GET' ? 404 : 500).end()

@@ -66,7 +66,8 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
             ),
           ).toBe(false)
       }),
-      { numRuns: propertyRuns(250), seed },
+      // A smaller sample would contain too few histories of one verdict.
+      { numRuns: Math.max(250, propertyRuns(250)), seed },
     )
     expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12)
   })
