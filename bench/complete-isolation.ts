@@ -16,7 +16,7 @@ import {
   generateDatabaseEvents,
   runDatabase,
 } from '../checkers/testing/databases.ts'
-import { rwRegister } from '../checkers/transactions/rw-register.ts'
+import { createRwRegisterChecker } from '../checkers/transactions/rw-register.ts'
 import { formatTable, measureCpu, measureCpuRounds, runInChildProcess } from './measure.ts'
 
 interface Row {
@@ -73,7 +73,7 @@ const prepareOwn = (level: string, database: DatabaseOptions): (() => unknown) =
   const builder = new HistoryBuilder()
   runDatabase(database, (event) => builder.add(event))
   const history = builder.build()
-  return () => rwRegister(level)(history, unlimited).valid
+  return () => createRwRegisterChecker(level)(history, unlimited).valid
 }
 
 const preparePeer = async (

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
-import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
+import { buildTransactionColumns } from '../checkers/transactions/isolation/columns.ts'
 import listAppend from '../checkers/transactions/list-append.ts'
 import rwRegister from '../checkers/transactions/rw-register.ts'
 import { readHistory } from '../results/formats/read.ts'
@@ -181,7 +181,7 @@ const measure = (row: Row, path: string): Measurement => {
   const rounds = row.transactions < LONG_HISTORY ? 10 : 3
   const [first, verdict] = measureCpu(() => check(history, unlimited))
   const checks = measureCpuRounds(rounds - 1, () => check(history, unlimited))
-  const columns = measureCpuRounds(rounds, () => transactionsOf(history, row.model))
+  const columns = measureCpuRounds(rounds, () => buildTransactionColumns(history, row.model))
   return {
     not: String(verdict.stats?.not),
     read: row.file === true ? read : 0,

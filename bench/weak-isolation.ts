@@ -12,9 +12,9 @@
 import { type Limits, unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
 import { Meter } from '../checkers/shared/limits.ts'
-import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
-import type { Level } from '../checkers/transactions/isolation/weak/dependencies.ts'
-import { search } from '../checkers/transactions/isolation/weak/search.ts'
+import { buildTransactionColumns } from '../checkers/transactions/isolation/columns.ts'
+import type { WeakLevel } from '../checkers/transactions/isolation/weak/dependencies.ts'
+import { searchWeakLevel } from '../checkers/transactions/isolation/weak/search.ts'
 import { createRandom } from './histories.ts'
 import { formatTable, measureCpu } from './measure.ts'
 
@@ -25,7 +25,7 @@ const OPERATIONS = 8
 const SESSIONS = 50
 const KEYS = 10_000
 
-const levels: Readonly<Record<string, Level>> = {
+const levels: Readonly<Record<string, WeakLevel>> = {
   'monotonic atomic view': { view: 'monotonic-atomic-view', sessions: true },
   'read atomic': { view: 'read-atomic', sessions: true },
   causal: { view: 'causal', sessions: true },
@@ -70,7 +70,7 @@ const main = (): void => {
 
 const measureLevels = (size: number, kind: Kind): (string | number)[][] => {
   const history = generateHistory(size, kind)
-  const columns = measure(() => String(transactionsOf(history, 'rw-register').size))
+  const columns = measure(() => String(buildTransactionColumns(history, 'rw-register').size))
   const row = (name: string, { seconds, megabytes, result }: Measurement, peer?: number) => [
     size,
     kind,
@@ -86,8 +86,8 @@ const measureLevels = (size: number, kind: Kind): (string | number)[][] => {
     row('columns alone', columns),
     ...Object.entries(levels).map(([name, level], at) => {
       const measured = measure((limits) => {
-        const transactions = transactionsOf(history, 'rw-register')
-        const { total } = search(transactions, level, new Meter(limits))
+        const transactions = buildTransactionColumns(history, 'rw-register')
+        const { total } = searchWeakLevel(transactions, level, new Meter(limits))
         return total === 0 ? 'valid' : `${total} violations`
       })
       return row(name, measured, awdit[size]?.[at])

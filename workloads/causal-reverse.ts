@@ -4,7 +4,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { causalReverse } from '../checkers/transactions/causal-reverse.ts'
+import { causalReverseChecker } from '../checkers/transactions/causal-reverse.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -39,7 +39,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...selectAnomalyCheckers(
-          { name: 'causal-reverse', check: causalReverse, type: 'rw-register' },
+          { name: 'causal-reverse', check: causalReverseChecker, type: 'rw-register' },
           context,
         ),
         stats: createStatsChecker({ needs: ['txn'] }),

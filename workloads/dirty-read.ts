@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { dirtyReads } from '../checkers/transactions/dirty-read.ts'
+import { dirtyReadChecker } from '../checkers/transactions/dirty-read.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -41,7 +41,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...selectAnomalyCheckers(
-          { name: 'dirty-read', check: dirtyReads, type: 'rw-register' },
+          { name: 'dirty-read', check: dirtyReadChecker, type: 'rw-register' },
           context,
         ),
         stats: createStatsChecker({ needs: ['txn'] }),

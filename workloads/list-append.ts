@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { listAppend } from '../checkers/transactions/list-append.ts'
+import { createListAppendChecker } from '../checkers/transactions/list-append.ts'
 import {
   stream,
   transactionHabits,
@@ -32,7 +32,7 @@ export default defineWorkload({
         },
       ),
       checkers: {
-        'list-append': listAppend(level),
+        'list-append': createListAppendChecker(level),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }

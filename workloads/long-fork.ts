@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { longFork } from '../checkers/transactions/long-fork.ts'
+import { longForkChecker } from '../checkers/transactions/long-fork.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -40,7 +40,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...selectAnomalyCheckers(
-          { name: 'long-fork', check: longFork, type: 'rw-register' },
+          { name: 'long-fork', check: longForkChecker, type: 'rw-register' },
           context,
         ),
         stats: createStatsChecker({ needs: ['txn'] }),

@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { monotonic } from '../checkers/transactions/monotonic/index.ts'
+import { monotonicChecker } from '../checkers/transactions/monotonic/index.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -57,7 +57,7 @@ export default defineWorkload({
       }),
       checkers: {
         ...selectAnomalyCheckers(
-          { name: 'monotonic', check: monotonic, type: 'list-append' },
+          { name: 'monotonic', check: monotonicChecker, type: 'list-append' },
           context,
         ),
         stats: createStatsChecker({ needs: ['txn'] }),

@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { predicateAt } from '../checkers/transactions/predicate.ts'
+import { createPredicateChecker } from '../checkers/transactions/predicate.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -41,7 +41,7 @@ export default defineWorkload({
       return [steps[turn % CALLS_PER_KEY]!, turn + 1]
     }),
     checkers: {
-      predicate: predicateAt(level),
+      predicate: createPredicateChecker(level),
       stats: createStatsChecker({ needs: ['insert', 'scan'] }),
     },
   }),

@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { eventual } from '../checkers/weak-consistency/eventual/index.ts'
+import { eventualChecker } from '../checkers/weak-consistency/eventual/index.ts'
 import {
   later,
   milliseconds,
@@ -64,7 +64,10 @@ export default defineWorkload({
           withinNs: settleNs,
         }),
       ),
-      checkers: { eventual, stats: createStatsChecker({ needs: ['add', 'remove', 'read'] }) },
+      checkers: {
+        eventual: eventualChecker,
+        stats: createStatsChecker({ needs: ['add', 'remove', 'read'] }),
+      },
     }
   },
 })

@@ -5,8 +5,8 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { sources } from '../checkers/transactions/isolation/register/order.ts'
-import { rwRegister } from '../checkers/transactions/rw-register.ts'
+import { versionOrderSources } from '../checkers/transactions/isolation/register/order.ts'
+import { createRwRegisterChecker } from '../checkers/transactions/rw-register.ts'
 import {
   stream,
   transactionHabits,
@@ -27,13 +27,13 @@ export default defineWorkload({
       type: 'choice',
       summary:
         'additional assumption that determines the order of writes (docs/reference/transactions.md)',
-      choices: ['reads', ...sources],
+      choices: ['reads', ...versionOrderSources],
       default: 'reads',
     },
     ...transactionOptions,
   },
   plan({ random, options, level }) {
-    const known = sources.filter((source) => source === options['version-order'])
+    const known = versionOrderSources.filter((source) => source === options['version-order'])
     return {
       generator: transactions<RwRegisterOperation>(
         stream(random.fork('rw-register').seed),
@@ -44,7 +44,7 @@ export default defineWorkload({
         },
       ),
       checkers: {
-        'rw-register': rwRegister(level, known),
+        'rw-register': createRwRegisterChecker(level, known),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }

@@ -5,7 +5,7 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { writeSkew } from '../checkers/transactions/write-skew.ts'
+import { writeSkewChecker } from '../checkers/transactions/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -29,7 +29,7 @@ export default defineWorkload({
     }),
     checkers: {
       ...selectAnomalyCheckers(
-        { name: 'write-skew', check: writeSkew, type: 'rw-register' },
+        { name: 'write-skew', check: writeSkewChecker, type: 'rw-register' },
         context,
       ),
       stats: createStatsChecker({ needs: ['txn'] }),

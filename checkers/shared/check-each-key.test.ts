@@ -15,7 +15,7 @@ import { uniqueIdsChecker } from '../data-types/unique-ids.ts'
 import { lines } from '../testing/histories.ts'
 import { type InterleavingOptions, interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
-import { strongEventual } from '../weak-consistency/strong-eventual/index.ts'
+import { strongEventualChecker } from '../weak-consistency/strong-eventual/index.ts'
 import { splitByKey } from './split-by-key.ts'
 
 const numRuns = propertyRuns(1000)
@@ -27,7 +27,7 @@ const subjects: Readonly<
   Record<string, readonly [Checker, Omit<InterleavingOptions, 'maxEvents'>]>
 > = {
   'strong-eventual': [
-    strongEventual,
+    strongEventualChecker,
     {
       call: fc.oneof(
         fc.record({ f: fc.constant('add'), value: fc.nat(9) }),

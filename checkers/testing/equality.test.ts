@@ -15,8 +15,8 @@ import casRegister from '../models/cas-register.ts'
 import queue from '../models/queue.ts'
 import setModel from '../models/set.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { listAppend } from '../transactions/list-append.ts'
-import { rwRegister } from '../transactions/rw-register.ts'
+import { createListAppendChecker } from '../transactions/list-append.ts'
+import { createRwRegisterChecker } from '../transactions/rw-register.ts'
 import { transactionalHistories } from './isolation-histories.ts'
 import { propertyRuns } from './runs.ts'
 import { uniqueWriteHistories } from './unique.ts'
@@ -80,13 +80,13 @@ const subjects: readonly (readonly [
   ['unique-ids', uniqueIdsChecker, sequentialHistories('generate'), numbersToMaps],
   [
     'list-append',
-    listAppend('strict-serializable'),
+    createListAppendChecker('strict-serializable'),
     transactionalHistories('list-append', 5),
     inTransaction,
   ],
   [
     'rw-register',
-    rwRegister('strict-serializable'),
+    createRwRegisterChecker('strict-serializable'),
     transactionalHistories('rw-register', 5),
     inTransaction,
   ],

@@ -4,13 +4,13 @@
  */
 import fc from 'fast-check'
 import { type EventInput, History, type Operation } from '../core/history/history.ts'
-import type { Order } from '../weak-consistency/eventual/cells.ts'
+import type { UpdateOrder } from '../weak-consistency/eventual/cells.ts'
 import { interleave } from './interleavings.ts'
 
 /** Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable cases. */
 export const findEventualAnomalies = (
   history: History,
-  order: Order = 'realtime',
+  order: UpdateOrder = 'realtime',
 ): readonly string[] => {
   const operations = [...history.operations()]
   const isSet =
@@ -39,7 +39,7 @@ interface KeyHistory {
   readonly rest: number
   readonly isSet: boolean
   readonly nodes: ReadonlySet<string | undefined>
-  readonly order: Order
+  readonly order: UpdateOrder
 }
 
 type State = string | number | null
@@ -125,7 +125,7 @@ const listFinalStates = (
   updates: readonly Operation[],
   stateAfter: (update: Operation) => State,
   initial: State,
-  order: Order,
+  order: UpdateOrder,
 ): ReadonlySet<State> => {
   const finalStates = new Set<State>()
   const search = (state: State, left: readonly Operation[]): void => {

@@ -10,15 +10,20 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { type History, OK } from '../core/history/history.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { Meter } from '../shared/limits.ts'
-import { type Accesses, accesses, vacuousReason, writtenOnce } from './isolation/accesses.ts'
-import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
-import { formatKey, indexesOf, operation } from './isolation/describe.ts'
-import { precedes } from './isolation/orders.ts'
+import {
+  findSingleWriters,
+  listReadWriteSets,
+  type ReadWriteSets,
+  vacuousReason,
+} from './isolation/accesses.ts'
+import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
+import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
+import { precedesInRealTime } from './isolation/orders.ts'
 import {
   asTransactions,
-  isPlain,
-  rowOf,
-  rowsOf,
+  isPlainOperation,
+  parseReadRows,
+  toRowKey,
   unexpectedPlainOperation,
 } from './isolation/plain.ts'
 
@@ -39,14 +44,14 @@ const convertWithMissedRows = (history: History, meter: Meter): History => {
   const written = [...history.operations()]
     .filter(({ invoke, outcome }) => invoke.f === 'write' && outcome === 'ok')
     .toSorted((a, b) => a.completion!.index - b.completion!.index)
-    .map(({ invoke }) => rowOf(invoke.value))
+    .map(({ invoke }) => toRowKey(invoke.value))
   return asTransactions(history, (operation) => {
     const { f, value } = operation.invoke
-    if (f === 'write') return [['w', rowOf(value), true]]
+    if (f === 'write') return [['w', toRowKey(value), true]]
     if (f !== 'read') throw unexpectedPlainOperation(operation, '"read" or "write"')
-    const rows = rowsOf(operation)
+    const rows = parseReadRows(operation)
     if (rows === undefined) return []
-    const seen = new Set(rows.map(rowOf))
+    const seen = new Set(rows.map(toRowKey))
     meter.step()
     const missed = written.find((row) => !seen.has(row))
     const all = [...seen].map((row) => ['r', row, true] as const)
@@ -59,9 +64,9 @@ const convertWithMissedRows = (history: History, meter: Meter): History => {
  * reader saw (by invocation) and the oldest write that it missed (by completion).
  */
 const findCausalReverse = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   writer: ReadonlyMap<number, number>,
-  { one, reads }: Accesses,
+  { one, reads }: ReadWriteSets,
 ): CausalReverse | undefined => {
   const { value, outcome, completed } = transactions
   let seen: number | undefined
@@ -76,13 +81,13 @@ const findCausalReverse = (
         missed = key
   }
   if (seen === undefined || missed === undefined) return undefined
-  return precedes(transactions, writer.get(missed)!, writer.get(seen)!)
+  return precedesInRealTime(transactions, writer.get(missed)!, writer.get(seen)!)
     ? { reader: one, seen, missed }
     : undefined
 }
 
 const describeReverse = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   writer: ReadonlyMap<number, number>,
   { reader, seen, missed }: CausalReverse,
 ): Anomaly => {
@@ -94,16 +99,16 @@ const describeReverse = (
       `${operation(transactions, reader)} saw ${formatKey(transactions, seen)}, which ${operation(transactions, late)} ` +
       `began to write at ${history.moment(invoked[late]!)}, and not ${formatKey(transactions, missed)}, which ` +
       `${operation(transactions, early)} had written by ${history.moment(completed[early]!)}`,
-    ops: indexesOf(transactions, [reader, late, early]),
+    ops: toInvocationIndexes(transactions, [reader, late, early]),
   }
 }
 
-export const causalReverse = definePerKeyChecker('causal-reverse', (history, meter) => {
-  const converted = isPlain(history) ? convertWithMissedRows(history, meter) : history
-  const transactions = transactionsOf(converted, 'rw-register')
-  const { writer, unknownReason } = writtenOnce(transactions)
+export const causalReverseChecker = definePerKeyChecker('causal-reverse', (history, meter) => {
+  const converted = isPlainOperation(history) ? convertWithMissedRows(history, meter) : history
+  const transactions = buildTransactionColumns(converted, 'rw-register')
+  const { writer, unknownReason } = findSingleWriters(transactions)
   const found: CausalReverse[] = []
-  for (const access of accesses(transactions)) {
+  for (const access of listReadWriteSets(transactions)) {
     meter.step()
     const reverse =
       unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
@@ -118,5 +123,5 @@ export const causalReverse = definePerKeyChecker('causal-reverse', (history, met
 
 export default {
   summary: 'a client that sees a write also sees all writes acknowledged before it began',
-  check: causalReverse,
+  check: causalReverseChecker,
 } satisfies CheckerPlugin

@@ -8,17 +8,22 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History } from '../core/history/history.ts'
 import { NONE } from '../core/history/typed-arrays.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
-import { type Accesses, accesses, vacuousReason } from './isolation/accesses.ts'
-import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
+import { listReadWriteSets, type ReadWriteSets, vacuousReason } from './isolation/accesses.ts'
+import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
 import {
   describeDuplicateWrites,
   formatKey,
   formatRead,
-  indexesOf,
   operation,
+  toInvocationIndexes,
 } from './isolation/describe.ts'
-import { asTransactions, isPlain, rowsOf, unexpectedPlainOperation } from './isolation/plain.ts'
-import { Writers } from './isolation/writers.ts'
+import {
+  asTransactions,
+  isPlainOperation,
+  parseReadRows,
+  unexpectedPlainOperation,
+} from './isolation/plain.ts'
+import { WriterIndex } from './isolation/writers.ts'
 
 const MAX_REPORTED = 10
 
@@ -32,20 +37,20 @@ interface RowRead {
 const convertToRowTransactions = (history: History): History => {
   let rows = 1
   for (const operation of history.operations())
-    if (operation.invoke.f === 'read') rows = Math.max(rows, rowsOf(operation)?.length ?? 0)
+    if (operation.invoke.f === 'read') rows = Math.max(rows, parseReadRows(operation)?.length ?? 0)
   const all = Array.from({ length: rows }, (_, row) => row)
   return asTransactions(history, (operation) => {
     const { f, value } = operation.invoke
     if (f === 'write') return all.map((row) => ['w', row, value])
     if (f !== 'read') throw unexpectedPlainOperation(operation, '"read" or "write"')
-    return (rowsOf(operation) ?? []).map((found, row) => ['r', row, found])
+    return (parseReadRows(operation) ?? []).map((found, row) => ['r', row, found])
   })
 }
 
 /** Maps a read to the transaction that wrote its value, or to NONE if there is no unique writer. */
 const makeWriterLookup = (
-  { key, value, owner }: Transactions,
-  writers: Writers,
+  { key, value, owner }: TransactionColumns,
+  writers: WriterIndex,
 ): ((at: number) => number) => {
   const ambiguous = writers.ambiguous()
   return (at) => {
@@ -59,8 +64,8 @@ const makeWriterLookup = (
  * as a writer of every row.
  */
 const findInconsistentPair = (
-  { key, value }: Transactions,
-  wrote: readonly Accesses['writes'][],
+  { key, value }: TransactionColumns,
+  wrote: readonly ReadWriteSets['writes'][],
   seen: readonly RowRead[],
 ): readonly [RowRead, RowRead] | undefined => {
   const setsBoth = (one: RowRead, other: RowRead): boolean =>
@@ -74,11 +79,11 @@ const findInconsistentPair = (
   return undefined
 }
 
-const formatRow = (transactions: Transactions, at: number): string =>
+const formatRow = (transactions: TransactionColumns, at: number): string =>
   `${formatKey(transactions, transactions.key[at]!)} = ${formatRead(transactions, at)}`
 
 const describeDirtyRead = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   reader: number,
   { at, writer }: RowRead,
 ): Anomaly => ({
@@ -86,11 +91,11 @@ const describeDirtyRead = (
   summary:
     `${operation(transactions, reader)} read ${formatRow(transactions, at)}, ` +
     `which ${operation(transactions, writer)} wrote, and that failed`,
-  ops: indexesOf(transactions, [reader, writer]),
+  ops: toInvocationIndexes(transactions, [reader, writer]),
 })
 
 const describeInconsistentRead = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   reader: number,
   [first, other]: readonly [RowRead, RowRead],
 ): Anomaly => {
@@ -101,19 +106,19 @@ const describeInconsistentRead = (
     summary:
       `${operation(transactions, reader)} read ${formatRow(transactions, first.at)} and ${formatRow(transactions, other.at)}: ` +
       `${names} set both rows${setters.length === 1 ? '' : ', each'}`,
-    ops: indexesOf(transactions, [reader, ...setters]),
+    ops: toInvocationIndexes(transactions, [reader, ...setters]),
   }
 }
 
-export const dirtyReads = definePerKeyChecker('dirty-read', (history, meter) => {
-  const converted = isPlain(history) ? convertToRowTransactions(history) : history
-  const transactions = transactionsOf(converted, 'rw-register')
-  const writers = new Writers(transactions)
+export const dirtyReadChecker = definePerKeyChecker('dirty-read', (history, meter) => {
+  const converted = isPlainOperation(history) ? convertToRowTransactions(history) : history
+  const transactions = buildTransactionColumns(converted, 'rw-register')
+  const writers = new WriterIndex(transactions)
   const writer = makeWriterLookup(transactions, writers)
   const dirty: (() => Anomaly)[] = []
   const mixed: (() => Anomaly)[] = []
-  const wrote = [...accesses(transactions)].map(({ writes }) => writes)
-  for (const access of accesses(transactions)) {
+  const wrote = [...listReadWriteSets(transactions)].map(({ writes }) => writes)
+  for (const access of listReadWriteSets(transactions)) {
     meter.step()
     const seen = [...access.reads.values()].map((at): RowRead => ({ at, writer: writer(at) }))
     const aborted = seen.find(
@@ -139,5 +144,5 @@ export const dirtyReads = definePerKeyChecker('dirty-read', (history, meter) => 
 
 export default {
   summary: 'no read shows an aborted transaction, or half a transaction',
-  check: dirtyReads,
+  check: dirtyReadChecker,
 } satisfies CheckerPlugin

@@ -7,11 +7,11 @@ import { propertyRuns } from '../testing/runs.ts'
 import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { writtenOnceHistories } from '../testing/written-once.ts'
-import { causalReverse } from './causal-reverse.ts'
-import { dirtyReads } from './dirty-read.ts'
-import { longFork } from './long-fork.ts'
-import { monotonic } from './monotonic/index.ts'
-import { writeSkew } from './write-skew.ts'
+import { causalReverseChecker } from './causal-reverse.ts'
+import { dirtyReadChecker } from './dirty-read.ts'
+import { longForkChecker } from './long-fork.ts'
+import { monotonicChecker } from './monotonic/index.ts'
+import { writeSkewChecker } from './write-skew.ts'
 
 const { oneByOne: history, concurrent: concurrently } = createHistoryBuilders('rw-register')
 const lists = createHistoryBuilders('list-append').oneByOne
@@ -63,7 +63,7 @@ const expectAgreement = (
 describe('long-fork', () => {
   test('reports two reads that each miss a write that the other saw', () => {
     const one = history('wx1', 'wy1', 'rx1 ry', 'rx ry1')
-    expect(longFork(one, unlimited)).toMatchObject({
+    expect(longForkChecker(one, unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'long-fork',
@@ -78,17 +78,17 @@ describe('long-fork', () => {
 
   test('accepts reads that see the writes in the same order, and reads of different keys', () => {
     expect(
-      anomalyTypes(longFork, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz')),
+      anomalyTypes(longForkChecker, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz')),
     ).toEqual([])
   })
 
   test('ignores reads of a single key', () => {
-    const { stats } = longFork(history('wx1', 'wy1', 'rx1', 'rx1 ry1'), unlimited)
+    const { stats } = longForkChecker(history('wx1', 'wy1', 'rx1', 'rx1 ry1'), unlimited)
     expect(stats).toEqual({ reads: 1, forks: 0 })
   })
 
   test('is unknown if a key is written twice', () => {
-    expect(longFork(history('wx1', 'wx2', 'rx1 ry', 'rx1 ry'), unlimited)).toMatchObject({
+    expect(longForkChecker(history('wx1', 'wx2', 'rx1 ry', 'rx1 ry'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write x: expected every key once at most',
     })
   })
@@ -97,7 +97,7 @@ describe('long-fork', () => {
     const multiKeyReads = (all: readonly CommittedTransaction[]) =>
       all.filter(({ reads, writes }) => writes.length === 0 && reads.size > 1)
     const sees = ({ reads }: CommittedTransaction, key: string): boolean => reads.get(key) !== null
-    expectAgreement(longFork, 'long-fork', (all) =>
+    expectAgreement(longForkChecker, 'long-fork', (all) =>
       pairs(multiKeyReads(all)).some(([one, other]) => {
         const keys = [...one.reads.keys()]
         if (keys.join() !== [...other.reads.keys()].join()) return false
@@ -111,7 +111,7 @@ describe('long-fork', () => {
 
 describe('write-skew', () => {
   test("reports two transactions that each miss the other's write", () => {
-    expect(writeSkew(concurrently('rx ry wx1', 'rx ry wy1'), unlimited)).toMatchObject({
+    expect(writeSkewChecker(concurrently('rx ry wx1', 'rx ry wy1'), unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'write-skew',
@@ -126,12 +126,12 @@ describe('write-skew', () => {
   })
 
   test('accepts two transactions if one sees the write of the other, or fails', () => {
-    expect(anomalyTypes(writeSkew, history('rx ry wx1', 'rx1 ry wy1'))).toEqual([])
-    expect(anomalyTypes(writeSkew, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
+    expect(anomalyTypes(writeSkewChecker, history('rx ry wx1', 'rx1 ry wy1'))).toEqual([])
+    expect(anomalyTypes(writeSkewChecker, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
   })
 
   test('reports write skew in a random history if and only if a pairwise comparison finds it', () => {
-    expectAgreement(writeSkew, 'write-skew', (all) =>
+    expectAgreement(writeSkewChecker, 'write-skew', (all) =>
       pairs(all).some(([one, other]) => {
         const misses = (a: CommittedTransaction, b: CommittedTransaction) =>
           b.writes.some((key) => a.reads.get(key) === null)
@@ -143,14 +143,14 @@ describe('write-skew', () => {
 
 describe('dirty-read', () => {
   test('reports a read of a failed write', () => {
-    expect(dirtyReads(history(fail('wx1 wy1'), 'rx1 ry1'), unlimited)).toMatchObject({
+    expect(dirtyReadChecker(history(fail('wx1 wy1'), 'rx1 ry1'), unlimited)).toMatchObject({
       anomalies: [{ type: 'dirty-read', ops: [0, 2] }],
     })
   })
 
   test('reports a read that mixes two transactions that both set both rows', () => {
     const one = history('wx1 wy1', 'wy2 wx2', 'ry2 rx1')
-    expect(dirtyReads(one, unlimited)).toMatchObject({
+    expect(dirtyReadChecker(one, unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'inconsistent-read',
@@ -160,30 +160,34 @@ describe('dirty-read', () => {
         },
       ],
     })
-    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'rx1 ry'))).toEqual(['inconsistent-read'])
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'rx1 ry'))).toEqual([
+      'inconsistent-read',
+    ])
   })
 
   test('accepts different values in rows that were not written together', () => {
-    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
-    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1'))).toEqual(
-      [],
-    )
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
+    expect(
+      anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1')),
+    ).toEqual([])
   })
 
   test("ignores a transaction's reads of its own writes", () => {
-    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx2 rx2 ry1 wy2'))).toEqual([])
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2 rx2 ry1 wy2'))).toEqual([])
   })
 
   test('finds an inconsistent pair among unrelated rows', () => {
     const one = history('wx1 wy1', 'wx2 wy2', 'wz3', 'rz3 rx1 ry2')
-    expect(anomalyTypes(dirtyReads, one)).toEqual(['inconsistent-read'])
+    expect(anomalyTypes(dirtyReadChecker, one)).toEqual(['inconsistent-read'])
   })
 
   test('is unknown if a value is written twice', () => {
-    expect(dirtyReads(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
+    expect(dirtyReadChecker(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write 1 to x: expected every value of a key once',
     })
-    expect(anomalyTypes(dirtyReads, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual(
+      [],
+    )
   })
 
   test('reports exactly the dirty and inconsistent reads in random histories where each write sets all rows', () => {
@@ -200,7 +204,7 @@ describe('dirty-read', () => {
           value === 0 || value > rounds.length ? '' : String(value)
         const reads = rounds.map(({ shown: [x, y] }) => `rx${text(x!)} ry${text(y!)}`)
         const shown = rounds.map((one) => one.shown.map(text))
-        const found = anomalyTypes(dirtyReads, history(...writes, ...reads))
+        const found = anomalyTypes(dirtyReadChecker, history(...writes, ...reads))
         expect(found.includes('inconsistent-read')).toBe(shown.some(([x, y]) => x !== y))
         const failed = rounds.flatMap(({ fails }, at) => (fails === 0 ? [String(at + 1)] : []))
         expect(found.includes('dirty-read')).toBe(shown.flat().some((one) => failed.includes(one)))
@@ -212,7 +216,7 @@ describe('dirty-read', () => {
 
 describe('causal-reverse', () => {
   test('reports a read that sees a later write but misses an earlier one', () => {
-    expect(causalReverse(history('wx1', 'wy1', 'rx ry1'), unlimited)).toMatchObject({
+    expect(causalReverseChecker(history('wx1', 'wy1', 'rx ry1'), unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'causal-reverse',
@@ -226,12 +230,12 @@ describe('causal-reverse', () => {
   })
 
   test('accepts a missed write if it overlapped the write that was seen, or has an unknown outcome', () => {
-    expect(anomalyTypes(causalReverse, concurrently('wx1', 'wy1', 'rx ry1'))).toEqual([])
-    expect(anomalyTypes(causalReverse, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
+    expect(anomalyTypes(causalReverseChecker, concurrently('wx1', 'wy1', 'rx ry1'))).toEqual([])
+    expect(anomalyTypes(causalReverseChecker, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
   })
 
   test('reports a causal reverse in a random history if and only if brute force finds one', () => {
-    expectAgreement(causalReverse, 'causal-reverse', (all) =>
+    expectAgreement(causalReverseChecker, 'causal-reverse', (all) =>
       all.some((reader) =>
         pairs(all).some(
           ([early, late]) =>
@@ -248,7 +252,7 @@ describe('causal-reverse', () => {
 
 describe('monotonic', () => {
   test('reports a process that reads a shorter list than before', () => {
-    expect(monotonic(lists('ax1', by(1, 'rx1'), by(1, 'rx')), unlimited)).toMatchObject({
+    expect(monotonicChecker(lists('ax1', by(1, 'rx1'), by(1, 'rx')), unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'non-monotonic-read',
@@ -261,7 +265,7 @@ describe('monotonic', () => {
 
   test('reports a cycle if one read has the longer x and another has the longer y', () => {
     const one = lists('ax1', 'ay1', 'rx1 ry', 'rx ry1')
-    expect(monotonic(one, unlimited)).toMatchObject({
+    expect(monotonicChecker(one, unlimited)).toMatchObject({
       anomalies: [{ type: 'cyclic-reads', ops: [4, 6], edges: [{}, {}] }],
     })
   })
@@ -269,11 +273,11 @@ describe('monotonic', () => {
   test('compares each read with the longest earlier read of its process', () => {
     const read = (text: string) => by(1, text)
     const one = lists('ax1', 'ax2', 'ax3', read('rx123'), read('rx1'), read('rx12'))
-    expect(monotonic(one, unlimited)).toMatchObject({ stats: { 'non-monotonic-read': 2 } })
+    expect(monotonicChecker(one, unlimited)).toMatchObject({ stats: { 'non-monotonic-read': 2 } })
   })
 
   test('accepts a stale read by a different process', () => {
-    expect(anomalyTypes(monotonic, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
+    expect(anomalyTypes(monotonicChecker, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
   })
 
   test('reports the same anomaly types as a pairwise comparison of random reads', () => {
@@ -288,7 +292,7 @@ describe('monotonic', () => {
           const [x, y, z] = lengths.map(list)
           return by(process, `rx${x} ry${y} rz${z}`)
         })
-        const found = anomalyTypes(monotonic, lists(...text))
+        const found = anomalyTypes(monotonicChecker, lists(...text))
         const shorter = (a: readonly number[], b: readonly number[]) =>
           a.some((one, at) => one < b[at]!)
         const all = reads.map(({ lengths }) => lengths)

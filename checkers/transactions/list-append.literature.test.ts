@@ -4,12 +4,12 @@ import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
-import { listAppend } from './list-append.ts'
+import { createListAppendChecker } from './list-append.ts'
 
 const { concurrent, oneByOne } = createHistoryBuilders('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
-  summarizeVerdict(listAppend(level)(history, unlimited))
+  summarizeVerdict(createListAppendChecker(level)(history, unlimited))
 
 interface Case {
   readonly name: string

@@ -6,12 +6,12 @@ import { restrictHistory } from '../shared/minimize.ts'
 import { transactionalHistories } from '../testing/isolation-histories.ts'
 import { createHistoryBuilders, fail, type Txn } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
-import { listAppend } from './list-append.ts'
+import { createListAppendChecker } from './list-append.ts'
 
 const { concurrent, oneByOne } = createHistoryBuilders('list-append')
 
 const judge = (history: History, level = 'strict-serializable') =>
-  summarizeVerdict(listAppend(level)(history, unlimited))
+  summarizeVerdict(createListAppendChecker(level)(history, unlimited))
 
 describe('an anomaly report', () => {
   test('has a summary with a reason for each step, and edges between operations', () => {
@@ -107,7 +107,7 @@ test('an anomaly found before a timeout is still reported', () => {
   const history = concurrent('ax1ry1', 'ay1rx1', 'az1', 'rz1')
   const after = (polls: number): Verdict => {
     let left = polls
-    return listAppend('read-committed')(history, {
+    return createListAppendChecker('read-committed')(history, {
       exceeded: () => (left-- > 0 ? undefined : 'out of time (1 s)'),
     })
   }
@@ -195,7 +195,10 @@ test("a fractured read is found even if the list ends with the reader's own appe
 test('reads are checked against the initial elements of a list', () => {
   const at = (...txns: readonly string[]) =>
     summarizeVerdict(
-      listAppend('serializable', { initials: { x: [8, 9] } })(oneByOne(...txns), unlimited),
+      createListAppendChecker('serializable', { initials: { x: [8, 9] } })(
+        oneByOne(...txns),
+        unlimited,
+      ),
     ).types
   expect(at('rx89ax1ry', 'rx891')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])

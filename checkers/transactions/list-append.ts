@@ -4,35 +4,41 @@
  * history alone. Only the order of unread appends is left to the search in `isolation/decide/`.
  */
 import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
-import { dependenciesOf } from './isolation/append/dependencies.ts'
-import { reasonOf } from './isolation/append/explain.ts'
-import { findInternal } from './isolation/append/internal-anomalies.ts'
-import { provesAppend } from './isolation/append/proof.ts'
+import { buildAppendDependencies } from './isolation/append/dependencies.ts'
+import { explainAppendDependency } from './isolation/append/explain.ts'
+import { findInternalAnomalies } from './isolation/append/internal-anomalies.ts'
+import { provesAppendDependency } from './isolation/append/proof.ts'
 import { findWrongReads } from './isolation/append/reads.ts'
 import { findDirtyUpdates, findLostUpdates } from './isolation/append/updates.ts'
-import { versionsOf } from './isolation/append/versions.ts'
-import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
+import { inferListVersionOrders } from './isolation/append/versions.ts'
+import {
+  type AnomalySearch,
+  createIsolationChecker,
+  defineIsolationSupport,
+} from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 
-const find: Search['find'] = (transactions, tally, meter) => {
-  const versions = versionsOf(transactions, meter)
+const find: AnomalySearch['find'] = (transactions, tally, meter) => {
+  const versions = inferListVersionOrders(transactions, meter)
   findWrongReads(versions, tally, meter)
-  findInternal(versions, tally)
+  findInternalAnomalies(versions, tally)
   findLostUpdates(versions, tally)
   findDirtyUpdates(versions, tally)
   const explainer = {
-    reason: reasonOf.bind(undefined, versions),
-    proves: provesAppend.bind(undefined, transactions),
+    reason: explainAppendDependency.bind(undefined, versions),
+    proves: provesAppendDependency.bind(undefined, transactions),
   }
-  findCycles(transactions, dependenciesOf(versions, meter), explainer, tally, meter)
+  findCycles(transactions, buildAppendDependencies(versions, meter), explainer, tally, meter)
 }
 
 /** Creates a list-append checker for an isolation level, named as in `shared/isolation-lattice.ts`. */
-export const listAppend = (level: string, choice: IsolationOptions = {}): Checker =>
-  isolation('list-append', { find, knowsVersions: true }, level, choice)
+export const createListAppendChecker = (level: string, choice: IsolationOptions = {}): Checker =>
+  createIsolationChecker('list-append', { find, knowsVersions: true }, level, choice)
 
 export default {
   summary: 'isolation levels for transactions that append to lists (as Elle)',
-  check: listAppend('strict-serializable'),
-  isolation: isolationAt('list-append', [], (level, _, choice) => listAppend(level, choice)),
+  check: createListAppendChecker('strict-serializable'),
+  isolation: defineIsolationSupport('list-append', [], (level, _, choice) =>
+    createListAppendChecker(level, choice),
+  ),
 } satisfies CheckerPlugin

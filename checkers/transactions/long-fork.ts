@@ -11,9 +11,9 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { appendTo } from '../core/maps.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { Meter } from '../shared/limits.ts'
-import { accesses, writtenOnce } from './isolation/accesses.ts'
-import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
-import { formatKey, indexesOf, operation } from './isolation/describe.ts'
+import { findSingleWriters, listReadWriteSets } from './isolation/accesses.ts'
+import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
+import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
 
 const MAX_REPORTED = 10
 
@@ -25,11 +25,11 @@ interface Read {
 }
 
 const groupReadsByKeys = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   meter: Meter,
 ): ReadonlyMap<string, readonly Read[]> => {
   const groups = new Map<string, Read[]>()
-  for (const { one, reads, writes } of accesses(transactions)) {
+  for (const { one, reads, writes } of listReadWriteSets(transactions)) {
     meter.step()
     if (writes.size > 0 || reads.size < 2) continue
     const keys = [...reads.keys()].sort((a, b) => a - b)
@@ -55,7 +55,7 @@ const findForks = (reads: readonly Read[]): readonly Fork[] => {
 }
 
 const describeFork = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   writer: ReadonlyMap<number, number>,
   [one, other]: Fork,
 ): Anomaly => {
@@ -69,13 +69,13 @@ const describeFork = (
     summary:
       `${operation(transactions, one.one)} saw ${first} written and ${second} not, ` +
       `${operation(transactions, other.one)} saw ${second} written and ${first} not: no order of the two writes explains both`,
-    ops: indexesOf(transactions, [one.one, other.one, ...wrote]),
+    ops: toInvocationIndexes(transactions, [one.one, other.one, ...wrote]),
   }
 }
 
-export const longFork = defineChecker('long-fork', (history, meter) => {
-  const transactions = transactionsOf(history, 'rw-register')
-  const { writer, unknownReason } = writtenOnce(transactions)
+export const longForkChecker = defineChecker('long-fork', (history, meter) => {
+  const transactions = buildTransactionColumns(history, 'rw-register')
+  const { writer, unknownReason } = findSingleWriters(transactions)
   const groups = groupReadsByKeys(transactions, meter)
   const forks = unknownReason === undefined ? [...groups.values()].flatMap(findForks) : []
   const anomalies = forks
@@ -94,5 +94,5 @@ export const longFork = defineChecker('long-fork', (history, meter) => {
 
 export default {
   summary: 'all reads of several keys see the writes in the same order',
-  check: longFork,
+  check: longForkChecker,
 } satisfies CheckerPlugin

@@ -4,7 +4,7 @@ import { unlimited } from '../core/checker.ts'
 import { lines } from '../testing/histories.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
-import { predicate, predicateAt } from './predicate.ts'
+import { createPredicateChecker, predicateChecker } from './predicate.ts'
 
 const numRuns = propertyRuns(1000)
 
@@ -16,7 +16,7 @@ describe('predicate', () => {
       '0 ok insert@1 {"table":"a","row":2}',
       '1 ok insert@1 {"table":"b","row":3}',
     )
-    expect(predicate(history, unlimited)).toMatchObject({
+    expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'G2',
@@ -31,7 +31,7 @@ describe('predicate', () => {
 
   test('a scan that finds the row of a failed insert is an aborted read', () => {
     const judge = (outcome: string) =>
-      predicateAt('read-committed')(
+      createPredicateChecker('read-committed')(
         lines(
           '0 invoke insert@1 {"table":"a","row":2}',
           '1 invoke scan@1',
@@ -46,7 +46,7 @@ describe('predicate', () => {
   test('names only two of many conflicting inserts', () => {
     const inserts = Array.from({ length: 5 }, (_, at) => `${at} invoke insert@1`)
     const history = lines(...inserts, ...inserts.map((one) => one.replace('invoke', 'ok')))
-    expect(predicate(history, unlimited)).toMatchObject({
+    expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
           ops: [0, 1],
@@ -60,7 +60,7 @@ describe('predicate', () => {
 
   test('reports a row that appears within a transaction as a phantom', () => {
     const history = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
-    expect(predicate(history, unlimited)).toMatchObject({
+    expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
           type: 'phantom',
@@ -80,7 +80,8 @@ describe('predicate', () => {
       '1 ok insert@1 {"table":"b","row":3}',
     )
     const phantom = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
-    const at = (level: string) => [skew, phantom].map((one) => predicateAt(level)(one, unlimited))
+    const at = (level: string) =>
+      [skew, phantom].map((one) => createPredicateChecker(level)(one, unlimited))
     const [allowed, forbidden] = at('snapshot-isolation')
     expect(allowed).toMatchObject({ valid: true, stats: { G2: 1 } })
     expect(typesOf(forbidden!)).toEqual(['phantom'])
@@ -89,10 +90,10 @@ describe('predicate', () => {
   })
 
   test('explains why a malformed scan cannot be checked', () => {
-    expect(predicate(lines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited)).toMatchObject({
+    expect(predicateChecker(lines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited)).toMatchObject({
       reason: expect.stringContaining('value [1]: expected two lists of rows'),
     })
-    expect(predicate(lines('0 invoke scan'), unlimited)).toMatchObject({
+    expect(predicateChecker(lines('0 invoke scan'), unlimited)).toMatchObject({
       reason: expect.stringContaining('no key: expected that of the rows'),
     })
   })
@@ -114,7 +115,7 @@ describe('predicate', () => {
           ]),
         )
         const ok = steps.filter(({ type }) => type === 'ok')
-        const found = typesOf(predicate(history, unlimited))
+        const found = typesOf(predicateChecker(history, unlimited))
         const inserted = (key: number) => ok.filter((one) => one.f === 'insert' && one.key === key)
         expect(found.includes('G2')).toBe([0, 1].some((key) => inserted(key).length > 1))
         expect(found.includes('phantom')).toBe(

@@ -88,7 +88,7 @@ const findAbortedReads = (history: History): readonly Anomaly[] => {
   })
 }
 
-export const predicateAt = (level: string): Checker =>
+export const createPredicateChecker = (level: string): Checker =>
   defineChecker('predicate', (history, meter) => {
     const { type, process, partner, f, key, index } = history.columns
     const inserts = new Map<Key, number[]>()
@@ -127,10 +127,10 @@ export const predicateAt = (level: string): Checker =>
     return makeVerdict(anomalies, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
   })
 
-export const predicate = predicateAt('serializable')
+export const predicateChecker = createPredicateChecker('serializable')
 
 export default {
   summary:
     'no phantoms: no two conflicting inserts, no rows that appear or disappear within a transaction',
-  check: predicate,
+  check: predicateChecker,
 } satisfies CheckerPlugin

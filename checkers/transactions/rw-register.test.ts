@@ -5,18 +5,18 @@ import multiRegister from '../models/multi-register.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { by, createHistoryBuilders, fail } from '../testing/transactions.ts'
 import { summarizeVerdict } from '../testing/verdicts.ts'
-import type { Source } from './isolation/register/order.ts'
-import { rwRegister } from './rw-register.ts'
+import type { VersionOrderSource } from './isolation/register/order.ts'
+import { createRwRegisterChecker } from './rw-register.ts'
 
 const { concurrent, oneByOne } = createHistoryBuilders('rw-register')
 
-const judge = (history: History, sources: readonly Source[] = []) =>
-  summarizeVerdict(rwRegister('strict-serializable', sources)(history, unlimited))
+const judge = (history: History, sources: readonly VersionOrderSource[] = []) =>
+  summarizeVerdict(createRwRegisterChecker('strict-serializable', sources)(history, unlimited))
 
 interface Case {
   readonly name: string
   readonly history: History
-  readonly sources?: readonly Source[]
+  readonly sources?: readonly VersionOrderSource[]
   readonly types: readonly string[]
   readonly not: string
 }
@@ -162,7 +162,7 @@ const cases: readonly Case[] = [
 /** Checks the history at each level. Each result is 'kept' if the level holds, and otherwise the anomaly types. */
 const checkAtLevels = (history: History, ...levels: readonly string[]) =>
   levels.map((level) => {
-    const { types } = summarizeVerdict(rwRegister(level)(history, unlimited))
+    const { types } = summarizeVerdict(createRwRegisterChecker(level)(history, unlimited))
     return types.length === 0 ? 'kept' : types.join()
   })
 
@@ -216,11 +216,13 @@ describe('a stale read', () => {
 test('reads are checked against default and per-key initial values', () => {
   const initials = { initial: 0, initials: { y: 7 } }
   const at = (...txns: readonly string[]) =>
-    summarizeVerdict(rwRegister('serializable', [], initials)(oneByOne(...txns), unlimited)).types
+    summarizeVerdict(
+      createRwRegisterChecker('serializable', [], initials)(oneByOne(...txns), unlimited),
+    ).types
   expect(at('rx0ry7wx1', 'rx1')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])
   expect(at('wx1wy1', 'rx0ry1')).toEqual(['G-single-item'])
-  const again = rwRegister('serializable', [], initials)(oneByOne('wx0'), unlimited)
+  const again = createRwRegisterChecker('serializable', [], initials)(oneByOne('wx0'), unlimited)
   expect(again).toMatchObject({ valid: 'unknown' })
 })
 

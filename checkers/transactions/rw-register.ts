@@ -4,36 +4,49 @@
  * still open, `isolation/decide/` searches for one.
  */
 import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
-import type { Tally } from './isolation/anomaly-tally.ts'
-import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
+import type { AnomalyTally } from './isolation/anomaly-tally.ts'
+import {
+  type AnomalySearch,
+  createIsolationChecker,
+  defineIsolationSupport,
+} from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
-import { formatKey, formatValue, indexesOf } from './isolation/describe.ts'
-import { dependenciesOf } from './isolation/register/dependencies.ts'
-import { reasonOf } from './isolation/register/explain.ts'
-import { type Contradiction, orderOf, type Source, sources } from './isolation/register/order.ts'
-import { provesWrite } from './isolation/register/proof.ts'
+import { formatKey, formatValue, toInvocationIndexes } from './isolation/describe.ts'
+import { buildRegisterDependencies } from './isolation/register/dependencies.ts'
+import { explainRegisterDependency } from './isolation/register/explain.ts'
+import {
+  inferRegisterVersionOrder,
+  type VersionOrderCycle,
+  type VersionOrderSource,
+  versionOrderSources,
+} from './isolation/register/order.ts'
+import { provesRegisterDependency } from './isolation/register/proof.ts'
 import { findWrongReads } from './isolation/register/reads.ts'
-import { codeOfVersion, type Versions, versionsOf } from './isolation/register/versions.ts'
+import {
+  codeOfVersion,
+  findRegisterVersions,
+  type RegisterVersions,
+} from './isolation/register/versions.ts'
 
 const makeSearch =
-  (chosen: readonly Source[]): Search['find'] =>
+  (chosen: readonly VersionOrderSource[]): AnomalySearch['find'] =>
   (transactions, tally, meter) => {
-    const versions = versionsOf(transactions, meter)
+    const versions = findRegisterVersions(transactions, meter)
     findWrongReads(versions, tally, meter)
-    const order = orderOf(versions, chosen, meter)
+    const order = inferRegisterVersionOrder(versions, chosen, meter)
     for (const contradiction of order.contradictions)
       addContradiction(versions, contradiction, tally)
     const explainer = {
-      reason: reasonOf.bind(undefined, order),
-      proves: provesWrite.bind(undefined, transactions, chosen),
+      reason: explainRegisterDependency.bind(undefined, order),
+      proves: provesRegisterDependency.bind(undefined, transactions, chosen),
     }
-    findCycles(transactions, dependenciesOf(order, meter), explainer, tally, meter)
+    findCycles(transactions, buildRegisterDependencies(order, meter), explainer, tally, meter)
   }
 
 const addContradiction = (
-  versions: Versions,
-  { key, versions: cycle, sources: sourceNames }: Contradiction,
-  tally: Tally,
+  versions: RegisterVersions,
+  { key, versions: cycle, sources: sourceNames }: VersionOrderCycle,
+  tally: AnomalyTally,
 ): void =>
   tally.add('cyclic-versions', () => {
     const { transactions, version } = versions
@@ -44,7 +57,7 @@ const addContradiction = (
       summary:
         `the values ${values.join(', ')} of ${formatKey(transactions, key)} each come before all the others, ` +
         `by ${sourceNames.join(', ')}`,
-      ops: indexesOf(
+      ops: toInvocationIndexes(
         transactions,
         shown.map((at) => transactions.owner[at]!),
       ),
@@ -56,12 +69,12 @@ const addContradiction = (
  * @param chosen the sources from which to infer the version order
  * @param choice the initial values and the tolerated anomalies
  */
-export const rwRegister = (
+export const createRwRegisterChecker = (
   level: string,
-  chosen: readonly Source[] = [],
+  chosen: readonly VersionOrderSource[] = [],
   choice: IsolationOptions = {},
 ): Checker =>
-  isolation(
+  createIsolationChecker(
     'rw-register',
     { find: makeSearch(chosen), knowsVersions: chosen.length > 0 },
     level,
@@ -70,6 +83,6 @@ export const rwRegister = (
 
 export default {
   summary: 'isolation levels for transactions that read and write registers (as Elle)',
-  check: rwRegister('strict-serializable'),
-  isolation: isolationAt('rw-register', sources, rwRegister),
+  check: createRwRegisterChecker('strict-serializable'),
+  isolation: defineIsolationSupport('rw-register', versionOrderSources, createRwRegisterChecker),
 } satisfies CheckerPlugin

@@ -9,15 +9,20 @@
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import { type Accesses, accesses, vacuousReason, writtenOnce } from './isolation/accesses.ts'
-import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
-import { formatKey, indexesOf, operation } from './isolation/describe.ts'
+import {
+  findSingleWriters,
+  listReadWriteSets,
+  type ReadWriteSets,
+  vacuousReason,
+} from './isolation/accesses.ts'
+import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
+import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
 
 const MAX_REPORTED = 10
 
 interface Skew {
-  readonly one: Accesses
-  readonly other: Accesses
+  readonly one: ReadWriteSets
+  readonly other: ReadWriteSets
   /**
    * The two keys of the skew. Transaction `one` wrote key `written` and read key `read` as nil; transaction `other` did the
    * reverse.
@@ -27,11 +32,11 @@ interface Skew {
 }
 
 const findSkews = (
-  { value }: Transactions,
+  { value }: TransactionColumns,
   writer: ReadonlyMap<number, number>,
-  all: readonly Accesses[],
+  all: readonly ReadWriteSets[],
 ): readonly Skew[] => {
-  const readsNil = ({ reads }: Accesses, key: number): boolean =>
+  const readsNil = ({ reads }: ReadWriteSets, key: number): boolean =>
     reads.has(key) && value[reads.get(key)!] === NULL_CODE
   const skews: Skew[] = []
   for (const one of all)
@@ -44,11 +49,14 @@ const findSkews = (
   return skews
 }
 
-const describeSkew = (transactions: Transactions, { one, other, written, read }: Skew): Anomaly => {
+const describeSkew = (
+  transactions: TransactionColumns,
+  { one, other, written, read }: Skew,
+): Anomaly => {
   const [first, second] = [operation(transactions, one.one), operation(transactions, other.one)]
   const [x, y] = [formatKey(transactions, written), formatKey(transactions, read)]
-  const edge = (from: Accesses, to: Accesses, why: string) => {
-    const [a, b] = [from, to].map((access) => indexesOf(transactions, [access.one])[0]!)
+  const edge = (from: ReadWriteSets, to: ReadWriteSets, why: string) => {
+    const [a, b] = [from, to].map((access) => toInvocationIndexes(transactions, [access.one])[0]!)
     return { from: a!, to: b!, relation: 'rw', why }
   }
   return {
@@ -56,7 +64,7 @@ const describeSkew = (transactions: Transactions, { one, other, written, read }:
     summary:
       `${first} read ${y} before ${second} wrote it, and ${second} read ${x} before ${first} wrote it: ` +
       'each must come before the other one',
-    ops: indexesOf(transactions, [one.one, other.one]),
+    ops: toInvocationIndexes(transactions, [one.one, other.one]),
     edges: [
       edge(one, other, `${first} read ${y} = nil and did not see what ${second} wrote`),
       edge(other, one, `${second} read ${x} = nil and did not see what ${first} wrote`),
@@ -64,10 +72,10 @@ const describeSkew = (transactions: Transactions, { one, other, written, read }:
   }
 }
 
-export const writeSkew = defineChecker('write-skew', (history, meter) => {
-  const transactions = transactionsOf(history, 'rw-register')
-  const { writer, unknownReason } = writtenOnce(transactions)
-  const all = [...accesses(transactions)]
+export const writeSkewChecker = defineChecker('write-skew', (history, meter) => {
+  const transactions = buildTransactionColumns(history, 'rw-register')
+  const { writer, unknownReason } = findSingleWriters(transactions)
+  const all = [...listReadWriteSets(transactions)]
   meter.poll()
   const skews = unknownReason === undefined ? findSkews(transactions, writer, all) : []
   const stats = { transactions: transactions.size, 'write-skew': skews.length }
@@ -77,5 +85,5 @@ export const writeSkew = defineChecker('write-skew', (history, meter) => {
 
 export default {
   summary: 'no write skew between pairs of transactions',
-  check: writeSkew,
+  check: writeSkewChecker,
 } satisfies CheckerPlugin

@@ -14,7 +14,7 @@ import casRegister from '../models/cas-register.ts'
 import { type RegisterColumns, toRegisterColumns } from '../shared/registers/registers.ts'
 import { sequential } from '../strong-consistency/sequential/index.ts'
 import { describeAction, describeProcess } from './causality/describe-operation.ts'
-import { sessionsOf, THIN_AIR, withWitnesses } from './causality/sessions.ts'
+import { buildRegisterSessions, THIN_AIR, withWitnesses } from './causality/sessions.ts'
 
 /** Returns the checker for a register model, or the reason why another model is not supported. */
 const against = (model: Model): Checker | string =>
@@ -83,7 +83,7 @@ const collectProofOperations = (
   all: RegisterColumns,
   named: ReadonlySet<number>,
 ): { readonly rows: readonly number[]; readonly invented: boolean } => {
-  const sessions = sessionsOf(all)
+  const sessions = buildRegisterSessions(all)
   const { index } = all.history.columns
   const isNamed = (row: number): boolean => named.has(index[all.start[row]!]!)
   const known = [...sessions.row.keys()].filter((op) => isNamed(sessions.row[op]!))

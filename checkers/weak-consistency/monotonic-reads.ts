@@ -7,13 +7,13 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'
-import { mergeFound } from './causality/finding.ts'
+import { mergeSessionSearchResults } from './causality/finding.ts'
 import { findNonMonotonicReads } from './causality/own-reads.ts'
-import { findThinAir } from './causality/patterns.ts'
+import { findThinAirReads } from './causality/patterns.ts'
 
 export default {
   summary: 'the reads of a session never go back',
   ...defineLevel((sessions, meter) =>
-    mergeFound(findThinAir(sessions), findNonMonotonicReads(sessions, meter)),
+    mergeSessionSearchResults(findThinAirReads(sessions), findNonMonotonicReads(sessions, meter)),
   ),
 } satisfies CheckerPlugin

@@ -7,10 +7,10 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'
-import { checkGuarantee } from './causality/session-guarantees.ts'
+import { checkSessionGuarantee } from './causality/session-guarantees.ts'
 
 export default {
   summary:
     'a client that sees a session’s write also sees that session’s earlier writes; includes monotonic reads',
-  ...defineLevel(checkGuarantee('monotonic-writes')),
+  ...defineLevel(checkSessionGuarantee('monotonic-writes')),
 } satisfies CheckerPlugin

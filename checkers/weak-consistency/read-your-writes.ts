@@ -10,13 +10,16 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'
-import { mergeFound } from './causality/finding.ts'
-import { findUnreadWrites } from './causality/own-reads.ts'
-import { findThinAir } from './causality/patterns.ts'
+import { mergeSessionSearchResults } from './causality/finding.ts'
+import { findReadYourWritesViolations } from './causality/own-reads.ts'
+import { findThinAirReads } from './causality/patterns.ts'
 
 export default {
   summary: 'a session sees its own writes',
   ...defineLevel((sessions, meter) =>
-    mergeFound(findThinAir(sessions), findUnreadWrites(sessions, meter)),
+    mergeSessionSearchResults(
+      findThinAirReads(sessions),
+      findReadYourWritesViolations(sessions, meter),
+    ),
   ),
 } satisfies CheckerPlugin

@@ -7,10 +7,10 @@
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'
-import { checkGuarantee } from './causality/session-guarantees.ts'
+import { checkSessionGuarantee } from './causality/session-guarantees.ts'
 
 export default {
   summary:
     'a client that sees a write also sees what the writer had read before; includes monotonic reads',
-  ...defineLevel(checkGuarantee('writes-follow-reads')),
+  ...defineLevel(checkSessionGuarantee('writes-follow-reads')),
 } satisfies CheckerPlugin

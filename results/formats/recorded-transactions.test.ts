@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { restrictToOperations } from '../../checkers/testing/histories.ts'
-import { listAppend } from '../../checkers/transactions/list-append.ts'
-import { rwRegister } from '../../checkers/transactions/rw-register.ts'
+import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
+import { createRwRegisterChecker } from '../../checkers/transactions/rw-register.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')
@@ -42,7 +42,7 @@ const places: Readonly<Record<string, Place>> = {
   'postgres-long-fork.jsonl': {
     keeps: 'parallel-snapshot-isolation',
     breaks: ['snapshot-isolation', 'G-nonadjacent-item'],
-    at: rwRegister,
+    at: createRwRegisterChecker,
   },
   'galera.jsonl': { keeps: 'read-committed', breaks: ['snapshot-isolation', 'lost-update'] },
 }
@@ -54,7 +54,7 @@ test('every recorded history has expected isolation levels', () => {
 
 test.each(Object.entries(places))(
   '%s satisfies and violates the expected isolation levels',
-  (name, { keeps, breaks, at = listAppend }) => {
+  (name, { keeps, breaks, at = createListAppendChecker }) => {
     const { history } = readHistory(join(folder, name))
     expect(at(keeps)(history, unlimited).valid).toBe(true)
     if (breaks === undefined) return

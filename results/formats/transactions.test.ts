@@ -1,7 +1,7 @@
 /** Transactions in Elle's and elle-cli's notations are checked like our own. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
-import { listAppend } from '../../checkers/transactions/list-append.ts'
+import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { readHistoryFrom } from './read.ts'
 
 /** Elle's `paper-example.edn`: what TiDB did when it retried a transaction. It says neither `:f` nor `:process`. */
@@ -31,7 +31,7 @@ test.each([
   ['h.json', skew, 'G2-item', 'repeatable-read'],
 ])('the transactions in %s show the expected anomaly', (name, text, type, not) => {
   const { history } = readHistoryFrom(text, name)
-  const verdict = listAppend('serializable')(history, unlimited)
+  const verdict = createListAppendChecker('serializable')(history, unlimited)
   expect(verdict.stats?.not).toMatch(new RegExp(`^${not}`))
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ type }] })
 })

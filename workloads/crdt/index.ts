@@ -8,8 +8,8 @@
 
 import { appendTo } from '../../checkers/core/maps.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
-import { crdts } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
-import { strongEventualWith } from '../../checkers/weak-consistency/strong-eventual/index.ts'
+import { crdtDefinitions } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
+import { createStrongEventualChecker } from '../../checkers/weak-consistency/strong-eventual/index.ts'
 import {
   iterateRandomly,
   later,
@@ -24,7 +24,7 @@ import { countMissing } from '../shared/sets.ts'
 import { restrictToType } from './on-type.ts'
 import { generateUpdate } from './updates.ts'
 
-const names = crdts.map(({ name }) => name)
+const names = crdtDefinitions.map(({ name }) => name)
 
 /** One in this many calls is a read. */
 const CALLS_PER_READ = 3
@@ -59,7 +59,9 @@ export default defineWorkload({
     },
   },
   plan({ random, options }) {
-    const chosen = crdts.filter(({ name }) => options.type === 'all' || options.type === name)
+    const chosen = crdtDefinitions.filter(
+      ({ name }) => options.type === 'all' || options.type === name,
+    )
     const keys = chosen.flatMap(({ name }) =>
       Array.from({ length: options.objects }, (_, n) => `${name}/${n}`),
     )
@@ -73,7 +75,7 @@ export default defineWorkload({
     const settleNs = milliseconds(options['settle-ms'])
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [
       `strong-eventual ${crdt.name}`,
-      restrictToType(crdt.name, strongEventualWith({ crdt })),
+      restrictToType(crdt.name, createStrongEventualChecker({ crdt })),
     ])
     const acknowledged = new Map<unknown, number[]>()
     return {

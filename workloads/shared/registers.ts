@@ -7,7 +7,7 @@ import { linearizableWrites } from '../../checkers/strong-consistency/linearizab
 import { sequential } from '../../checkers/strong-consistency/sequential/index.ts'
 import causalConvergence from '../../checkers/weak-consistency/causal-convergence.ts'
 import consistentPrefix from '../../checkers/weak-consistency/consistent-prefix.ts'
-import { eventualWith } from '../../checkers/weak-consistency/eventual/index.ts'
+import { createEventualChecker } from '../../checkers/weak-consistency/eventual/index.ts'
 import { atLevel } from '../../checkers/weak-consistency/spectrum/at-level.ts'
 import { milliseconds, readKeys, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
@@ -25,7 +25,7 @@ export const selectRegisterCheckers = (
   const withFallback = (name: string, check: Checker | string) => ({
     [name]: atLevel(name, check as Checker, model),
   })
-  const eventual = eventualWith({ order: findWriteOrder(level) })
+  const eventual = createEventualChecker({ order: findWriteOrder(level) })
   const writes = model.registers?.cas ? { 'linearizable-writes': linearizableWrites(model) } : {}
   switch (level) {
     case 'linearizable':

@@ -1,10 +1,13 @@
 /** Chooses the checkers for workloads that are designed to provoke one specific transactional anomaly. */
 import { findIsolationLevel } from '../../checkers/shared/promises.ts'
-import { listAppend } from '../../checkers/transactions/list-append.ts'
-import { rwRegister } from '../../checkers/transactions/rw-register.ts'
+import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
+import { createRwRegisterChecker } from '../../checkers/transactions/rw-register.ts'
 import type { Checker } from '../../harness/index.ts'
 
-const generalCheckers = { 'list-append': listAppend, 'rw-register': rwRegister }
+const generalCheckers = {
+  'list-append': createListAppendChecker,
+  'rw-register': createRwRegisterChecker,
+}
 
 export interface TargetAnomaly {
   /** The name of the anomaly that the workload provokes. `check` looks for only this anomaly. */

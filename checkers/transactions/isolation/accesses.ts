@@ -1,9 +1,9 @@
 /** The read and write sets of each transaction, for checkers of workloads with a fixed transaction shape. */
 import { FAIL, OK } from '../../core/history/history.ts'
-import { READ, type Transactions } from './columns.ts'
+import { READ, type TransactionColumns } from './columns.ts'
 import { formatKey, operation } from './describe.ts'
 
-export interface Accesses {
+export interface ReadWriteSets {
   /** The transaction's number. */
   readonly one: number
   /**
@@ -16,7 +16,7 @@ export interface Accesses {
 }
 
 /** Yields the read set and write set of every transaction, in invocation order. */
-export function* accesses(transactions: Transactions): Iterable<Accesses> {
+export function* listReadWriteSets(transactions: TransactionColumns): Iterable<ReadWriteSets> {
   const { size, first, end, kind, key, outcome } = transactions
   for (let txn = 0; txn < size; txn++) {
     const reads = new Map<number, number>()
@@ -39,7 +39,7 @@ export const vacuousReason = ({
   end,
   kind,
   outcome,
-}: Transactions): string | undefined => {
+}: TransactionColumns): string | undefined => {
   for (let txn = 0; txn < size; txn++)
     if (outcome[txn] === OK && kind.subarray(first[txn], end[txn]).includes(READ)) return undefined
   return 'no read completed'
@@ -54,10 +54,10 @@ export interface SingleWriters {
 }
 
 /** Finds the writer of each key, and notes any key that has two writers. O(micro-operations) */
-export const writtenOnce = (transactions: Transactions): SingleWriters => {
+export const findSingleWriters = (transactions: TransactionColumns): SingleWriters => {
   const writer = new Map<number, number>()
   let unknownReason: string | undefined
-  for (const { one: txn, writes } of accesses(transactions)) {
+  for (const { one: txn, writes } of listReadWriteSets(transactions)) {
     if (transactions.outcome[txn] === FAIL) continue
     for (const key of writes.keys()) {
       const other = writer.get(key)

@@ -13,16 +13,16 @@ import {
   satisfiesLevel,
 } from '../../testing/isolation-oracle.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
 const numRuns = propertyRuns(150)
 const seed = Number(process.env.SCHISM_SEED ?? 20261218)
 
 const checkers: Readonly<Record<DataType, (level: string, initial?: InitialState) => Checker>> = {
-  'list-append': (level, initials = {}) => listAppend(level, { initials }),
-  'rw-register': (level, initials = {}) => rwRegister(level, [], { initials }),
+  'list-append': (level, initials = {}) => createListAppendChecker(level, { initials }),
+  'rw-register': (level, initials = {}) => createRwRegisterChecker(level, [], { initials }),
 }
 const types = Object.keys(checkers) as DataType[]
 

@@ -3,7 +3,7 @@ import type { Anomaly } from '../../core/checker.ts'
 
 const DEFAULT_MAX_DESCRIBED = 10
 
-export class Tally {
+export class AnomalyTally {
   readonly anomalies: Anomaly[] = []
   private readonly counts = new Map<string, number>()
 

@@ -7,15 +7,15 @@ import { transactionalHistories } from '../../testing/isolation-histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createHistoryBuilders } from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
 const numRuns = propertyRuns(8)
 
 const checkers: Readonly<Record<DataType, (level: string) => Checker>> = {
-  'list-append': listAppend,
-  'rw-register': rwRegister,
+  'list-append': createListAppendChecker,
+  'rw-register': createRwRegisterChecker,
 }
 
 /** Appends 1,100 transactions on another key to the history. The first of them also writes `keys`. */
@@ -72,7 +72,10 @@ test.each(kinds)('a G-single is found among many other transactions %s', (_, key
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(
       summarizeVerdict(
-        rwRegister(level)(withManyTransactions(history, 'rw-register', keys), unlimited),
+        createRwRegisterChecker(level)(
+          withManyTransactions(history, 'rw-register', keys),
+          unlimited,
+        ),
       ),
     ).toMatchObject({ types: ['G-single-item'], not: 'consistent-view, repeatable-read' })
 })

@@ -1,8 +1,8 @@
 /** Links each micro-operation to the previous one of the same transaction and key, and marks intermediate writes. */
 import { NONE } from '../../core/history/typed-arrays.ts'
-import { READ, type Transactions } from './columns.ts'
+import { READ, type TransactionColumns } from './columns.ts'
 
-export interface Chains {
+export interface SameKeyLinks {
   /** For each micro-operation: the previous micro-operation on the same key in the same transaction, or NONE. */
   readonly previous: Int32Array
   /** 1 for a write if its transaction writes the same key again later. */
@@ -10,7 +10,15 @@ export interface Chains {
 }
 
 /** Links the micro-operations of each transaction by key. O(micro-operations + keys) */
-export const chainsOf = ({ size, first, end, kind, key, owner, keys }: Transactions): Chains => {
+export const linkMicroOperationsByKey = ({
+  size,
+  first,
+  end,
+  kind,
+  key,
+  owner,
+  keys,
+}: TransactionColumns): SameKeyLinks => {
   const previous = new Int32Array(owner.length).fill(NONE)
   const intermediate = new Uint8Array(owner.length)
   const last = new Int32Array(keys).fill(NONE)

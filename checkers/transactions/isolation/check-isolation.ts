@@ -21,22 +21,22 @@ import {
 } from '../../shared/isolation-lattice.ts'
 import { type Meter, OutOfLimits } from '../../shared/limits.ts'
 import { vacuousReason } from './accesses.ts'
-import { Tally } from './anomaly-tally.ts'
-import { bytesOf, type Transactions, transactionsOf } from './columns.ts'
-import { Decider } from './decide/decider.ts'
-import { levels, NO_ORDER, REAL_TIME } from './decide/levels.ts'
-import { readProblem } from './decide/read-footprints.ts'
+import { AnomalyTally } from './anomaly-tally.ts'
+import { buildTransactionColumns, countColumnBytes, type TransactionColumns } from './columns.ts'
+import { IsolationDecider } from './decide/decider.ts'
+import { levelDefinitions, NO_ORDER, REAL_TIME } from './decide/levels.ts'
+import { buildCommitOrderProblem } from './decide/read-footprints.ts'
 import { describeDuplicateWrites } from './describe.ts'
-import { type DataType, validateInitials } from './initial.ts'
-import { readRows, type Scan } from './scans.ts'
-import { checkTolerating, tolerable } from './tolerate.ts'
-import { findWeak, weakLevels } from './weak/find.ts'
-import { Writers } from './writers.ts'
+import { type DataType, validateInitialValues } from './initial.ts'
+import { type PredicateScan, readRows } from './scans.ts'
+import { checkWithToleratedAnomalies, tolerableAnomalies } from './tolerate.ts'
+import { findWeakLevelViolations, weakLevels } from './weak/find.ts'
+import { WriterIndex } from './writers.ts'
 
 /** A data type's search for invalid reads and dependency cycles. */
-export interface Search {
+export interface AnomalySearch {
   /** Adds the anomalies to the tally. @throws OutOfLimits */
-  readonly find: (transactions: Transactions, tally: Tally, meter: Meter) => void
+  readonly find: (transactions: TransactionColumns, tally: AnomalyTally, meter: Meter) => void
   /**
    * Whether the search infers a version order. Such a search always runs, even if the commit-order search has already proven
    * the requested level.
@@ -54,9 +54,9 @@ const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 const SPARE_STEPS = 60_000_000
 
 /** Creates the checker for one data type (list-append or rw-register) at one isolation level. */
-export const isolation = (
+export const createIsolationChecker = (
   type: DataType,
-  search: Search,
+  search: AnomalySearch,
   level: string,
   choice: IsolationOptions,
 ): Checker =>
@@ -68,38 +68,38 @@ export const isolation = (
     const { tolerate } = choice
     return tolerate === undefined
       ? check(fullHistory, true)
-      : checkTolerating(fullHistory, level, tolerate, check)
+      : checkWithToleratedAnomalies(fullHistory, level, tolerate, check)
   })
 
 /** Builds the `isolation` field of a plug-in. @param sources the supported sources of version order */
-export const isolationAt = <S extends string>(
+export const defineIsolationSupport = <S extends string>(
   type: DataType,
   sources: readonly S[],
   make: (level: string, chosen: readonly S[], choice: IsolationOptions) => Checker,
 ): NonNullable<CheckerPlugin['isolation']> => ({
   levels: isolationLevels,
   sources,
-  anomalies: tolerable,
+  anomalies: tolerableAnomalies,
   at: (name, chosen, choice = {}) => {
     const level = resolveIsolationLevel(name)
     const known = sources.filter((source) => chosen.includes(source))
-    return level === undefined ? undefined : make(level, known, validateInitials(type, choice))
+    return level === undefined ? undefined : make(level, known, validateInitialValues(type, choice))
   },
 })
 
 class IsolationCheck {
-  private readonly transactions: Transactions
-  private readonly scans: readonly Scan[]
+  private readonly transactions: TransactionColumns
+  private readonly scans: readonly PredicateScan[]
   /**
    * One tally for each search, the most precise search first. The verdict shows the first tally that has a violation of the
    * requested level.
    */
-  private readonly cycles: Tally
-  private readonly weak = new Tally()
-  private readonly orders = new Tally()
+  private readonly cycles: AnomalyTally
+  private readonly weak = new AnomalyTally()
+  private readonly orders = new AnomalyTally()
   /** The levels for which the cycle search or the weak-level search ran to completion. */
   private readonly searched = new Set<string>()
-  private decider: Decider | undefined
+  private decider: IsolationDecider | undefined
   /** Why the cycle search and the weak-level search may miss anomalies, e.g. because a value was written twice. */
   private blindSpot: UnknownReason | undefined
   /** Set if a time or memory limit ended the check. */
@@ -117,22 +117,24 @@ class IsolationCheck {
     private readonly meter: Meter,
   ) {
     // With `tolerate`, describe every anomaly. Each round removes only the described anomalies, so a cap would add rounds.
-    this.cycles = new Tally(choice.tolerate && Number.POSITIVE_INFINITY)
+    this.cycles = new AnomalyTally(choice.tolerate && Number.POSITIVE_INFINITY)
     const rows =
       type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
     const initials =
       rows?.initials === undefined
         ? choice
         : { ...choice, initials: { ...choice.initials, ...rows.initials } }
-    this.transactions = transactionsOf(rows?.history ?? history, type, initials, { deletes: true })
+    this.transactions = buildTransactionColumns(rows?.history ?? history, type, initials, {
+      deletes: true,
+    })
     this.scans = rows?.scans ?? []
     for (const { index, summary } of rows?.strays ?? [])
       this.cycles.add('garbage-read', () => ({ summary, ops: [index] }))
-    meter.bytes += bytesOf(this.transactions)
+    meter.bytes += countColumnBytes(this.transactions)
   }
 
   /** @param decidesAllLevels whether to decide the other isolation levels as well as the requested one */
-  run(search: Search, decidesAllLevels: boolean): Verdict {
+  run(search: AnomalySearch, decidesAllLevels: boolean): Verdict {
     try {
       // Preparing predicate reads for the commit-order search is expensive, so look for invalid reads and cycles first.
       if (this.scans.length > 0) this.findCycles(search)
@@ -154,7 +156,7 @@ class IsolationCheck {
 
   private prepare(): void {
     const { transactions, type, scans, meter } = this
-    const writers = new Writers(transactions)
+    const writers = new WriterIndex(transactions)
     const reason = describeDuplicateWrites(
       transactions,
       writers,
@@ -164,7 +166,10 @@ class IsolationCheck {
     else if (scans.length > 0)
       this.blindSpot = 'the history has predicate reads: expected only reads of single keys'
     if (type === 'list-append' && reason !== undefined) return
-    this.decider = new Decider(readProblem(transactions, type, scans, writers, meter), meter)
+    this.decider = new IsolationDecider(
+      buildCommitOrderProblem(transactions, type, scans, writers, meter),
+      meter,
+    )
   }
 
   /** Whether the commit-order search proves the level within its linear-time budget. */
@@ -174,13 +179,13 @@ class IsolationCheck {
     return decider?.proven.has(level) === true
   }
 
-  private findCycles(search: Search): void {
+  private findCycles(search: AnomalySearch): void {
     const held = this.meter.bytes
     search.find(this.transactions, this.cycles, this.meter)
     this.meter.bytes = held
   }
 
-  private decideRequested(search: Search): void {
+  private decideRequested(search: AnomalySearch): void {
     const { requested } = this
     const isReplayed = listImpliedLevels(requested).has('snapshot-isolation')
     if (search.knowsVersions || !isReplayed || !this.provesQuickly(requested)) {
@@ -196,17 +201,19 @@ class IsolationCheck {
   private decideOthers(): void {
     // For registers, decide the plain levels (e.g. serializable) first. That search also decides their strong-session and
     // strict variants.
-    const first = [...levels].filter(
+    const first = [...levelDefinitions].filter(
       ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
     )
-    for (const [name, { given }] of [...first, ...levels])
+    for (const [name, { given }] of [...first, ...levelDefinitions])
       if (given !== REAL_TIME || this.transactions.history.hasRealTime) this.decide(name)
     if (!weakLevels.has(this.requested)) this.searchWeak()
   }
 
   private searchWeak(): void {
     if (this.decider?.proven.has('causal')) return
-    this.addSearched(findWeak(this.transactions, this.type, this.requested, this.weak, this.meter))
+    this.addSearched(
+      findWeakLevelViolations(this.transactions, this.type, this.requested, this.weak, this.meter),
+    )
   }
 
   private addSearched(names: readonly string[]): void {
@@ -265,7 +272,7 @@ class IsolationCheck {
     if (limitMessage !== undefined) return limitMessage
     if (unsearchedLevels.has(level))
       return `${unsearchedLevels.get(level)}, which breaks ${level}, is not searched for, and every stronger level is broken`
-    if (this.cycles.of('internal') > 0 && levels.has(level))
+    if (this.cycles.of('internal') > 0 && levelDefinitions.has(level))
       return `a read contradicts its own transaction (internal), which the definition of ${level} does not cover`
     if (blindSpot === undefined) return `no order that proves ${level} explains all reads`
     if (decider === undefined || this.lacksVersions) return blindSpot

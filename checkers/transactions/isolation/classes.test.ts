@@ -1,10 +1,10 @@
-/** Compares `classesOf` with a brute-force enumeration of all cycles in small graphs. */
+/** Compares `classifyCycles` with a brute-force enumeration of all cycles in small graphs. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findCyclicComponents } from '../../shared/components.ts'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
-import { classesOf } from './classes.ts'
+import { classifyCycles } from './classes.ts'
 
 interface Edge {
   readonly from: number
@@ -94,7 +94,7 @@ test('the cycle classes of a random graph and their shortest cycles match brute 
       const graph = buildDigraph(list)
       for (const { nodes: members, graph: component } of findCyclicComponents(graph)) {
         const inside = all.filter(({ from, to }) => members.includes(from) && members.includes(to))
-        const found = classesOf(component(), () => true)
+        const found = classifyCycles(component(), () => true)
         const wanted = expectedClasses(inside)
         for (const { type, steps } of found) {
           expect(steps.map(({ to }) => to)).toEqual(

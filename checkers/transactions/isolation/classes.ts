@@ -19,12 +19,12 @@ import { buildDigraph, type Digraph, EdgeList } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 import { findClosingEdges } from './closing-edges.ts'
-import { isSimple, Paths, type Rules, type Step } from './paths.ts'
+import { type CycleRules, type DependencyEdge, isSimplePath, PathFinder } from './paths.ts'
 
-export interface Cycle {
+export interface ClassifiedCycle {
   readonly type: string
   /** Empty if no example was requested. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly DependencyEdge[]
 }
 
 /** A cycle may use dependency edges only, process edges too, or real-time edges too. Each case adds a suffix to the class name. */
@@ -41,12 +41,14 @@ const MAX_EDGE_VISITS = 400_000
  * The cycle classes of a component, worst first. O(nodes + edges), plus the searches for cycles.
  * @param wanted whether to find an example of a class
  */
-export const classesOf = (graph: Digraph, wanted: (type: string) => boolean): readonly Cycle[] =>
-  new CycleClassifier(graph, wanted).findAll()
+export const classifyCycles = (
+  graph: Digraph,
+  wanted: (type: string) => boolean,
+): readonly ClassifiedCycle[] => new CycleClassifier(graph, wanted).findAll()
 
 class CycleClassifier {
-  private readonly cycles: Cycle[] = []
-  private readonly paths: Paths
+  private readonly cycles: ClassifiedCycle[] = []
+  private readonly paths: PathFinder
   /** Which classes (G0, G1c, G-single, G-nonadjacent, G2) have been found so far. */
   private hasG0 = false
   private hasG1c = false
@@ -58,10 +60,10 @@ class CycleClassifier {
     private readonly graph: Digraph,
     private readonly wanted: (type: string) => boolean,
   ) {
-    this.paths = new Paths(graph)
+    this.paths = new PathFinder(graph)
   }
 
-  findAll(): readonly Cycle[] {
+  findAll(): readonly ClassifiedCycle[] {
     const kinds = this.graph.relation.reduce((all, one) => all | one, 0)
     for (const { suffix, order, newest } of orders) {
       if ((kinds & newest) !== newest) continue
@@ -171,14 +173,14 @@ class CycleClassifier {
   ): boolean {
     if (!isCyclic(dependencyComponents)) return true
     const steps = this.findShortestCycle(edges, { relations: relations | PASS, adjacent: false })
-    return steps !== undefined && isSimple(steps)
+    return steps !== undefined && isSimplePath(steps)
   }
 
   private addCycle(
     type: string,
     edges: readonly number[],
     relations: number,
-    rules: Partial<Rules> = {},
+    rules: Partial<CycleRules> = {},
   ): void {
     const all = { relations: relations | PASS, adjacent: true, ...rules }
     const steps = this.wanted(type) ? this.findShortestCycle(edges, all)! : []
@@ -186,11 +188,14 @@ class CycleClassifier {
   }
 
   /** The shortest cycle through any of the edges that can be found within the budget. */
-  private findShortestCycle(edges: readonly number[], rules: Rules): readonly Step[] | undefined {
+  private findShortestCycle(
+    edges: readonly number[],
+    rules: CycleRules,
+  ): readonly DependencyEdge[] | undefined {
     const { paths } = this
     const minLength = rules.adjacent ? 2 : 4
     const until = paths.visits + MAX_EDGE_VISITS
-    let best: readonly Step[] | undefined
+    let best: readonly DependencyEdge[] | undefined
     for (const edge of edges) {
       const below = best?.length ?? Number.POSITIVE_INFINITY
       best = paths.cycle(this.sourceNode(edge), edge, rules, below) ?? best

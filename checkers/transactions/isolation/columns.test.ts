@@ -2,16 +2,16 @@ import { describe, expect, test } from 'vitest'
 import { type EventInput, FAIL, History, INFO, NONE, OK } from '../../core/history/history.ts'
 import {
   APPEND,
-  indexOf,
-  keyOf,
+  buildTransactionColumns,
+  getInvocationIndex,
+  getKeyName,
   NULL_CODE,
   READ,
   SCALAR,
-  transactionsOf,
   valueFor,
 } from './columns.ts'
 import type { DataType } from './initial.ts'
-import { Writers } from './writers.ts'
+import { WriterIndex } from './writers.ts'
 
 const txn = (type: EventInput['type'], process: number, value: unknown): EventInput => ({
   type,
@@ -21,7 +21,7 @@ const txn = (type: EventInput['type'], process: number, value: unknown): EventIn
 })
 
 const columnsOf = (type: DataType, ...events: EventInput[]) =>
-  transactionsOf(History.from(events), type)
+  buildTransactionColumns(History.from(events), type)
 
 describe('the columns of a history', () => {
   const columns = columnsOf(
@@ -51,13 +51,13 @@ describe('the columns of a history', () => {
     expect([...columns.outcome]).toEqual([OK, INFO, OK, OK, FAIL])
     expect([0, 1, 2].map((at) => columns.end[at]! - columns.first[at]!)).toEqual([2, 1, 1])
     expect(columns.end[3]).toBe(columns.first[3])
-    expect(indexOf(columns, 2)).toBe(3)
+    expect(getInvocationIndex(columns, 2)).toBe(3)
   })
 
   test('hold the micro-operations of a committed transaction, with the values that it read', () => {
     const [at, next] = [columns.first[0]!, columns.first[0]! + 1]
     expect([columns.kind[at], columns.value[at], columns.length[at]]).toEqual([APPEND, 1, SCALAR])
-    expect(keyOf(columns, columns.key[at]!)).toBe('x')
+    expect(getKeyName(columns, columns.key[at]!)).toBe('x')
     expect([columns.kind[next], columns.length[next]]).toEqual([READ, 2])
     expect(columns.names.lists.values(columns.value[next]!, 2)).toEqual([7, 8])
     expect(columns.owner[next]).toBe(0)
@@ -71,7 +71,7 @@ describe('the columns of a history', () => {
   })
 
   test('can be indexed to find the write of each value', () => {
-    const writers = new Writers(columns)
+    const writers = new WriterIndex(columns)
     const [x, two] = [columns.key[columns.first[0]!]!, columns.value[columns.first[1]!]!]
     expect(writers.of(x, 1)).toBe(columns.first[0])
     expect(writers.of(x, two)).toBe(columns.first[1])
@@ -83,7 +83,7 @@ describe('the columns of a history', () => {
 test('a value that is written twice is listed as a duplicate', () => {
   const writing = [['w', 'x', 1]]
   const columns = columnsOf('rw-register', txn('invoke', 0, writing), txn('invoke', 1, writing))
-  const writers = new Writers(columns)
+  const writers = new WriterIndex(columns)
   expect(writers.duplicates).toEqual([columns.first[1]])
   expect(writers.of(0, 1)).toBe(columns.first[0])
   expect(columns.value[columns.first[0]!]).not.toBe(NULL_CODE)

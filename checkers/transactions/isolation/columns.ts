@@ -22,7 +22,12 @@ import { getOwnValue } from '../../core/maps.ts'
 import { NotInModel } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { filterIndices } from '../../shared/sorting.ts'
-import { type DataType, type EncodedInitials, encodeInitials, type Initials } from './initial.ts'
+import {
+  type DataType,
+  type EncodedInitialValues,
+  encodeInitialValues,
+  type InitialValues,
+} from './initial.ts'
 
 export { NULL_CODE, SCALAR }
 
@@ -39,7 +44,7 @@ const kinds: Readonly<Record<string, number>> = {
 }
 const OTHER = 255
 
-export interface Transactions {
+export interface TransactionColumns {
   readonly history: History
   /** The number of transactions. */
   readonly size: number
@@ -71,8 +76,8 @@ export interface Transactions {
   /** Maps the numbers back to key names, values and list elements. */
   readonly names: MicroOperations
   /** The initial value of each key as the user gave it. The next field holds the same values as integer codes. */
-  readonly initials: Initials
-  readonly encodedInitials: EncodedInitials
+  readonly initials: InitialValues
+  readonly encodedInitials: EncodedInitialValues
 }
 
 /**
@@ -80,35 +85,38 @@ export interface Transactions {
  * @param deletes whether a transaction may write null or the initial value to a register
  * @throws NotInModel if an operation is not a transaction of the data type
  */
-export const transactionsOf = (
+export const buildTransactionColumns = (
   history: History,
   type: DataType,
-  initials: Initials = {},
+  initials: InitialValues = {},
   { deletes = false } = {},
-): Transactions =>
+): TransactionColumns =>
   new TransactionParser(history, type, initials, deletes && type === 'rw-register').read()
 
 /** The name of a key in the original history. */
-export const keyOf = ({ names }: Transactions, key: number): Key => names.keys[key]!
+export const getKeyName = ({ names }: TransactionColumns, key: number): Key => names.keys[key]!
 
 /** The value that a code stands for. */
-export const valueFor = ({ names }: Transactions, code: number): unknown =>
+export const valueFor = ({ names }: TransactionColumns, code: number): unknown =>
   names.elements.value(code)
 
 /** The initial elements of a list. */
-export const initialElements = ({ encodedInitials }: Transactions, key: number): Int32Array =>
+export const initialElements = ({ encodedInitials }: TransactionColumns, key: number): Int32Array =>
   (encodedInitials.elements.size === 0 ? undefined : encodedInitials.elements.get(key)) ??
   NO_ELEMENTS
 
 const NO_ELEMENTS = new Int32Array(0)
 
 /** The element codes of a list read. A read of nil counts as the empty list. */
-export const readCodes = ({ length, value, names }: Transactions, read: number): Int32Array =>
+export const readCodes = (
+  { length, value, names }: TransactionColumns,
+  read: number,
+): Int32Array =>
   length[read] === SCALAR ? NO_ELEMENTS : names.lists.codes(value[read]!, length[read]!)
 
 /** The micro-operations of transaction `one` that have the wanted kind (READ, APPEND or WRITE). */
-export const ofKind = (
-  { first, end, kind }: Transactions,
+export const listMicroOperationsOfKind = (
+  { first, end, kind }: TransactionColumns,
   one: number,
   wanted: number,
 ): readonly number[] =>
@@ -117,18 +125,21 @@ export const ofKind = (
   )
 
 /** The `index` of the transaction's invocation, by which anomalies refer to it. */
-export const indexOf = ({ history, invoked }: Transactions, transaction: number): number =>
-  history.columns.index[invoked[transaction]!]!
+export const getInvocationIndex = (
+  { history, invoked }: TransactionColumns,
+  transaction: number,
+): number => history.columns.index[invoked[transaction]!]!
 
 /** The memory that the columns use in addition to the history's. */
-export const bytesOf = ({ size, owner }: Transactions): number => size * 21 + owner.length * 5
+export const countColumnBytes = ({ size, owner }: TransactionColumns): number =>
+  size * 21 + owner.length * 5
 
 class TransactionParser {
   private readonly names: MicroOperations
   private readonly kind: Uint8Array
   private readonly owner: Int32Array
   private readonly written: number
-  private readonly encodedInitials: EncodedInitials
+  private readonly encodedInitials: EncodedInitialValues
   /** The columns of the same names in `MicroOperations`. They are copied if `encodeListsAsScalars` has to change them. */
   private value: Int32Array
   private length: Int32Array
@@ -136,13 +147,13 @@ class TransactionParser {
   constructor(
     private readonly history: History,
     type: DataType,
-    private readonly initials: Initials,
+    private readonly initials: InitialValues,
     private readonly deletes: boolean,
   ) {
     const { f, used, fs } = history.columns.value.transactions
     this.names = history.columns.value.transactions
     this.written = type === 'list-append' ? APPEND : WRITE
-    this.encodedInitials = encodeInitials(this.names, type, initials)
+    this.encodedInitials = encodeInitialValues(this.names, type, initials)
     const kindOf = Uint8Array.from(fs, (name) => getOwnValue(kinds, name) ?? OTHER)
     this.kind = new Uint8Array(used)
     for (let at = 0; at < used; at++) this.kind[at] = kindOf[f[at]!]!
@@ -166,7 +177,7 @@ class TransactionParser {
     }
   }
 
-  read(): Transactions {
+  read(): TransactionColumns {
     const { history, names, kind, owner, value, length } = this
     const { type, process, partner } = history.columns
     let size = 0

@@ -7,16 +7,16 @@ import { findCyclicComponents } from '../../shared/components.ts'
 import { buildDigraph, countDigraphBytes, type EdgeList, isAcyclic } from '../../shared/graph.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
-import type { Tally } from './anomaly-tally.ts'
-import { type Cycle, classesOf } from './classes.ts'
-import { indexOf, type Transactions } from './columns.ts'
-import { elideMiddle, indexesOf } from './describe.ts'
+import type { AnomalyTally } from './anomaly-tally.ts'
+import { type ClassifiedCycle, classifyCycles } from './classes.ts'
+import { getInvocationIndex, type TransactionColumns } from './columns.ts'
+import { elideMiddle, toInvocationIndexes } from './describe.ts'
 import { addProcessOrder, addRealtimeOrder } from './orders.ts'
-import type { Step } from './paths.ts'
+import type { DependencyEdge } from './paths.ts'
 import { verifyCycle } from './verify-cycle.ts'
 
 /** Why one transaction comes before another one. */
-export interface Reason {
+export interface DependencyReason {
   /** The reason as text, given the names of the two transactions. */
   readonly why: (from: string, to: string) => string
   /** Other transactions that are needed to prove the edge. */
@@ -25,9 +25,9 @@ export interface Reason {
 
 /** Explains and verifies the dependencies of one data type. Process and real-time edges are common to all types. */
 export interface DependencyExplainer {
-  readonly reason: (step: Step) => Reason | undefined
+  readonly reason: (step: DependencyEdge) => DependencyReason | undefined
   /** Whether the dependency can be verified directly from its two transactions and the witness transactions. */
-  readonly proves: (step: Step, witnesses: readonly number[]) => boolean
+  readonly proves: (step: DependencyEdge, witnesses: readonly number[]) => boolean
 }
 
 /**
@@ -35,10 +35,10 @@ export interface DependencyExplainer {
  * @throws OutOfLimits
  */
 export const findCycles = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   edges: EdgeList,
   explainer: DependencyExplainer,
-  tally: Tally,
+  tally: AnomalyTally,
   meter: Meter,
 ): void => {
   addRealtimeOrder(transactions, edges)
@@ -54,7 +54,7 @@ export const findCycles = (
   )
   for (const { nodes, graph: component } of all) {
     meter.poll()
-    for (const { type, steps } of classesOf(component(), (one) => tally.wants(one))) {
+    for (const { type, steps } of classifyCycles(component(), (one) => tally.wants(one))) {
       const cycle = {
         type,
         steps: steps.map((step) => ({ ...step, from: nodes[step.from]!, to: nodes[step.to]! })),
@@ -65,11 +65,11 @@ export const findCycles = (
 }
 
 const describeCycle = (
-  transactions: Transactions,
-  { type, steps }: Cycle,
+  transactions: TransactionColumns,
+  { type, steps }: ClassifiedCycle,
   explainer: DependencyExplainer,
 ): Omit<Anomaly, 'type'> => {
-  const reasons = steps.map((step): Reason => {
+  const reasons = steps.map((step): DependencyReason => {
     const { from, to, relation } = step
     if (relation === PROCESS || relation === REALTIME) return explainOrderEdge(transactions, step)
     const reason = explainer.reason(step)
@@ -85,14 +85,14 @@ const describeCycle = (
     ({ from, to }, index) => `${name(from)} < ${name(to)}, because ${whys[index]}`,
   )
   const legend = [...names].map(
-    ([one, short]) => `${short} is operation ${indexOf(transactions, one)}`,
+    ([one, short]) => `${short} is operation ${getInvocationIndex(transactions, one)}`,
   )
   return {
     summary: `${elideMiddle(lines, 0).join('; ')}: a contradiction (${elideMiddle(legend, 1).join(', ')})`,
-    ops: indexesOf(transactions, [...names.keys(), ...witnesses]),
+    ops: toInvocationIndexes(transactions, [...names.keys(), ...witnesses]),
     edges: steps.map(({ from, to, relation }, index) => ({
-      from: indexOf(transactions, from),
-      to: indexOf(transactions, to),
+      from: getInvocationIndex(transactions, from),
+      to: getInvocationIndex(transactions, to),
       relation: relationName(relation),
       why: whys[index]!,
     })),
@@ -100,9 +100,9 @@ const describeCycle = (
 }
 
 const explainOrderEdge = (
-  { process, history, completed, invoked }: Transactions,
-  { from, to, relation }: Step,
-): Reason => ({
+  { process, history, completed, invoked }: TransactionColumns,
+  { from, to, relation }: DependencyEdge,
+): DependencyReason => ({
   witnesses: [],
   why: (one, other) =>
     relation === PROCESS

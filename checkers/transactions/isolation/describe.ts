@@ -1,24 +1,31 @@
 /** Formats transactions, keys and values for anomaly descriptions. */
 import { primitive, show } from '../../core/model.ts'
-import { indexOf, keyOf, NULL_CODE, SCALAR, type Transactions, valueFor } from './columns.ts'
-import type { Writers } from './writers.ts'
+import {
+  getInvocationIndex,
+  getKeyName,
+  NULL_CODE,
+  SCALAR,
+  type TransactionColumns,
+  valueFor,
+} from './columns.ts'
+import type { WriterIndex } from './writers.ts'
 
 /** How many trailing elements of a list are shown. */
 const MAX_SHOWN_ELEMENTS = 8
 
 /** Names a transaction by the index of its invocation, e.g. "operation 12". */
-export const operation = (transactions: Transactions, transaction: number): string =>
-  `operation ${indexOf(transactions, transaction)}`
+export const operation = (transactions: TransactionColumns, transaction: number): string =>
+  `operation ${getInvocationIndex(transactions, transaction)}`
 
-export const formatKey = (transactions: Transactions, key: number): string =>
-  String(keyOf(transactions, key))
+export const formatKey = (transactions: TransactionColumns, key: number): string =>
+  String(getKeyName(transactions, key))
 
 /** Formats a single value from its code. */
-export const formatValue = (transactions: Transactions, code: number): string =>
+export const formatValue = (transactions: TransactionColumns, code: number): string =>
   code === NULL_CODE ? 'nil' : show(primitive(valueFor(transactions, code)))
 
 /** Formats a list of codes, and omits the start of a long list: "[1 2 3]", "[… 7 8]". */
-export const formatList = (transactions: Transactions, codes: ArrayLike<number>): string => {
+export const formatList = (transactions: TransactionColumns, codes: ArrayLike<number>): string => {
   const from = Math.max(0, codes.length - MAX_SHOWN_ELEMENTS)
   const elements = Array.from(codes)
     .slice(from)
@@ -27,25 +34,28 @@ export const formatList = (transactions: Transactions, codes: ArrayLike<number>)
 }
 
 /** Formats the value or list that a read returned. */
-export const formatRead = (transactions: Transactions, read: number): string => {
+export const formatRead = (transactions: TransactionColumns, read: number): string => {
   const { length, value, names } = transactions
   if (length[read] === SCALAR) return formatValue(transactions, value[read]!)
   return formatList(transactions, names.lists.codes(value[read]!, length[read]!))
 }
 
 /** Describes a read, e.g. "operation 4 read x = [1 2]". */
-export const describeRead = (transactions: Transactions, read: number): string =>
+export const describeRead = (transactions: TransactionColumns, read: number): string =>
   `${operation(transactions, transactions.owner[read]!)} read ` +
   `${formatKey(transactions, transactions.key[read]!)} = ${formatRead(transactions, read)}`
 
 /** Converts transaction numbers to the history indexes of their invocations, sorted and without duplicates. */
-export const indexesOf = (transactions: Transactions, of: readonly number[]): readonly number[] =>
-  [...new Set(of)].sort((a, b) => a - b).map((one) => indexOf(transactions, one))
+export const toInvocationIndexes = (
+  transactions: TransactionColumns,
+  of: readonly number[],
+): readonly number[] =>
+  [...new Set(of)].sort((a, b) => a - b).map((one) => getInvocationIndex(transactions, one))
 
 /** Describes the first value that was written twice to one key, if any. A read of such a value has no unique writer. */
 export const describeDuplicateWrites = (
-  transactions: Transactions,
-  writers: Writers,
+  transactions: TransactionColumns,
+  writers: WriterIndex,
   verb: 'append' | 'write',
 ): string | undefined => {
   const [second] = writers.duplicates

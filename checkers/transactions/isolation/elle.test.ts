@@ -10,9 +10,9 @@ import {
   parseMicroOperations,
 } from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
-import type { Source } from './register/order.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
+import type { VersionOrderSource } from './register/order.ts'
 
 const lists = createHistoryBuilders('list-append')
 const registers = createHistoryBuilders('rw-register')
@@ -131,7 +131,7 @@ const listCases: readonly Case[] = [
   },
 ]
 
-const registerCases: readonly (Case & { readonly sources?: readonly Source[] })[] = [
+const registerCases: readonly (Case & { readonly sources?: readonly VersionOrderSource[] })[] = [
   {
     name: 'two transactions that read from each other on one register are G1c (Elle: wr-graph-test)',
     history: registers.concurrent('rx1wx2', 'rx2wx1'),
@@ -181,13 +181,15 @@ const registerCases: readonly (Case & { readonly sources?: readonly Source[] })[
 ]
 
 test.each(listCases)('$name', ({ history, types, not }) => {
-  expect(summarizeVerdict(listAppend('strict-serializable')(history, unlimited))).toMatchObject({
+  expect(
+    summarizeVerdict(createListAppendChecker('strict-serializable')(history, unlimited)),
+  ).toMatchObject({
     types,
     not,
   })
 })
 
 test.each(registerCases)('$name', ({ history, sources, types, not }) => {
-  const verdict = rwRegister('strict-serializable', sources)(history, unlimited)
+  const verdict = createRwRegisterChecker('strict-serializable', sources)(history, unlimited)
   expect(summarizeVerdict(verdict)).toMatchObject({ types, not })
 })

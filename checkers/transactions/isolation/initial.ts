@@ -7,7 +7,7 @@ import { NotInModel } from '../../core/model.ts'
 /** The workload of a transactional history: appends to lists, or writes to registers. */
 export type DataType = 'list-append' | 'rw-register'
 
-export interface Initials {
+export interface InitialValues {
   /** The initial value of every key that is not in `initials`. */
   readonly initial?: unknown
   /** Initial values by key. */
@@ -15,7 +15,7 @@ export interface Initials {
 }
 
 /** The initial value of each key, as integer codes. */
-export interface EncodedInitials {
+export interface EncodedInitialValues {
   /** For each register: the code of its initial value. */
   readonly initial: Int32Array
   /** The initial elements of each list that does not start empty. */
@@ -23,17 +23,17 @@ export interface EncodedInitials {
 }
 
 /** Converts the user's initial values to integer codes. O(keys) @throws NotInModel if a value is invalid for the data type */
-export const encodeInitials = (
+export const encodeInitialValues = (
   { keys, elements }: MicroOperations,
   type: DataType,
-  chosen: Initials,
-): EncodedInitials => {
+  chosen: InitialValues,
+): EncodedInitialValues => {
   const initial = new Int32Array(keys.length).fill(NULL_CODE)
   const lists = new Map<number, Int32Array>()
   if (chosen.initial === undefined && chosen.initials === undefined)
     return { initial, elements: lists }
   const { initials = {} } = chosen
-  validateInitials(type, chosen)
+  validateInitialValues(type, chosen)
   for (const [key, name] of keys.entries()) {
     const value = Object.hasOwn(initials, name) ? initials[name] : (chosen.initial ?? null)
     if (type === 'rw-register') initial[key] = elements.code(value)
@@ -47,7 +47,7 @@ export const encodeInitials = (
 }
 
 /** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws NotInModel */
-export const validateInitials = <T extends Initials>(type: DataType, chosen: T): T => {
+export const validateInitialValues = <T extends InitialValues>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))
   if (type === 'rw-register' || wrong === undefined) return chosen

@@ -7,8 +7,8 @@ import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import type { Checker, Limits, Verdict } from '../../core/checker.ts'
 import { type EventInput, type History, HistoryBuilder } from '../../core/history/history.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
 
 const TRANSACTIONS = 6000
 /** The goal is to check a million transactions in 0.8 GB, including the loaded history. */
@@ -43,15 +43,15 @@ const lists = serialHistory((values) => values, 'append')
 const registers = serialHistory((values) => values.at(-1) ?? null, 'w')
 
 describe.each<[string, Checker, History]>([
-  ['list-append', listAppend('strict-serializable'), lists],
-  ['list-append, causal', listAppend('causal'), lists],
-  ['rw-register', rwRegister('strict-serializable'), registers],
+  ['list-append', createListAppendChecker('strict-serializable'), lists],
+  ['list-append, causal', createListAppendChecker('causal'), lists],
+  ['rw-register', createRwRegisterChecker('strict-serializable'), registers],
   [
     'rw-register, linearizable-keys',
-    rwRegister('strict-serializable', ['linearizable-keys']),
+    createRwRegisterChecker('strict-serializable', ['linearizable-keys']),
     registers,
   ],
-  ['rw-register, causal', rwRegister('causal'), registers],
+  ['rw-register, causal', createRwRegisterChecker('causal'), registers],
 ])('the checker for %s', (_, check, history) => {
   test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', {
     tags: ['matrix'],

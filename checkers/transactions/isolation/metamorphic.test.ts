@@ -9,13 +9,13 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import { isolationLevels } from '../../shared/isolation-lattice.ts'
 import { transactionalHistories } from '../../testing/isolation-histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
 const numRuns = propertyRuns(200)
 const types = ['list-append', 'rw-register'] as const
-const checkers = { 'list-append': listAppend, 'rw-register': rwRegister }
+const checkers = { 'list-append': createListAppendChecker, 'rw-register': createRwRegisterChecker }
 
 type Step = readonly [f: string, key: string, value: unknown]
 

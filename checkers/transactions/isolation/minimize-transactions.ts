@@ -1,16 +1,16 @@
 /** Shrinks a set of transactions to a minimal subset that still shows a violation when checked as its own history. */
 import { minimize, restrictHistory } from '../../shared/minimize.ts'
-import { type Transactions, transactionsOf } from './columns.ts'
+import { buildTransactionColumns, type TransactionColumns } from './columns.ts'
 import type { DataType } from './initial.ts'
 
 /** Builds a history from a subset of the transactions. Indexes and times are preserved. */
 export const restrictTransactions = (
-  { history, invoked, initials }: Transactions,
+  { history, invoked, initials }: TransactionColumns,
   some: readonly number[],
   type: DataType,
-): Transactions => {
+): TransactionColumns => {
   const positions = some.map((one) => invoked[one]!)
-  return transactionsOf(restrictHistory(history, positions).history, type, initials, {
+  return buildTransactionColumns(restrictHistory(history, positions).history, type, initials, {
     deletes: true,
   })
 }
@@ -20,10 +20,10 @@ export const restrictTransactions = (
  * @param isWrong whether a subset still shows the violation
  */
 export const minimizeTransactions = (
-  all: Transactions,
+  all: TransactionColumns,
   type: DataType,
-  isWrong: (transactions: Transactions) => boolean,
-): Transactions => {
+  isWrong: (transactions: TransactionColumns) => boolean,
+): TransactionColumns => {
   const kept = minimize([...all.first.keys()], (rest) =>
     isWrong(restrictTransactions(all, rest, type)),
   )

@@ -7,11 +7,11 @@
 import { FAIL, NONE, OK } from '../../core/history/history.ts'
 import type { EdgeList } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME } from '../../shared/relations.ts'
-import type { Transactions } from './columns.ts'
+import type { TransactionColumns } from './columns.ts'
 
 /** Links each transaction to the next one of its process, skipping failed ones. O(transactions) */
 export const addProcessOrder = (
-  { size, process, outcome }: Transactions,
+  { size, process, outcome }: TransactionColumns,
   edges: EdgeList,
 ): void => {
   const last = new Map<number, number>()
@@ -25,7 +25,7 @@ export const addProcessOrder = (
 
 /** Adds a path from each ok transaction to every transaction invoked after it completed. O(events) */
 export const addRealtimeOrder = (
-  { size, history, outcome, invoked, completed }: Transactions,
+  { size, history, outcome, invoked, completed }: TransactionColumns,
   edges: EdgeList,
 ): void => {
   const endedAt = new Int32Array(history.length).fill(NONE)
@@ -46,8 +46,8 @@ export const addRealtimeOrder = (
 }
 
 /** Whether `from` completed ok before `to` was invoked. */
-export const precedes = (
-  { outcome, completed, invoked }: Transactions,
+export const precedesInRealTime = (
+  { outcome, completed, invoked }: TransactionColumns,
   from: number,
   to: number,
 ): boolean => outcome[from] === OK && completed[from]! < invoked[to]!

@@ -7,13 +7,13 @@ import type { Digraph } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
 
 /** One edge of a cycle between transactions. */
-export interface Step {
+export interface DependencyEdge {
   readonly from: number
   readonly to: number
   readonly relation: number
 }
 
-export interface Rules {
+export interface CycleRules {
   /** A bit mask of the relations that the cycle may use. */
   readonly relations: number
   /** Whether two anti-dependencies may follow each other. */
@@ -22,7 +22,7 @@ export interface Rules {
   readonly single?: boolean
 }
 
-export class Paths {
+export class PathFinder {
   /** The number of edges visited so far. */
   visits = 0
   private readonly stamp: Int32Array
@@ -43,7 +43,12 @@ export class Paths {
    * The shortest cycle that starts with `edge` and has fewer than `below` edges, if any. O(edges)
    * @param from the source of the edge, which must be a transaction
    */
-  cycle(from: number, edge: number, rules: Rules, below: number): readonly Step[] | undefined {
+  cycle(
+    from: number,
+    edge: number,
+    rules: CycleRules,
+    below: number,
+  ): readonly DependencyEdge[] | undefined {
     const { graph, stamp, distance, parent, by } = this
     const { offset, to, relation } = graph
     const relations = rules.single === true ? rules.relations & ~RW : rules.relations
@@ -87,16 +92,16 @@ export class Paths {
     return undefined
   }
 
-  private steps(end: number, start: number): readonly Step[] {
+  private steps(end: number, start: number): readonly DependencyEdge[] {
     const { parent, by } = this
-    const hops: Step[] = []
+    const hops: DependencyEdge[] = []
     let current = end
     do {
       const from = parent[current]!
       hops.push({ from: from >> 1, to: current >> 1, relation: by[current]! })
       current = from
     } while (current !== start)
-    const steps: Step[] = []
+    const steps: DependencyEdge[] = []
     for (const { from, to, relation } of hops.toReversed()) {
       const before = steps.at(-1)
       if (relation === PASS && before !== undefined) steps[steps.length - 1] = { ...before, to }
@@ -107,5 +112,5 @@ export class Paths {
 }
 
 /** Whether the cycle visits no transaction twice. */
-export const isSimple = (steps: readonly Step[]): boolean =>
+export const isSimplePath = (steps: readonly DependencyEdge[]): boolean =>
   new Set(steps.map(({ from }) => from)).size === steps.length

@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { lines } from '../../testing/histories.ts'
-import { causalReverse } from '../causal-reverse.ts'
-import { dirtyReads } from '../dirty-read.ts'
-import { longFork } from '../long-fork.ts'
-import { monotonic } from '../monotonic/index.ts'
+import { causalReverseChecker } from '../causal-reverse.ts'
+import { dirtyReadChecker } from '../dirty-read.ts'
+import { longForkChecker } from '../long-fork.ts'
+import { monotonicChecker } from '../monotonic/index.ts'
 
 /** Checks a sequential history. Each operation is written `PROCESS F[@KEY] ARGUMENT -> RESULT`, where RESULT may be `!fail`. */
 const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
@@ -26,17 +26,17 @@ describe('causal-reverse on plain writes of rows', () => {
   const writes = ['0 write 61 -> 61', '1 write 62 -> 62']
 
   test('a read that sees the later write must see the earlier one', () => {
-    expect(judge(causalReverse, ...writes, '2 read null -> [61,62]').valid).toBe(true)
-    expect(judge(causalReverse, ...writes, '2 read null -> [61]').valid).toBe(true)
-    const verdict = judge(causalReverse, ...writes, '2 read null -> [62]')
+    expect(judge(causalReverseChecker, ...writes, '2 read null -> [61,62]').valid).toBe(true)
+    expect(judge(causalReverseChecker, ...writes, '2 read null -> [61]').valid).toBe(true)
+    const verdict = judge(causalReverseChecker, ...writes, '2 read null -> [62]')
     expect(verdict).toMatchObject({ valid: false, anomalies: [{ ops: [0, 2, 4] }] })
   })
 
   test('each key is checked separately', () => {
     const keyed = ['0 write@1 61 -> 61', '1 write@2 62 -> 62', '2 read@2 null -> [62]']
-    expect(judge(causalReverse, ...keyed).valid).toBe(true)
+    expect(judge(causalReverseChecker, ...keyed).valid).toBe(true)
     expect(
-      judge(causalReverse, ...keyed, '3 write@2 63 -> 63', '2 read@2 null -> [63]').valid,
+      judge(causalReverseChecker, ...keyed, '3 write@2 63 -> 63', '2 read@2 null -> [63]').valid,
     ).toBe(false)
   })
 })
@@ -46,7 +46,7 @@ describe('dirty-read on plain writes of all rows', () => {
 
   test('a read must not see a failed write or part of a write', () => {
     const read = (rows: string) =>
-      judge(dirtyReads, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
+      judge(dirtyReadChecker, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
     expect(read('[1,1,1]').valid).toBe(true)
     expect(types(read('[2,2,2]'))).toEqual(['dirty-read'])
     expect(types(read('[3,1,1]'))).toEqual(['inconsistent-read'])
@@ -57,8 +57,8 @@ test('long-fork accepts transactions that are named read and write', () => {
   const writes = ['0 write [["w",0,1]] -> [["w",0,1]]', '1 write [["w",1,1]] -> [["w",1,1]]']
   const read = (process: number, x: number | null, y: number | null) =>
     `${process} read [["r",0,null],["r",1,null]] -> [["r",0,${x}],["r",1,${y}]]`
-  expect(judge(longFork, ...writes, read(2, 1, null), read(3, 1, 1)).valid).toBe(true)
-  expect(types(judge(longFork, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual([
+  expect(judge(longForkChecker, ...writes, read(2, 1, null), read(3, 1, 1)).valid).toBe(true)
+  expect(types(judge(longForkChecker, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual([
     'long-fork',
   ])
 })
@@ -68,22 +68,28 @@ describe('monotonic', () => {
     const read = (process: number, x: number | null, y: number | null) =>
       `${process} read {"0":null,"1":null} -> {"0":${x},"1":${y}}`
     const inc = '0 inc 0 -> {"0":1}'
-    expect(judge(monotonic, inc, read(1, 1, null), read(1, 2, 0)).valid).toBe(true)
-    expect(types(judge(monotonic, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
-    expect(types(judge(monotonic, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
+    expect(judge(monotonicChecker, inc, read(1, 1, null), read(1, 2, 0)).valid).toBe(true)
+    expect(types(judge(monotonicChecker, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
+    expect(types(judge(monotonicChecker, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual([
+      'cyclic-reads',
+    ])
   })
 
   test('a timestamped counter must not decrease', () => {
     const inc = '0 inc null -> ["2018-12-05T22:15:09",2]'
-    expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(true)
-    expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(false)
+    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(
+      true,
+    )
+    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(
+      false,
+    )
   })
 
   test('row numbers and timestamps are compared with arbitrary precision', () => {
     const judged = (...rows: readonly (readonly [val: unknown, sts: string])[]) =>
       types(
         judge(
-          monotonic,
+          monotonicChecker,
           '0 add null -> null',
           `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`,
         ),
@@ -101,7 +107,7 @@ describe('monotonic', () => {
       ['[2,1]', '[3,1]'],
     ])
       expect(
-        judge(monotonic, `0 read null -> ${longer}`, `0 read null -> ${shorter}`),
+        judge(monotonicChecker, `0 read null -> ${longer}`, `0 read null -> ${shorter}`),
       ).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('expected numbers by') })
   })
 
@@ -110,10 +116,12 @@ describe('monotonic', () => {
     const read = (...rows: readonly (readonly [number, string])[]) =>
       `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`
     const both = [add(1), add(2)]
-    expect(judge(monotonic, ...both, read([1, '101'], [2, '102'])).valid).toBe(true)
-    expect(types(judge(monotonic, ...both, read([2, '99'], [1, '101'])))).toEqual(['reordered'])
-    expect(types(judge(monotonic, ...both, read([1, '101'])))).toEqual(['lost'])
-    expect(types(judge(monotonic, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual([
+    expect(judge(monotonicChecker, ...both, read([1, '101'], [2, '102'])).valid).toBe(true)
+    expect(types(judge(monotonicChecker, ...both, read([2, '99'], [1, '101'])))).toEqual([
+      'reordered',
+    ])
+    expect(types(judge(monotonicChecker, ...both, read([1, '101'])))).toEqual(['lost'])
+    expect(types(judge(monotonicChecker, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual([
       'duplicated',
     ])
   })

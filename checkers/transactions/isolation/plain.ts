@@ -17,7 +17,7 @@ import { keyNames } from '../../shared/key-names.ts'
 export type MicroOperation = readonly [f: 'r' | 'w', key: Key, value: unknown]
 
 /** Whether the history has only plain operations such as `read` and `write`, and no transactions. */
-export const isPlain = ({ fs, length, columns: { value } }: History): boolean =>
+export const isPlainOperation = ({ fs, length, columns: { value } }: History): boolean =>
   !fs.includes('txn') && !value.kind.subarray(0, length).includes(TRANSACTION)
 
 /** Converts each client operation to a `txn` without a key. Indexes and times are preserved. O(events + micro-operations) */
@@ -42,7 +42,7 @@ export const asTransactions = (
 }
 
 /** The rows that a read returned, or undefined if it is not ok. @throws NotInModel if its value is not a list */
-export const rowsOf = ({
+export const parseReadRows = ({
   invoke,
   completion,
   outcome,
@@ -53,7 +53,7 @@ export const rowsOf = ({
 }
 
 /** Converts any value to a row key. */
-export const rowOf = (value: unknown): Key => keyNames.of(value)
+export const toRowKey = (value: unknown): Key => keyNames.of(value)
 
 /** The error for an operation with an unexpected `f`. */
 export const unexpectedPlainOperation = (

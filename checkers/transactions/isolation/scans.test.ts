@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { rwRegister } from '../rw-register.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
 
 /** Checks a history in which all transactions are concurrent, after an `init` operation that sets the initial rows. */
 const check = (level: string, init: object, ...transactions: readonly unknown[]) => {
@@ -11,7 +11,7 @@ const check = (level: string, init: object, ...transactions: readonly unknown[])
       values.map((value, process) => ({ type, process, f, value })),
     )
   const history = History.from([...events('init', [init]), ...events('txn', transactions)])
-  return rwRegister(level)(history, unlimited)
+  return createRwRegisterChecker(level)(history, unlimited)
 }
 
 const all = (rows: object) => ['rp', 'true', rows]
@@ -86,9 +86,9 @@ test('a scan must return an initial row even if no operation mentions its key', 
   const history = History.from(
     (['invoke', 'ok'] as const).map((type) => ({ type, process: 0, f: 'txn', value })),
   )
-  expect(rwRegister('serializable', [], { initials: { x: 1 } })(history, unlimited).valid).toBe(
-    false,
-  )
+  expect(
+    createRwRegisterChecker('serializable', [], { initials: { x: 1 } })(history, unlimited).valid,
+  ).toBe(false)
 })
 
 test('an unsupported predicate makes the verdict unknown', () => {

@@ -5,13 +5,13 @@
  * - `["rp", predicate, {key: value, …}]` reads all rows whose values match: `"true"`, `["=", 2]` or `["mod", 2, 0]`;
  * - an operation `init` with a map of rows gives the initial state.
  *
- * A predicate read becomes one read per returned row, plus a `Scan` that accounts for the rows it did not return.
+ * A predicate read becomes one read per returned row, plus a `PredicateScan` that accounts for the rows it did not return.
  */
 import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
 
-export interface Scan {
+export interface PredicateScan {
   /** The transaction that ran the scan. `step` is the number of its micro-operations that came before the scan. */
   readonly transaction: number
   readonly step: number
@@ -22,11 +22,11 @@ export interface Scan {
   readonly rows: ReadonlySet<string>
 }
 
-export interface Rows {
+export interface RowHistory {
   /** The history rewritten to use only reads and writes. Indexes and times are preserved. */
   readonly history: History
   /** The predicate reads, sorted by transaction and then by position within the transaction. */
-  readonly scans: readonly Scan[]
+  readonly scans: readonly PredicateScan[]
   readonly initials: Readonly<Record<string, unknown>> | undefined
   /** Rows that a scan returned although they do not match its predicate. */
   readonly strays: readonly { readonly index: number; readonly summary: string }[]
@@ -54,7 +54,7 @@ export const hasRowOperations = ({ fs, length, columns: { value, process } }: Hi
  * @param initialKeys rows that exist from the start, even if no operation names them
  * @throws NotInModel
  */
-export const readRows = (history: History, initialKeys: readonly string[]): Rows =>
+export const readRows = (history: History, initialKeys: readonly string[]): RowHistory =>
   hasRowOperations(history)
     ? new RowReader(history).read(initialKeys)
     : { history, scans: [], initials: undefined, strays: [] }
@@ -65,7 +65,10 @@ const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
 /** Converts numeric keys to strings. Scans return rows as JSON objects, whose keys are always strings. */
 const rowKey = (key: unknown): unknown => (typeof key === 'number' ? String(key) : key)
 
-const parsePredicate = (predicate: unknown, index: number): Pick<Scan, 'text' | 'matches'> => {
+const parsePredicate = (
+  predicate: unknown,
+  index: number,
+): Pick<PredicateScan, 'text' | 'matches'> => {
   if (predicate === true || predicate === 'true')
     return { text: 'all rows', matches: (value) => value !== null }
   const [operator, first, second] = Array.isArray(predicate) ? (predicate as unknown[]) : []
@@ -85,14 +88,14 @@ const parsePredicate = (predicate: unknown, index: number): Pick<Scan, 'text' | 
 }
 
 class RowReader {
-  private readonly scans: Scan[] = []
-  private readonly strays: Rows['strays'][number][] = []
-  private initials: Rows['initials']
+  private readonly scans: PredicateScan[] = []
+  private readonly strays: RowHistory['strays'][number][] = []
+  private initials: RowHistory['initials']
   private transactions = 0
 
   constructor(private readonly history: History) {}
 
-  read(initialKeys: readonly string[]): Rows {
+  read(initialKeys: readonly string[]): RowHistory {
     const { history, scans, strays } = this
     const { type, process, partner } = history.columns
     const converted = new Map<number, unknown>()
@@ -144,7 +147,7 @@ class RowReader {
 
   private readResult(
     rows: unknown,
-    { text, matches }: Pick<Scan, 'text' | 'matches'>,
+    { text, matches }: Pick<PredicateScan, 'text' | 'matches'>,
     index: number,
   ): Readonly<Record<string, unknown>> {
     if (!isMap(rows))

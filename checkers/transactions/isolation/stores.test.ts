@@ -7,9 +7,9 @@ import {
 } from '../../../bench/transaction-histories.ts'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type History, HistoryBuilder } from '../../core/history/history.ts'
-import { listAppend } from '../list-append.ts'
-import { rwRegister } from '../rw-register.ts'
-import { sources } from './register/order.ts'
+import { createListAppendChecker } from '../list-append.ts'
+import { createRwRegisterChecker } from '../rw-register.ts'
+import { versionOrderSources } from './register/order.ts'
 
 const history = (database: DatabaseKind, model: TransactionModel): History => {
   const builder = new HistoryBuilder()
@@ -18,8 +18,8 @@ const history = (database: DatabaseKind, model: TransactionModel): History => {
 }
 
 const checkers: Readonly<Record<TransactionModel, (level: string) => Checker>> = {
-  'list-append': listAppend,
-  'rw-register': (level) => rwRegister(level, sources),
+  'list-append': createListAppendChecker,
+  'rw-register': (level) => createRwRegisterChecker(level, versionOrderSources),
 }
 
 test.each(['list-append', 'rw-register'] as const)(

@@ -12,7 +12,7 @@ import { hasRowOperations } from './scans.ts'
  * The anomaly names that a user may tolerate. The -process and -realtime variants are not listed, because the base name
  * covers them.
  */
-export const tolerable: readonly string[] = [
+export const tolerableAnomalies: readonly string[] = [
   'causality-violation',
   'cyclic-versions',
   'dirty-update',
@@ -67,7 +67,7 @@ const covers = (name: string, type: string): boolean => {
  * @param check checks a history at `level`. Only the first call needs to decide the other levels too.
  * @returns a verdict with the statistics of the whole history, and a note if anything was tolerated
  */
-export const checkTolerating = (
+export const checkWithToleratedAnomalies = (
   history: History,
   level: string,
   names: readonly string[],

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import type { History } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
 import { by, createHistoryBuilders, fail, info } from '../../testing/transactions.ts'
-import { transactionsOf } from './columns.ts'
-import type { Step } from './paths.ts'
+import { buildTransactionColumns } from './columns.ts'
+import type { DependencyEdge } from './paths.ts'
 import { verifyCycle } from './verify-cycle.ts'
 
 const { oneByOne } = createHistoryBuilders('list-append')
@@ -16,18 +16,22 @@ const fiveTransactions = oneByOne(
   info('ax5'),
 )
 
-const step = (from: number, relation: number, to: number): Step => ({ from, to, relation })
+const step = (from: number, relation: number, to: number): DependencyEdge => ({
+  from,
+  to,
+  relation,
+})
 const prove = (
   type: string,
-  steps: readonly Step[],
+  steps: readonly DependencyEdge[],
   proves = true,
   history: History = fiveTransactions,
-) => verifyCycle(transactionsOf(history, 'list-append'), type, steps, () => proves)
+) => verifyCycle(buildTransactionColumns(history, 'list-append'), type, steps, () => proves)
 
 const firstEdge = step(0, WW, 1)
 
 describe('a cycle', () => {
-  test.each<readonly [string, readonly Step[]]>([
+  test.each<readonly [string, readonly DependencyEdge[]]>([
     ['G0', [firstEdge, step(1, WW, 0)]],
     ['G1c', [firstEdge, step(1, WR, 0)]],
     ['G-single-item', [firstEdge, step(1, RW, 0)]],
@@ -42,7 +46,7 @@ describe('a cycle', () => {
     expect(() => prove(`${type}?`, steps)).toThrow(`the cycle is one of ${type}`)
   })
 
-  test.each<readonly [string, readonly Step[]]>([
+  test.each<readonly [string, readonly DependencyEdge[]]>([
     ['without steps', []],
     ['from a transaction to itself', [step(0, WW, 0)]],
     ['that does not close', [firstEdge, step(1, WW, 2)]],
@@ -52,7 +56,7 @@ describe('a cycle', () => {
     expect(() => prove('G0', steps)).toThrow('no cycle')
   })
 
-  test.each<readonly [string, Step]>([
+  test.each<readonly [string, DependencyEdge]>([
     ['process edge between two different processes', step(1, PROCESS, 2)],
     ['process edge that points backwards', step(1, PROCESS, 0)],
     ['real-time edge that points backwards', step(2, REALTIME, 1)],

@@ -4,18 +4,18 @@
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
-import type { Transactions } from './columns.ts'
-import type { Step } from './paths.ts'
+import type { TransactionColumns } from './columns.ts'
+import type { DependencyEdge } from './paths.ts'
 
 /**
  * @param proves whether a dependency of the cycle holds
  * @throws Error if the steps are not a cycle of class `type`, which means that the checker has a bug
  */
 export const verifyCycle = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   type: string,
-  steps: readonly Step[],
-  proves: (step: Step) => boolean,
+  steps: readonly DependencyEdge[],
+  proves: (step: DependencyEdge) => boolean,
 ): void => {
   const wrong = steps.find((step) => !isEdgeProven(transactions, step, proves))
   if (wrong !== undefined)
@@ -28,9 +28,9 @@ export const verifyCycle = (
 }
 
 const isEdgeProven = (
-  { outcome, process, invoked, completed }: Transactions,
-  step: Step,
-  proves: (step: Step) => boolean,
+  { outcome, process, invoked, completed }: TransactionColumns,
+  step: DependencyEdge,
+  proves: (step: DependencyEdge) => boolean,
 ): boolean => {
   const { from, to, relation } = step
   if (outcome[from] === FAIL || outcome[to] === FAIL) return false
@@ -40,7 +40,7 @@ const isEdgeProven = (
 }
 
 /** Whether the steps form a simple cycle: each step ends where the next one starts, and no transaction appears twice. */
-const isCycle = (steps: readonly Step[]): boolean =>
+const isCycle = (steps: readonly DependencyEdge[]): boolean =>
   steps.length > 1 &&
   steps.every(({ to }, index) => to === steps[(index + 1) % steps.length]!.from) &&
   new Set(steps.map(({ from }) => from)).size === steps.length

@@ -1,31 +1,36 @@
-/** Compares `Writers` with a Map, for values that are numbered globally, per key, or in large strides. */
+/** Compares `WriterIndex` with a Map, for values that are numbered globally, per key, or in large strides. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type EventInput, HistoryBuilder } from '../../core/history/history.ts'
 import { NONE } from '../../core/history/typed-arrays.ts'
-import { keyOf, type Transactions, transactionsOf, valueFor } from './columns.ts'
-import { Writers } from './writers.ts'
+import {
+  buildTransactionColumns,
+  getKeyName,
+  type TransactionColumns,
+  valueFor,
+} from './columns.ts'
+import { WriterIndex } from './writers.ts'
 
 type Write = readonly [key: number, value: number]
 
 /** Builds one transaction per write. */
-const toTransactions = (writes: readonly Write[]): Transactions => {
+const toTransactions = (writes: readonly Write[]): TransactionColumns => {
   const builder = new HistoryBuilder()
   for (const [key, value] of writes)
     for (const type of ['invoke', 'ok'] as const)
       builder.add({ type, process: 0, f: 'txn', value: [['w', key, value]] } satisfies EventInput)
-  return transactionsOf(builder.build(), 'rw-register')
+  return buildTransactionColumns(builder.build(), 'rw-register')
 }
 
 const expectSameAsMap = (writes: readonly Write[], absent: readonly Write[]): void => {
   const transactions = toTransactions(writes)
   const { first, key, value, size, names } = transactions
-  const writers = new Writers(transactions)
+  const writers = new WriterIndex(transactions)
   const known = new Map<string, number>()
   const duplicates: number[] = []
   for (let one = 0; one < size; one++) {
     const at = first[one]!
-    const name = `${keyOf(transactions, key[at]!)} ${valueFor(transactions, value[at]!)}`
+    const name = `${getKeyName(transactions, key[at]!)} ${valueFor(transactions, value[at]!)}`
     if (known.has(name)) duplicates.push(at)
     else known.set(name, at)
   }

@@ -4,14 +4,14 @@
  * too many collisions, it hashes blocks of consecutive values instead.
  */
 import { FAIL, NONE } from '../../core/history/history.ts'
-import { READ, type Transactions, WRITE } from './columns.ts'
+import { READ, type TransactionColumns, WRITE } from './columns.ts'
 
 /** The hash keeps blocks of 2^BLOCK_BITS consecutive values next to each other, for cache locality. */
 const BLOCK_BITS = 6
 /** The longest probe sequence allowed before the table switches to hashing. */
 const MAX_PROBES = 32
 
-export class Writers {
+export class WriterIndex {
   /** Writes that repeat the initial value or an earlier write to the same key, in ascending order. Failed writes do not count. */
   readonly duplicates: readonly number[]
   private readonly slots: Int32Array
@@ -21,7 +21,7 @@ export class Writers {
   private isHashed = false
 
   /** O(micro-operations + keys) */
-  constructor(private readonly transactions: Transactions) {
+  constructor(private readonly transactions: TransactionColumns) {
     const { kind, owner, key, value, keys } = transactions
     const min = new Int32Array(keys).fill(MAX_INT32)
     const max = new Int32Array(keys).fill(-MAX_INT32)

@@ -17,16 +17,16 @@ import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PASS } from '../../shared/relations.ts'
-import { accesses } from '../isolation/accesses.ts'
+import { listReadWriteSets } from '../isolation/accesses.ts'
 import {
+  buildTransactionColumns,
   NULL_CODE,
   SCALAR,
-  type Transactions,
-  transactionsOf,
+  type TransactionColumns,
   valueFor,
 } from '../isolation/columns.ts'
-import { formatKey, formatRead, indexesOf, operation } from '../isolation/describe.ts'
-import { asTransactions, isPlain, unexpectedPlainOperation } from '../isolation/plain.ts'
+import { formatKey, formatRead, operation, toInvocationIndexes } from '../isolation/describe.ts'
+import { asTransactions, isPlainOperation, unexpectedPlainOperation } from '../isolation/plain.ts'
 import { checkRows, hasRows } from './rows.ts'
 
 const MAX_REPORTED = 10
@@ -66,7 +66,7 @@ const convertCounterReads = (history: History): History =>
 const isTimestampedNumber = (value: unknown): value is readonly [string, unknown] =>
   Array.isArray(value) && value.length === 2 && typeof value[0] === 'string'
 
-const checkGrowth = (transactions: Transactions, meter: Meter): Verdict => {
+const checkGrowth = (transactions: TransactionColumns, meter: Meter): Verdict => {
   const byKey = groupReadsByKey(transactions, meter)
   const backwards = [...byKey.values()].flatMap((all) => findBackwardsReads(transactions, all))
   if (backwards.length === 0) meter.poll()
@@ -85,11 +85,11 @@ const checkGrowth = (transactions: Transactions, meter: Meter): Verdict => {
 }
 
 const groupReadsByKey = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   meter: Meter,
 ): ReadonlyMap<number, readonly ListRead[]> => {
   const byKey = new Map<number, ListRead[]>()
-  for (const { one, reads } of accesses(transactions)) {
+  for (const { one, reads } of listReadWriteSets(transactions)) {
     meter.step()
     for (const [key, at] of reads) {
       appendTo(byKey, key, { one, at, length: sizeOf(transactions, at) })
@@ -99,7 +99,7 @@ const groupReadsByKey = (
 }
 
 /** The length of a list (0 for nil), or the value of a counter. */
-const sizeOf = (transactions: Transactions, at: number): number => {
+const sizeOf = (transactions: TransactionColumns, at: number): number => {
   const { length, value } = transactions
   if (length[at] !== SCALAR) return length[at]!
   return value[at] === NULL_CODE ? 0 : Number(valueFor(transactions, value[at]!))
@@ -107,7 +107,7 @@ const sizeOf = (transactions: Transactions, at: number): number => {
 
 /** Finds each read that returned a shorter list than an earlier read by the same process, and returns both reads. */
 const findBackwardsReads = (
-  { process }: Transactions,
+  { process }: TransactionColumns,
   all: readonly ListRead[],
 ): readonly (readonly [longer: ListRead, shorter: ListRead])[] => {
   const longest = new Map<number, ListRead>()
@@ -126,7 +126,7 @@ const findBackwardsReads = (
  * so the graph has linear size.
  */
 const buildGrowthGraph = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   byKey: ReadonlyMap<number, readonly ListRead[]>,
 ) => {
   const edges = new EdgeList(transactions.size)
@@ -149,43 +149,43 @@ const buildGrowthGraph = (
 }
 
 const describeBackwardsRead = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   [longer, shorter]: readonly [ListRead, ListRead],
 ): Anomaly => ({
   type: 'non-monotonic-read',
   summary:
     `process ${transactions.process[longer.one]} read ${formatListRead(transactions, longer)} (${operation(transactions, longer.one)}), ` +
     `and ${formatListRead(transactions, shorter)} later (${operation(transactions, shorter.one)})`,
-  ops: indexesOf(transactions, [longer.one, shorter.one]),
+  ops: toInvocationIndexes(transactions, [longer.one, shorter.one]),
 })
 
-const formatListRead = (transactions: Transactions, { at }: ListRead): string => {
+const formatListRead = (transactions: TransactionColumns, { at }: ListRead): string => {
   const found = transactions.value[at] === NULL_CODE ? '[]' : formatRead(transactions, at)
   return `${formatKey(transactions, transactions.key[at]!)} = ${found}`
 }
 
 const describeCycle = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   byKey: ReadonlyMap<number, readonly ListRead[]>,
   cycle: Cycle,
 ): Anomaly => {
   const readers = cycle.filter((node) => node < transactions.size)
   const edges = readers.map((from, index): Edge => {
     const to = readers[(index + 1) % readers.length]!
-    const [first, second] = [from, to].map((one) => indexesOf(transactions, [one])[0]!)
+    const [first, second] = [from, to].map((one) => toInvocationIndexes(transactions, [one])[0]!)
     const why = explainGrowthEdge(transactions, byKey, from, to)
     return { from: first!, to: second!, relation: 'monotonic', why }
   })
   return {
     type: 'cyclic-reads',
     summary: `no order of the reads lets all lists grow: ${edges.map(({ why }) => why).join('; ')}`,
-    ops: indexesOf(transactions, readers),
+    ops: toInvocationIndexes(transactions, readers),
     edges,
   }
 }
 
 const explainGrowthEdge = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   byKey: ReadonlyMap<number, readonly ListRead[]>,
   from: number,
   to: number,
@@ -201,14 +201,15 @@ const explainGrowthEdge = (
   throw new Error(`no list is shorter for ${from} than for ${to}`)
 }
 
-export const monotonic = definePerKeyChecker('monotonic', (history, meter) => {
-  if (!isPlain(history)) return checkGrowth(transactionsOf(history, 'list-append'), meter)
+export const monotonicChecker = definePerKeyChecker('monotonic', (history, meter) => {
+  if (!isPlainOperation(history))
+    return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
   return hasRows(history)
     ? checkRows(history, meter)
-    : checkGrowth(transactionsOf(convertCounterReads(history), 'rw-register'), meter)
+    : checkGrowth(buildTransactionColumns(convertCounterReads(history), 'rw-register'), meter)
 })
 
 export default {
   summary: 'lists only grow, and all reads agree on the order',
-  check: monotonic,
+  check: monotonicChecker,
 } satisfies CheckerPlugin

@@ -11,7 +11,7 @@ import { makeVerdict } from '../../shared/define-checker.ts'
 import { compareNumbers, type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { rowsOf, unexpectedPlainOperation } from '../isolation/plain.ts'
+import { parseReadRows, unexpectedPlainOperation } from '../isolation/plain.ts'
 
 interface Row {
   readonly val: ExactNumber
@@ -42,7 +42,7 @@ export const checkRows = (history: History, meter: Meter): Verdict => {
   }
   if (last === undefined) return makeVerdict([], [], {}, 'no read completed')
   const read = last
-  const rows = (rowsOf(read) ?? [])
+  const rows = (parseReadRows(read) ?? [])
     .flatMap(parseRow)
     .toSorted((a, b) => compareNumbers(a.sts, b.sts))
   const numbers = new Set<ExactNumber>()

@@ -8,7 +8,7 @@ import { appendTo } from '../../core/maps.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { RegisterColumns } from '../../shared/registers/registers.ts'
 
-export interface Clusters {
+export interface WriteClusters {
   readonly key: number
   /** The number of writes, including the initial value, which is write 0. */
   readonly writes: number
@@ -31,21 +31,24 @@ export interface Clusters {
   readonly reader: Int32Array
 }
 
-export const createClusters = (registers: RegisterColumns, producer: Int32Array): Clusters[] => {
+export const createWriteClusters = (
+  registers: RegisterColumns,
+  producer: Int32Array,
+): WriteClusters[] => {
   const byKey = new Map<number, number[]>()
   for (let op = 0; op < registers.size; op++) {
     appendTo(byKey, registers.key[op]!, op)
   }
-  return [...byKey].map(([key, ops]) => createCluster(registers, producer, key, ops))
+  return [...byKey].map(([key, ops]) => createWriteCluster(registers, producer, key, ops))
 }
 
 /** Builds the clusters of one key from `ops`, which must be in invocation order. */
-export const createCluster = (
+export const createWriteCluster = (
   registers: RegisterColumns,
   producer: Int32Array,
   key: number,
   ops: readonly number[],
-): Clusters => {
+): WriteClusters => {
   const { observed, end, start } = registers
   const readers = ops.filter((op) => !isWrite(registers, op) && observed[op] !== NONE)
   const seen = new Set(readers.map((op) => observed[op]!))

@@ -12,10 +12,10 @@
  * One test costs O(n log n); a binary search finds the smallest Δ.
  */
 import { binarySearch, sortedIndices } from '../../shared/sorting.ts'
-import type { Clusters } from './clusters.ts'
+import type { WriteClusters } from './clusters.ts'
 
 /** Maps a position in the history to a time, in the unit of Δ. */
-export type Clock = (position: number) => number
+export type PositionToTime = (position: number) => number
 
 export class ClusterZones {
   /** For each write: its invocation time, and the latest invocation time of a read that returned its value. */
@@ -26,7 +26,7 @@ export class ClusterZones {
   private readonly inOrder: Int32Array
 
   /** O(n log n). @param clock converts history positions to times; it must be monotonic */
-  constructor({ begun, done, reads, source, readInvoked }: Clusters, clock: Clock) {
+  constructor({ begun, done, reads, source, readInvoked }: WriteClusters, clock: PositionToTime) {
     this.begun = Float64Array.from(begun, clock)
     this.lastReadInvoked = new Float64Array(begun.length).fill(Number.NEGATIVE_INFINITY)
     for (let read = 0; read < reads; read++) {

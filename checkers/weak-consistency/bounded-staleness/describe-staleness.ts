@@ -2,7 +2,7 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { type Primitive, show } from '../../core/model.ts'
 import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
-import { type Clusters, isWrite } from './clusters.ts'
+import { isWrite, type WriteClusters } from './clusters.ts'
 
 export class StalenessFormatter {
   constructor(private readonly registers: RegisterColumns) {}
@@ -38,7 +38,7 @@ export class StalenessFormatter {
    */
   describeVersionsBehind(
     ops: readonly number[],
-    proof: Clusters,
+    proof: WriteClusters,
     versions: number,
     read: number,
   ): Anomaly {
@@ -58,7 +58,7 @@ export class StalenessFormatter {
    */
   describeMillisecondsLate(
     ops: readonly number[],
-    proof: Clusters,
+    proof: WriteClusters,
     bound: number,
     read: number,
     late: number | undefined,

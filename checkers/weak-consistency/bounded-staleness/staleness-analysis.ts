@@ -8,8 +8,8 @@ import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.t
 import type { RegisterColumns } from '../../shared/registers/registers.ts'
 import { findProducers } from '../../strong-consistency/sequential/blocks.ts'
 import { findThinAirReads } from '../../strong-consistency/sequential/thin-air.ts'
-import { type Clusters, createCluster, createClusters, isWrite } from './clusters.ts'
-import { type Clock, ClusterZones } from './delta-atomicity.ts'
+import { createWriteCluster, createWriteClusters, isWrite, type WriteClusters } from './clusters.ts'
+import { ClusterZones, type PositionToTime } from './delta-atomicity.ts'
 import { StalenessFormatter } from './describe-staleness.ts'
 import { measureStaleness } from './staleness.ts'
 import { isTwoAtomic } from './two-atomic.ts'
@@ -24,7 +24,7 @@ export interface StalenessBounds {
 const MAX_REPORTED = 10
 
 interface KeyStaleness {
-  readonly clusters: Clusters
+  readonly clusters: WriteClusters
   readonly atLeast: number
   readonly atMost: number
   /** The smallest Δ for which the key is Δ-atomic, in nanoseconds. Undefined if the history has no timestamps. */
@@ -32,7 +32,7 @@ interface KeyStaleness {
 }
 
 export class StalenessAnalysis {
-  private readonly clock: Clock
+  private readonly clock: PositionToTime
   private readonly formatter: StalenessFormatter
 
   constructor(
@@ -81,7 +81,7 @@ export class StalenessAnalysis {
     const found: KeyStaleness[] = []
     const behind: number[] = []
     const late: number[] = []
-    const measure = (clusters: Clusters): void => {
+    const measure = (clusters: WriteClusters): void => {
       checkLimits(limits, registers.size * 64)
       const { behind: versions, late: ns, maxBehind } = measureStaleness(clusters, this.clock)
       for (const count of versions) if (count > 0) behind.push(count)
@@ -96,7 +96,7 @@ export class StalenessAnalysis {
     const { versions = Infinity, milliseconds = Infinity } = this.bounds
     searchKeepingViolations(
       () => {
-        for (const clusters of createClusters(registers, producer)) measure(clusters)
+        for (const clusters of createWriteClusters(registers, producer)) measure(clusters)
       },
       () =>
         found.some(({ atLeast, delta = 0 }) => atLeast > versions || delta > milliseconds * 1e6),
@@ -105,7 +105,7 @@ export class StalenessAnalysis {
   }
 
   private boundK(
-    clusters: Clusters,
+    clusters: WriteClusters,
     minBehind: number,
     maxBehind: number,
   ): Pick<KeyStaleness, 'atLeast' | 'atMost'> {
@@ -114,7 +114,7 @@ export class StalenessAnalysis {
     return { atLeast: Math.max(3, minBehind + 1), atMost: Math.max(3, maxBehind + 1) }
   }
 
-  private findDelta(clusters: Clusters): number | undefined {
+  private findDelta(clusters: WriteClusters): number | undefined {
     const { registers } = this
     const { history } = registers
     if (!history.timed) return undefined
@@ -153,32 +153,33 @@ export class StalenessAnalysis {
   }
 
   private describeVersionViolation(
-    clusters: Clusters,
+    clusters: WriteClusters,
     versions: number,
     producer: Int32Array,
   ): Anomaly {
-    const position: Clock = (at) => at
-    const exceeds = (some: Clusters): boolean => {
+    const position: PositionToTime = (at) => at
+    const exceeds = (some: WriteClusters): boolean => {
       if (versions === 1) return !isLinearizable(some)
       if (versions === 2) return !isTwoAtomic(some)
       return measureStaleness(some, position).behind.some((count) => count >= versions)
     }
     const ops = this.minimizeProof(clusters, producer, exceeds)
-    const proof = createCluster(this.registers, producer, clusters.key, ops)
+    const proof = createWriteCluster(this.registers, producer, clusters.key, ops)
     const { behind } = measureStaleness(proof, position)
     const read = behind.findIndex((count) => count >= versions)
     return this.formatter.describeVersionsBehind(ops, proof, versions, read)
   }
 
   private describeTimeViolation(
-    clusters: Clusters,
+    clusters: WriteClusters,
     milliseconds: number,
     producer: Int32Array,
   ): Anomaly {
     const bound = milliseconds * 1e6
-    const exceeds = (some: Clusters): boolean => !new ClusterZones(some, this.clock).isAtomic(bound)
+    const exceeds = (some: WriteClusters): boolean =>
+      !new ClusterZones(some, this.clock).isAtomic(bound)
     const ops = this.minimizeProof(clusters, producer, exceeds)
-    const proof = createCluster(this.registers, producer, clusters.key, ops)
+    const proof = createWriteCluster(this.registers, producer, clusters.key, ops)
     const { late } = measureStaleness(proof, this.clock)
     const read = late.findIndex((ns) => ns > bound)
     return this.formatter.describeMillisecondsLate(ops, proof, milliseconds, read, late[read])
@@ -186,9 +187,9 @@ export class StalenessAnalysis {
 
   /** Finds a minimal subset of the operations on one key for which `exceeds` still holds. */
   private minimizeProof(
-    { key, op, reader }: Clusters,
+    { key, op, reader }: WriteClusters,
     producer: Int32Array,
-    exceeds: (some: Clusters) => boolean,
+    exceeds: (some: WriteClusters) => boolean,
   ): readonly number[] {
     const { registers } = this
     const all = [...op.subarray(1), ...reader].sort((a, b) => a - b)
@@ -202,7 +203,7 @@ export class StalenessAnalysis {
     }
     const violates = (ops: readonly number[]): boolean => {
       checkLimits(this.limits, 0)
-      return exceeds(createCluster(registers, producer, key, ops))
+      return exceeds(createWriteCluster(registers, producer, key, ops))
     }
     return minimize(all, violates, without)
   }
@@ -248,5 +249,5 @@ export class StalenessAnalysis {
   }
 }
 
-const isLinearizable = (clusters: Clusters): boolean =>
+const isLinearizable = (clusters: WriteClusters): boolean =>
   new ClusterZones(clusters, (position) => position).isAtomic(0)

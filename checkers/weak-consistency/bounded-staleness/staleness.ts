@@ -10,10 +10,10 @@
  * O(n log n): one sweep over the reads, with a Fenwick tree that counts the writes.
  */
 import { binarySearch, sortedIndices } from '../../shared/sorting.ts'
-import type { Clusters } from './clusters.ts'
-import type { Clock } from './delta-atomicity.ts'
+import type { WriteClusters } from './clusters.ts'
+import type { PositionToTime } from './delta-atomicity.ts'
 
-export interface Staleness {
+export interface StalenessMeasurement {
   /** For each read: the minimum number of newer versions that it missed. */
   readonly behind: Int32Array
   /** For each read: the minimum time for which its value had been overwritten when the read began. */
@@ -21,7 +21,10 @@ export interface Staleness {
   readonly maxBehind: number
 }
 
-export const measureStaleness = (clusters: Clusters, clock: Clock): Staleness => {
+export const measureStaleness = (
+  clusters: WriteClusters,
+  clock: PositionToTime,
+): StalenessMeasurement => {
   const { begun, done, writes, reads, source, readInvoked } = clusters
   const byDone = sortedIndices(done)
   const byBegun = sortedIndices(begun)

@@ -13,10 +13,10 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { sortedIndices } from '../../shared/sorting.ts'
-import type { Clusters } from './clusters.ts'
+import type { WriteClusters } from './clusters.ts'
 
 /** Whether the operations on one key are 2-atomic. O(n log n + n × concurrency). */
-export const isTwoAtomic = (clusters: Clusters): boolean => {
+export const isTwoAtomic = (clusters: WriteClusters): boolean => {
   const search = new WriteOrderSearch(clusters)
   while (search.left > 0)
     if (!search.candidates().some((write) => search.place(write))) return false
@@ -33,7 +33,7 @@ class WriteOrderSearch {
   /** The number of reads that are not yet explained. Reads are consumed from the end of the history. */
   private readsLeft: number
 
-  constructor(private readonly clusters: Clusters) {
+  constructor(private readonly clusters: WriteClusters) {
     this.left = clusters.writes
     this.byBegun = new LinkedList(sortedIndices(clusters.begun).reverse())
     this.byDone = new LinkedList(sortedIndices(clusters.done).reverse())

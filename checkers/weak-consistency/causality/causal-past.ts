@@ -16,10 +16,10 @@
 
 import { NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { Clocks } from './clocks.ts'
+import { VectorClocks } from './clocks.ts'
 import { OrderConstraints } from './implied.ts'
 import { LastWrites } from './last-writes.ts'
-import { INITIAL, type Precedence, type SessionHistory } from './session-history.ts'
+import { INITIAL, type PrecedenceGraph, type SessionHistory } from './session-history.ts'
 
 const OPEN = 1
 const DONE = 2
@@ -35,13 +35,13 @@ export class CausalPast {
   /** The stack of the depth-first search. For each entry, `passed` counts the reads-from edges already followed. */
   private readonly path: number[] = []
   private readonly passed: number[] = []
-  private readonly clocks: Clocks
+  private readonly clocks: VectorClocks
   /** For each transaction: how many successors have yet to use its vector clock. At 0, the clock is freed. */
   private readonly waiting: Int32Array
 
   constructor(
     private readonly history: SessionHistory,
-    private readonly precedence: Precedence,
+    private readonly precedence: PrecedenceGraph,
     private readonly meter: Meter,
     /** If set, only this session's reads produce constraints. */
     private readonly observer?: number,
@@ -52,7 +52,7 @@ export class CausalPast {
   ) {
     const { previous, seen } = precedence
     this.state = new Uint8Array(previous.length)
-    this.clocks = new Clocks(previous.length, history.sessions, meter)
+    this.clocks = new VectorClocks(previous.length, history.sessions, meter)
     writes.clear()
     this.waiting = new Int32Array(previous.length)
     for (let at = 0; at < seen.length; at++) if (seen[at]! >= 0) this.waiting[seen[at]!]!++

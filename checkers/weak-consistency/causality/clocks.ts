@@ -6,7 +6,7 @@
 import { growArray, NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
 
-export class Clocks {
+export class VectorClocks {
   /**
    * All clocks, concatenated. A clock has one entry per session: the index of the last transaction seen from that session,
    * or NONE.

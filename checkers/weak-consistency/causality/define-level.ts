@@ -10,20 +10,27 @@ import { Meter, runWithinLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { describeFinding } from './describe-finding.ts'
-import type { Finding, Search } from './finding.ts'
-import { restrict, type Sessions, sessionsOf, withWitnesses } from './sessions.ts'
+import type { SessionSearch, SessionViolation } from './finding.ts'
+import {
+  buildRegisterSessions,
+  type RegisterSessions,
+  restrictSessions,
+  withWitnesses,
+} from './sessions.ts'
 
 /**
  * Builds the two checker fields of a plugin from a search: `check` for the default register model, and `against` for any
  * other.
  */
-export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
+export const defineLevel = (
+  search: SessionSearch,
+): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
   const makeChecker =
     (name: string, settings: RegisterSettings): Checker =>
     (history, limits) =>
       runWithinLimits(`the model ${name}`, () => {
         const columns = toRegisterColumns(history, settings)
-        const sessions = sessionsOf(columns)
+        const sessions = buildRegisterSessions(columns)
         const meter = new Meter(
           limits,
           columns.size * 24 + columns.versions.bytes + sessions.size * 45,
@@ -54,21 +61,21 @@ const dedupeByOperations = (anomalies: readonly Anomaly[]): Anomaly[] => {
  * dropped while a read of it remains, because that read would become a thin-air read.
  */
 export const minimizeFinding = (
-  sessions: Sessions,
-  finding: Finding,
-  search: Search,
+  sessions: RegisterSessions,
+  finding: SessionViolation,
+  search: SessionSearch,
   meter: Meter,
-): [Sessions, Finding] => {
-  const proof = restrict(sessions, withWitnesses(sessions, finding.ops))
+): [RegisterSessions, SessionViolation] => {
+  const proof = restrictSessions(sessions, withWitnesses(sessions, finding.ops))
   const violates = (some: readonly number[]): boolean => {
     meter.poll()
-    return search(restrict(proof, some), meter).total > 0
+    return search(restrictSessions(proof, some), meter).total > 0
   }
   const without = (kept: readonly number[], dropped: readonly number[]): readonly number[] => {
     const rest = new Set(kept.filter((op) => !dropped.includes(op)))
     for (const op of rest) if (dropped.includes(proof.source[op]!)) rest.add(proof.source[op]!)
     return rest.size === kept.length ? [] : kept.filter((op) => rest.has(op))
   }
-  const minimal = restrict(proof, minimize([...proof.row.keys()], violates, without))
+  const minimal = restrictSessions(proof, minimize([...proof.row.keys()], violates, without))
   return [minimal, search(minimal, new Meter(unlimited, 0)).findings[0]!]
 }

@@ -3,12 +3,12 @@ import type { Anomaly, Edge } from '../../core/checker.ts'
 import { show } from '../../core/model.ts'
 import { PROCESS, relationName, WR } from '../../shared/relations.ts'
 import { describeAction, describeProcess, formatKeySuffix } from './describe-operation.ts'
-import type { Finding } from './finding.ts'
-import type { Step } from './session-history.ts'
-import { isIndeterminate, type Sessions } from './sessions.ts'
+import type { SessionViolation } from './finding.ts'
+import type { ProofEdge } from './session-history.ts'
+import { isIndeterminate, type RegisterSessions } from './sessions.ts'
 
 /** Converts a finding to an anomaly. `sessions` must contain only the operations of its proof. */
-export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly => {
+export const describeFinding = (sessions: RegisterSessions, finding: SessionViolation): Anomaly => {
   const text = new FindingText(sessions)
   const ops = Array.from({ length: sessions.size }, (_, op) => text.index(op))
   return {
@@ -20,7 +20,7 @@ export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly =
 }
 
 class FindingText {
-  constructor(private readonly sessions: Sessions) {}
+  constructor(private readonly sessions: RegisterSessions) {}
 
   /** The history index of the operation's invocation. */
   index(op: number): number {
@@ -28,7 +28,7 @@ class FindingText {
     return registers.history.columns.index[registers.start[row[op]!]!]!
   }
 
-  edge(step: Step): Edge {
+  edge(step: ProofEdge): Edge {
     return {
       from: this.index(step.from),
       to: this.index(step.to),
@@ -37,7 +37,7 @@ class FindingText {
     }
   }
 
-  summary({ type, steps, read, by }: Finding): string {
+  summary({ type, steps, read, by }: SessionViolation): string {
     const chain = steps.map((step) => this.why(step)).join('; ')
     switch (type) {
       case 'thin-air-read':
@@ -82,7 +82,7 @@ class FindingText {
       .join('')
   }
 
-  private why(step: Step): string {
+  private why(step: ProofEdge): string {
     const { from, to } = step
     switch (step.relation) {
       case PROCESS:

@@ -1,9 +1,9 @@
 /** A violation of a consistency level, with the operations that prove it. */
 import type { Meter } from '../../shared/limits.ts'
-import type { Step } from './session-history.ts'
-import type { Sessions } from './sessions.ts'
+import type { ProofEdge } from './session-history.ts'
+import type { RegisterSessions } from './sessions.ts'
 
-export interface Finding {
+export interface SessionViolation {
   readonly type:
     | 'thin-air-read'
     | 'cyclic-co'
@@ -21,27 +21,30 @@ export interface Finding {
   /** The operations that prove the violation. The list is unsorted and may contain duplicates. */
   readonly ops: readonly number[]
   /** The ordering edges that make up the proof. If there is a cycle, its edges come first. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly ProofEdge[]
   /** The read that returned a wrong value. */
   readonly read?: number
   /** The operation that rules out that value, such as a newer write that the read should have seen. */
   readonly by?: number
 }
 
-export interface Found {
+export interface SessionSearchResult {
   /** The first violations found, at most `MAX_FINDINGS` of each type. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly SessionViolation[]
   /** The number of violations, including those that `findings` omits. */
   readonly total: number
 }
 
 /** Searches sessions for violations of one consistency level. @throws OutOfLimits */
-export type Search = (sessions: Sessions, meter: Meter) => Found
+export type SessionSearch = (sessions: RegisterSessions, meter: Meter) => SessionSearchResult
 
 /** The maximum number of findings reported per type. */
 export const MAX_FINDINGS = 10
 
-export const mergeFound = (one: Found, other: Found): Found => ({
+export const mergeSessionSearchResults = (
+  one: SessionSearchResult,
+  other: SessionSearchResult,
+): SessionSearchResult => ({
   findings: [...one.findings, ...other.findings],
   total: one.total + other.total,
 })

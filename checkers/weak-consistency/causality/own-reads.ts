@@ -12,15 +12,18 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
-import { INITIAL, type Step } from './session-history.ts'
-import { isWrite, type Sessions } from './sessions.ts'
+import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
+import { INITIAL, type ProofEdge } from './session-history.ts'
+import { isWrite, type RegisterSessions } from './sessions.ts'
 
 /**
  * Finds violations of monotonic reads: a session reads a new value, and then the initial value or a value that it had read
  * earlier.
  */
-export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found => {
+export const findNonMonotonicReads = (
+  sessions: RegisterSessions,
+  meter: Meter,
+): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
@@ -56,7 +59,10 @@ export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found =
  * Finds violations of read your writes. After writing a key, a session reads its initial value, or a value that the session
  * had read or written earlier. Also finds reads of a value that the session writes only later.
  */
-export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
+export const findReadYourWritesViolations = (
+  sessions: RegisterSessions,
+  meter: Meter,
+): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
@@ -100,10 +106,10 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
   )
 }
 
-const isSameSession = ({ session }: Sessions, other: number, op: number): boolean =>
+const isSameSession = ({ session }: RegisterSessions, other: number, op: number): boolean =>
   other !== NONE && session[other] === session[op]
 
-const programOrderStep = (from: number, to: number): Step => ({
+const programOrderStep = (from: number, to: number): ProofEdge => ({
   from,
   to,
   relation: PROCESS,
@@ -114,7 +120,11 @@ const programOrderStep = (from: number, to: number): Step => ({
  * The operations that show that the session had seen the read's value before: the write of that value, and the earlier read
  * of it.
  */
-const evidenceOfEarlierRead = ({ source }: Sessions, read: number, earlier: number): number[] => [
+const evidenceOfEarlierRead = (
+  { source }: RegisterSessions,
+  read: number,
+  earlier: number,
+): number[] => [
   ...(source[read]! < 0 ? [] : [source[read]!]),
   ...(earlier === NONE ? [] : [earlier]),
 ]
@@ -134,7 +144,7 @@ class ViolationsByKey {
     if (!this.byKey.has(key)) this.byKey.set(key, violation)
   }
 
-  all(finding: (violation: Violation) => Finding): Found {
+  all(finding: (violation: Violation) => SessionViolation): SessionSearchResult {
     const findings = [...this.byKey.values()].slice(0, MAX_FINDINGS).map(finding)
     return { findings, total: this.byKey.size }
   }

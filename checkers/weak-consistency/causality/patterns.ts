@@ -19,18 +19,18 @@ import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { IMPLIED, WR } from '../../shared/relations.ts'
 import { CausalPast } from './causal-past.ts'
-import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
+import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
 import { OrderConstraints } from './implied.ts'
 import {
+  addOrderPairs,
   causalGraph,
   findCycles,
   findPath,
   INITIAL,
-  type Step,
-  stepsAlong,
-  withPairs,
+  listProofEdgesAlong,
+  type ProofEdge,
 } from './session-history.ts'
-import { type Sessions, THIN_AIR } from './sessions.ts'
+import { type RegisterSessions, THIN_AIR } from './sessions.ts'
 
 /**
  * Finds violations of causal consistency. It also returns the write orderings that the reads imply (`conflicts`), which are
@@ -38,11 +38,11 @@ import { type Sessions, THIN_AIR } from './sessions.ts'
  * @throws OutOfLimits
  */
 export const checkCausality = (
-  sessions: Sessions,
+  sessions: RegisterSessions,
   meter: Meter,
-): Found & { readonly conflicts: OrderConstraints } => {
+): SessionSearchResult & { readonly conflicts: OrderConstraints } => {
   const held = meter.bytes
-  const thinAir = findThinAir(sessions)
+  const thinAir = findThinAirReads(sessions)
   const past = new CausalPast(sessions, causalGraph(sessions), meter, undefined, true)
   const cycles = past.visitAll()
     ? { cycles: [], total: 0 }
@@ -62,7 +62,10 @@ export const checkCausality = (
     if (!found.has(key)) found.set(key, at)
   }
   meter.bytes = held
-  const shown = (type: Finding['type'], found: ReadonlyMap<number, number>): readonly Finding[] =>
+  const shown = (
+    type: SessionViolation['type'],
+    found: ReadonlyMap<number, number>,
+  ): readonly SessionViolation[] =>
     [...found.values()]
       .slice(0, MAX_FINDINGS)
       .map((at) => makeStaleReadFinding(sessions, type, implied, at))
@@ -70,7 +73,7 @@ export const checkCausality = (
     findings: [
       ...thinAir.findings,
       ...cycles.cycles.map(
-        (steps): Finding => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps }),
+        (steps): SessionViolation => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps }),
       ),
       ...shown('write-co-init-read', initial),
       ...shown('write-co-read', overwritten),
@@ -85,7 +88,11 @@ export const checkCausality = (
  * @param shown the maximum number of cycles to describe
  * @throws OutOfLimits
  */
-export const checkConvergence = (sessions: Sessions, meter: Meter, shown = MAX_FINDINGS): Found => {
+export const checkConvergence = (
+  sessions: RegisterSessions,
+  meter: Meter,
+  shown = MAX_FINDINGS,
+): SessionSearchResult => {
   const { findings, total, conflicts } = checkCausality(sessions, meter)
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
@@ -103,54 +110,62 @@ export const checkConvergence = (sessions: Sessions, meter: Meter, shown = MAX_F
 }
 
 /** Finds reads of values that were never written, and reports the first such read of each key. */
-export const findThinAir = ({ source, transactions: { key }, size }: Sessions): Found => {
+export const findThinAirReads = ({
+  source,
+  transactions: { key },
+  size,
+}: RegisterSessions): SessionSearchResult => {
   const found = new Map<number, number>()
   for (let op = 0; op < size; op++)
     if (source[op] === THIN_AIR && !found.has(key[op]!)) found.set(key[op]!, op)
   const findings = [...found.values()]
     .slice(0, MAX_FINDINGS)
-    .map((op): Finding => ({ type: 'thin-air-read', ops: [op], steps: [], read: op }))
+    .map((op): SessionViolation => ({ type: 'thin-air-read', ops: [op], steps: [], read: op }))
   return { findings, total: found.size }
 }
 
 /** Builds the finding for a read that should have seen a later write. */
 const makeStaleReadFinding = (
-  sessions: Sessions,
-  type: Finding['type'],
+  sessions: RegisterSessions,
+  type: SessionViolation['type'],
   { from, to, read: reads }: OrderConstraints,
   at: number,
-): Finding => {
+): SessionViolation => {
   const [by, source, read] = [from[at]!, to[at]!, reads[at]!]
   const none = new OrderConstraints()
   const steps = [
-    ...(source === INITIAL ? [] : stepsFrom(sessions, none, source, by)),
-    ...stepsFrom(sessions, none, by, read),
+    ...(source === INITIAL ? [] : findShortestProofPath(sessions, none, source, by)),
+    ...findShortestProofPath(sessions, none, by, read),
   ]
   return { type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
 }
 
-export const listEndpoints = (steps: readonly Step[]): number[] =>
+export const listEndpoints = (steps: readonly ProofEdge[]): number[] =>
   steps.flatMap(({ from, to }) => [from, to])
 
 /** A shortest path along program order, reads-from and the constraints in `pairs`. O(n) */
-export const stepsFrom = (
-  sessions: Sessions,
+export const findShortestProofPath = (
+  sessions: RegisterSessions,
   pairs: OrderConstraints,
   from: number,
   to: number,
-): readonly Step[] =>
-  stepsAlong(sessions, pairs, findPath(withPairs(causalGraph(sessions), pairs), from, to)!)
+): readonly ProofEdge[] =>
+  listProofEdgesAlong(
+    sessions,
+    pairs,
+    findPath(addOrderPairs(causalGraph(sessions), pairs), from, to)!,
+  )
 
 /**
  * Extends a proof with the justification of each implied edge: the path by which the reader had seen the earlier write.
  * @param roundStarts the number of constraints at the start of each round; a constraint may depend only on earlier rounds
  */
 export const withReasons = (
-  sessions: Sessions,
-  steps: readonly Step[],
+  sessions: RegisterSessions,
+  steps: readonly ProofEdge[],
   pairs: OrderConstraints,
   roundStarts: readonly number[],
-): readonly Step[] => {
+): readonly ProofEdge[] => {
   const needed = [...steps]
   const shown = new Set<number>()
   for (const { from, to, relation, read } of needed) {
@@ -161,7 +176,7 @@ export const withReasons = (
     shown.add(pair)
     const known = pairs.prefix(roundStarts.findLast((length) => length <= pair)!)
     needed.push({ from: to, to: read, relation: WR, read: NONE })
-    needed.push(...stepsFrom(sessions, known, from, read))
+    needed.push(...findShortestProofPath(sessions, known, from, read))
   }
   return needed
 }

@@ -20,12 +20,23 @@ import { buildDigraph, type EdgeList } from '../../shared/graph.ts'
 import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import { type Finding, type Found, MAX_FINDINGS, mergeFound } from './finding.ts'
+import {
+  MAX_FINDINGS,
+  mergeSessionSearchResults,
+  type SessionSearchResult,
+  type SessionViolation,
+} from './finding.ts'
 import { OrderConstraints } from './implied.ts'
 import { findNonMonotonicReads } from './own-reads.ts'
-import { checkConvergence, findThinAir, listEndpoints } from './patterns.ts'
-import { edgesOf, findPath, INITIAL, type Precedence, type Step } from './session-history.ts'
-import { isWrite, type Sessions } from './sessions.ts'
+import { checkConvergence, findThinAirReads, listEndpoints } from './patterns.ts'
+import {
+  findPath,
+  INITIAL,
+  type PrecedenceGraph,
+  type ProofEdge,
+  toEdgeList,
+} from './session-history.ts'
+import { isWrite, type RegisterSessions } from './sessions.ts'
 
 type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
 
@@ -34,19 +45,19 @@ type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
  * guarantees.
  * @throws OutOfLimits
  */
-export const checkGuarantee =
+export const checkSessionGuarantee =
   (type: Guarantee) =>
-  (sessions: Sessions, meter: Meter): Found => {
+  (sessions: RegisterSessions, meter: Meter): SessionSearchResult => {
     const convergence = checkConvergence(sessions, meter, 0)
     if (convergence.total === 0) return convergence
-    let found = findThinAir(sessions)
+    let found = findThinAirReads(sessions)
     const held = meter.bytes
     const search = (): void => {
-      found = mergeFound(found, findNonMonotonicReads(sessions, meter))
+      found = mergeSessionSearchResults(found, findNonMonotonicReads(sessions, meter))
       meter.hold(sessions.size * 80)
       const checker = new GuaranteeChecker(sessions, type)
       const cyclic = checker.cycles(new OrderConstraints())
-      found = mergeFound(found, cyclic)
+      found = mergeSessionSearchResults(found, cyclic)
       if (cyclic.total > 0) return
       const { offset, items } = bucketSort(sessions.session, sessions.sessions)
       for (
@@ -55,7 +66,7 @@ export const checkGuarantee =
         session++
       ) {
         meter.poll()
-        found = mergeFound(
+        found = mergeSessionSearchResults(
           found,
           checker.check(items.subarray(offset[session], offset[session + 1])),
         )
@@ -70,7 +81,7 @@ export const checkGuarantee =
  * Builds the graph of the write orderings that the guarantee requires. Each operation has two nodes: `op` for its write and
  * `size + op` for its read.
  */
-const buildGuaranteeGraph = (sessions: Sessions, type: Guarantee): Precedence => {
+const buildGuaranteeGraph = (sessions: RegisterSessions, type: Guarantee): PrecedenceGraph => {
   const { size, source, session } = sessions
   const previous = new Int32Array(size * 2).fill(NONE)
   const lastRead = new Int32Array(sessions.sessions).fill(NONE)
@@ -90,7 +101,7 @@ const buildGuaranteeGraph = (sessions: Sessions, type: Guarantee): Precedence =>
 }
 
 class GuaranteeChecker {
-  private readonly pairs: Precedence
+  private readonly pairs: PrecedenceGraph
   private readonly edges: EdgeList
   /** For each graph node: the last session for which it was marked visible. */
   private readonly visibleTo: Int32Array
@@ -98,18 +109,18 @@ class GuaranteeChecker {
   private readonly isAscending: boolean
 
   constructor(
-    private readonly sessions: Sessions,
+    private readonly sessions: RegisterSessions,
     private readonly type: Guarantee,
   ) {
     this.pairs = buildGuaranteeGraph(sessions, type)
-    this.edges = edgesOf(this.pairs, new OrderConstraints())
+    this.edges = toEdgeList(this.pairs, new OrderConstraints())
     this.visibleTo = new Int32Array(sessions.size * 2).fill(NONE)
     this.isAscending =
       type === 'monotonic-writes' || sessions.source.every((from, read) => from < read)
   }
 
   /** Checks the reads of one session. */
-  check(ops: Int32Array): Found {
+  check(ops: Int32Array): SessionSearchResult {
     const { source, size, transactions } = this.sessions
     const order = new OrderConstraints()
     /** For each key: the write that the session last read, and the writes that have become visible since then. */
@@ -152,13 +163,13 @@ class GuaranteeChecker {
   }
 
   /** Builds the finding for a read that returned the initial value although a write was visible to it. */
-  private makeMissedWriteFinding(read: number, by: number): Finding {
+  private makeMissedWriteFinding(read: number, by: number): SessionViolation {
     const steps = this.findVisibilityPath(read, by)
     return { type: this.type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
   }
 
   /** Finds the path of edges that made a write visible to a read. */
-  private findVisibilityPath(read: number, write: number): readonly Step[] {
+  private findVisibilityPath(read: number, write: number): readonly ProofEdge[] {
     return this.stepsAlong(
       findPath(this.pairs, write, this.sessions.size + read)!,
       new OrderConstraints(),
@@ -166,13 +177,13 @@ class GuaranteeChecker {
   }
 
   /** Looks for cycles after adding `order`, the write orderings that one session's reads imply, to the guarantee's graph. */
-  cycles(order: OrderConstraints): Found {
+  cycles(order: OrderConstraints): SessionSearchResult {
     const { edges } = this
     const known = edges.length
     for (let at = 0; at < order.length; at++) edges.add(order.from[at]!, order.to[at]!, IMPLIED)
     const { cycles, total } = findShortCycles(buildDigraph(edges), MAX_FINDINGS)
     edges.length = known
-    const findings = cycles.map((cycle): Finding => {
+    const findings = cycles.map((cycle): SessionViolation => {
       const steps = this.stepsAlong([...cycle, cycle[0]!], order)
       const reasons = steps
         .filter(({ relation }) => relation === IMPLIED)
@@ -187,9 +198,9 @@ class GuaranteeChecker {
   }
 
   /** Converts a path of graph nodes to steps between operations. */
-  private stepsAlong(path: readonly number[], order: OrderConstraints): readonly Step[] {
+  private stepsAlong(path: readonly number[], order: OrderConstraints): readonly ProofEdge[] {
     const { size } = this.sessions
-    const steps: Step[] = []
+    const steps: ProofEdge[] = []
     for (const [at, next] of path.slice(1).entries()) {
       const node = path[at]!
       const [from, to] = [node % size, next % size]

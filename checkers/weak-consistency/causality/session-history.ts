@@ -68,7 +68,7 @@ export const groupIntoSessions = (
 }
 
 /** A directed graph, stored as the direct predecessors of each node. */
-export interface Precedence {
+export interface PrecedenceGraph {
   /** For each node: its predecessor in program order, or NONE. */
   readonly previous: Int32Array
   /**
@@ -80,17 +80,17 @@ export interface Precedence {
 }
 
 /** The graph of program order and reads-from. */
-export const causalGraph = ({ previous, firstRead, source }: SessionHistory): Precedence => ({
+export const causalGraph = ({ previous, firstRead, source }: SessionHistory): PrecedenceGraph => ({
   previous,
   first: firstRead,
   seen: source,
 })
 
 /** Returns a copy of the graph with one extra edge for each ordering constraint. O(nodes + constraints) */
-export const withPairs = (
-  order: Precedence,
+export const addOrderPairs = (
+  order: PrecedenceGraph,
   { length, from, to }: OrderConstraints,
-): Precedence => {
+): PrecedenceGraph => {
   if (length === 0) return order
   const { previous, first, seen } = order
   const extended = new Int32Array(first.length)
@@ -106,8 +106,8 @@ export const withPairs = (
 }
 
 /** Converts a graph and additional constraints to an edge list. O(nodes + pairs) */
-export const edgesOf = (
-  { previous, first, seen }: Precedence,
+export const toEdgeList = (
+  { previous, first, seen }: PrecedenceGraph,
   pairs: OrderConstraints,
 ): EdgeList => {
   const edges = new EdgeList(previous.length)
@@ -126,7 +126,7 @@ export const edgesOf = (
  * O(nodes + edges)
  */
 export const findPath = (
-  { previous, first, seen }: Precedence,
+  { previous, first, seen }: PrecedenceGraph,
   from: number,
   to: number,
 ): readonly number[] | undefined => {
@@ -157,7 +157,7 @@ export const findPath = (
 }
 
 /** An edge of a proof: `from` precedes `to`. */
-export interface Step {
+export interface ProofEdge {
   readonly from: number
   /** May be INITIAL, which is a violation because nothing precedes the initial state. */
   readonly to: number
@@ -174,13 +174,13 @@ export interface Step {
  * Converts a path of transactions to steps, merging consecutive program-order steps.
  * @param shows whether a read observed a given transaction
  */
-export const stepsAlong = (
+export const listProofEdgesAlong = (
   history: SessionHistory,
   pairs: OrderConstraints,
   path: readonly number[],
   shows = (read: number, one: number): boolean => history.source[read] === one,
-): readonly Step[] => {
-  const steps: Step[] = []
+): readonly ProofEdge[] => {
+  const steps: ProofEdge[] = []
   for (const [at, to] of path.slice(1).entries()) {
     const step = stepBetween(history, pairs, path[at]!, to, shows)
     const before = steps.at(-1)
@@ -198,16 +198,16 @@ const stepBetween = (
   from: number,
   to: number,
   shows: (read: number, one: number) => boolean,
-): Step => {
+): ProofEdge => {
   for (let read = firstRead[to]!; read < firstRead[to + 1]!; read++)
     if (shows(read, from)) return { from, to, relation: WR, read }
   if (previous[to] === from) return { from, to, relation: PROCESS, read: NONE }
   for (let at = 0; at < pairs.length; at++)
-    if (pairs.from[at] === from && pairs.to[at] === to) return impliedStep(pairs, at)
+    if (pairs.from[at] === from && pairs.to[at] === to) return impliedProofEdge(pairs, at)
   throw new Error(`no edge leads from ${from} to ${to}`)
 }
 
-export const impliedStep = ({ from, to, read }: OrderConstraints, at: number): Step => ({
+export const impliedProofEdge = ({ from, to, read }: OrderConstraints, at: number): ProofEdge => ({
   from: from[at]!,
   to: to[at]!,
   relation: read[at] === NONE ? WW : IMPLIED,
@@ -222,10 +222,10 @@ export const findCycles = (
   history: SessionHistory,
   pairs: OrderConstraints,
   maxCycles: number,
-): { readonly cycles: readonly (readonly Step[])[]; readonly total: number } => {
+): { readonly cycles: readonly (readonly ProofEdge[])[]; readonly total: number } => {
   const { previous } = history
   const { cycles, total } = findShortCycles(
-    buildDigraph(edgesOf(causalGraph(history), pairs)),
+    buildDigraph(toEdgeList(causalGraph(history), pairs)),
     maxCycles,
   )
   return {
@@ -233,7 +233,7 @@ export const findCycles = (
       // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.
       const begin = cycle.findIndex((one, at) => previous[one] !== cycle.at(at - 1))
       const rotated = [...cycle.slice(begin), ...cycle.slice(0, begin)]
-      return stepsAlong(history, pairs, [...rotated, rotated[0]!])
+      return listProofEdgesAlong(history, pairs, [...rotated, rotated[0]!])
     }),
     total,
   }

@@ -17,32 +17,41 @@ import { NONE } from '../../core/history/history.ts'
 import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { CausalPast } from './causal-past.ts'
-import { type Finding, type Found, MAX_FINDINGS } from './finding.ts'
+import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
 import { OrderConstraints } from './implied.ts'
 import { LastWrites } from './last-writes.ts'
-import { checkCausality, findThinAir, listEndpoints, stepsFrom, withReasons } from './patterns.ts'
-import { causalGraph, findCycles, INITIAL, withPairs } from './session-history.ts'
-import { isWrite, type Sessions } from './sessions.ts'
+import {
+  checkCausality,
+  findShortestProofPath,
+  findThinAirReads,
+  listEndpoints,
+  withReasons,
+} from './patterns.ts'
+import { addOrderPairs, causalGraph, findCycles, INITIAL } from './session-history.ts'
+import { isWrite, type RegisterSessions } from './sessions.ts'
 
 /** The maximum number of rounds spent looking for a single order that serves all sessions. */
 const MAX_FAST_PATH_ROUNDS = 8
 
 /** Finds violations of causal memory. @throws OutOfLimits */
-export const checkCausalMemory = (sessions: Sessions, meter: Meter): Found => {
+export const checkCausalMemory = (
+  sessions: RegisterSessions,
+  meter: Meter,
+): SessionSearchResult => {
   const { findings, total } = checkCausality(sessions, meter)
   if (total > 0) return { findings, total }
   return checkEachSession(sessions, () => sessions, 'cyclic-hb', 'write-hb-init-read', meter)
 }
 
 /** Finds violations of PRAM. @throws OutOfLimits */
-export const checkPram = (sessions: Sessions, meter: Meter): Found => {
-  const thinAir = findThinAir(sessions)
+export const checkPram = (sessions: RegisterSessions, meter: Meter): SessionSearchResult => {
+  const thinAir = findThinAirReads(sessions)
   if (thinAir.total > 0) return thinAir
   return checkEachSession(sessions, makeSessionViews(sessions), 'pram', 'pram', meter)
 }
 
 /** Returns a function that restricts the history to one session's operations and the other sessions' writes. */
-const makeSessionViews = (sessions: Sessions): ((own: number) => Sessions) => {
+const makeSessionViews = (sessions: RegisterSessions): ((own: number) => RegisterSessions) => {
   const { size, session } = sessions
   const { offset, items } = bucketSort(session, sessions.sessions)
   const happened = new Uint8Array(size)
@@ -67,13 +76,13 @@ const makeSessionViews = (sessions: Sessions): ((own: number) => Sessions) => {
 }
 
 const checkEachSession = (
-  sessions: Sessions,
-  seenBy: (session: number) => Sessions,
-  cyclic: Finding['type'],
-  initial: Finding['type'],
+  sessions: RegisterSessions,
+  seenBy: (session: number) => RegisterSessions,
+  cyclic: SessionViolation['type'],
+  initial: SessionViolation['type'],
   meter: Meter,
-): Found => {
-  const findings: Finding[] = []
+): SessionSearchResult => {
+  const findings: SessionViolation[] = []
   // Fast path: look for one order that explains the reads of all sessions at once. Every sequentially consistent history has
   // one.
   const writes = new LastWrites(sessions)
@@ -99,7 +108,9 @@ const checkEachSession = (
       if (typeof found === 'string') continue
       const { pairs, begun, read, by } = found
       const steps =
-        read === undefined ? findCycles(own, pairs, 1).cycles[0]! : stepsFrom(own, pairs, by!, read)
+        read === undefined
+          ? findCycles(own, pairs, 1).cycles[0]!
+          : findShortestProofPath(own, pairs, by!, read)
       findings.push({
         type: read === undefined ? cyclic : initial,
         ops: listEndpoints(withReasons(own, steps, pairs, begun)),
@@ -129,7 +140,7 @@ interface Unexplained {
  * @param observer the session whose reads must be explained; undefined for all sessions
  */
 const addConstraintsToFixedPoint = (
-  sessions: Sessions,
+  sessions: RegisterSessions,
   observer: number | undefined,
   rounds: number,
   writes: LastWrites,
@@ -142,7 +153,7 @@ const addConstraintsToFixedPoint = (
     begun.push(pairs.length)
     meter.bytes = held
     meter.hold(pairs.bytes + (sessions.size * 2 + pairs.length) * 4)
-    const precedence = withPairs(causalGraph(sessions), pairs)
+    const precedence = addOrderPairs(causalGraph(sessions), pairs)
     const past = new CausalPast(sessions, precedence, meter, observer, false, writes)
     const isAcyclic = past.visitAll()
     meter.bytes = held

@@ -24,7 +24,7 @@ const AMBIGUOUS = -4
  * A register history in the form that the causal checkers take. Each operation counts as a transaction with at most one
  * read, so `source` has one entry per operation.
  */
-export interface Sessions extends SessionHistory {
+export interface RegisterSessions extends SessionHistory {
   readonly registers: RegisterColumns
   /** The number of operations. */
   readonly size: number
@@ -42,7 +42,7 @@ export const isWrite = ({ firstWrite }: SessionHistory, op: number): boolean =>
   firstWrite[op] !== firstWrite[op + 1]
 
 /** Groups the operations of a register history into sessions, and finds the write that each read saw. O(n) */
-export const sessionsOf = (registers: RegisterColumns): Sessions => {
+export const buildRegisterSessions = (registers: RegisterColumns): RegisterSessions => {
   const sources = findSources(registers)
   const happened = markEffective(registers, sources)
   const hidden = dropAmbiguousReads(registers, sources, happened)
@@ -59,7 +59,10 @@ export const sessionsOf = (registers: RegisterColumns): Sessions => {
  * Keeps only the operations in `some`, which must be sorted. An indeterminate operation is dropped unless a remaining read
  * saw it. A read whose write is gone no longer counts as a read. O(n)
  */
-export const restrict = (sessions: Sessions, some: readonly number[]): Sessions => {
+export const restrictSessions = (
+  sessions: RegisterSessions,
+  some: readonly number[],
+): RegisterSessions => {
   const { registers, source, hidden } = sessions
   const kept = Int32Array.from(dropUnobservedIndeterminate(sessions, some))
   const rows = kept.map((op) => sessions.row[op]!)
@@ -67,7 +70,7 @@ export const restrict = (sessions: Sessions, some: readonly number[]): Sessions 
 }
 
 /**
- * Builds `Sessions` from a subset of operations, renumbered from 0.
+ * Builds `RegisterSessions` from a subset of operations, renumbered from 0.
  * @param kept the old number of each operation
  * @param sources the source of each read, in the old numbering
  */
@@ -77,7 +80,7 @@ const buildSessions = (
   kept: Int32Array,
   sources: Int32Array,
   hidden: UnknownReason | undefined,
-): Sessions => {
+): RegisterSessions => {
   const { versions, installed, key, process } = registers
   const size = row.length
   const number = new Int32Array(sources.length).fill(NONE)
@@ -115,11 +118,11 @@ const buildSessions = (
 }
 
 /** Whether the operation's outcome is unknown, so that only a read of its value shows that it took effect. */
-export const isIndeterminate = ({ registers, row }: Sessions, op: number): boolean =>
+export const isIndeterminate = ({ registers, row }: RegisterSessions, op: number): boolean =>
   registers.end[row[op]!] === NEVER
 
 const dropUnobservedIndeterminate = (
-  sessions: Sessions,
+  sessions: RegisterSessions,
   some: readonly number[],
 ): readonly number[] => {
   const among = new Set(some)
@@ -250,7 +253,7 @@ const markEffective = ({ size, end }: RegisterColumns, sources: Int32Array): Uin
  * Extends `ops` with reads that prove that its indeterminate operations took effect. The result is sorted and has no
  * duplicates.
  */
-export const withWitnesses = (sessions: Sessions, ops: readonly number[]): number[] => {
+export const withWitnesses = (sessions: RegisterSessions, ops: readonly number[]): number[] => {
   const all = new Set(ops)
   const isSeen = (op: number): boolean =>
     ops.some((other) => sessions.source[other] === op && !isIndeterminate(sessions, other))
@@ -264,7 +267,7 @@ export const withWitnesses = (sessions: Sessions, ops: readonly number[]): numbe
  * Finds a chain of reads that proves that an indeterminate operation took effect. The chain ends at an operation with a
  * known outcome. O(n)
  */
-const findWitnessChain = (sessions: Sessions, op: number): number[] => {
+const findWitnessChain = (sessions: RegisterSessions, op: number): number[] => {
   const { size, source } = sessions
   const from = new Map<number, number>()
   let frontier = [op]

@@ -6,7 +6,7 @@ import type { Anomaly } from '../../core/checker.ts'
 import { appendTo } from '../../core/maps.ts'
 import { abbreviateList, makeAnomaly } from '../../shared/format.ts'
 import type { ReplicaReads } from '../../shared/quiescence.ts'
-import type { Cells } from './cells.ts'
+import type { CellHistory } from './cells.ts'
 
 /** The final state of a register or set element at one replica. */
 export interface ReplicaState {
@@ -30,7 +30,7 @@ export class EventualAnomalies {
   private readonly divergences: Divergence[] = []
   private readonly wrong = new Map<string, WrongState[]>()
 
-  constructor(private readonly cells: Cells) {}
+  constructor(private readonly cells: CellHistory) {}
 
   noteDivergence(cell: number, pair: readonly [ReplicaState, ReplicaState]): void {
     this.divergences.push({ cell, pair })

@@ -10,23 +10,23 @@ import { type History, NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 
-export type Order = 'realtime' | 'session' | 'any'
+export type UpdateOrder = 'realtime' | 'session' | 'any'
 
 /** Marks a cell whose final state at a replica is unclear, because the replica's last reads were concurrent and disagree. */
 export const UNSETTLED = -1
 
-/** Special values of `Cells.end`: UNWRITTEN for a state that no update produces, INITIAL for an initial state. */
+/** Special values of `CellHistory.end`: UNWRITTEN for a state that no update produces, INITIAL for an initial state. */
 const UNWRITTEN = -2
 const INITIAL = -1
 
-export interface Phantom {
+export interface UnwrittenStateRead {
   readonly cell: number
   readonly state: number
   readonly read: number
   readonly why: string
 }
 
-export interface Contradiction {
+export interface IllegalCellState {
   readonly type: 'lost' | 'resurrected'
   /** The history positions of the updates that make the state illegal. */
   readonly updates: readonly number[]
@@ -37,12 +37,12 @@ export interface Contradiction {
  * The updates and reads of a history, per cell (a register or set element). Each pair of a cell and a value is a numbered
  * state.
  */
-export abstract class Cells {
+export abstract class CellHistory {
   /** All ok reads, in the order of their completions. */
   abstract readonly reads: readonly CompletedRead[]
   /** The number of keys, plus one for operations that have no key. */
   readonly keys: number
-  readonly phantoms: Phantom[] = []
+  readonly phantoms: UnwrittenStateRead[] = []
   readonly duplicates: { readonly cell: number; readonly read: number }[] = []
   attempted = 0
   acknowledged = 0
@@ -66,7 +66,7 @@ export abstract class Cells {
   /** @param initial the state in which each cell starts */
   constructor(
     readonly history: History,
-    private readonly order: Order,
+    private readonly order: UpdateOrder,
     cells: number,
     states: number,
     initial: Iterable<number>,
@@ -116,7 +116,7 @@ export abstract class Cells {
   /** Describes a state in messages, e.g. "holds element 3" or "x = 7". */
   abstract describeState(cell: number, state: number): string
   /** Explains why a final state is illegal. Undefined if no update produces the state, which makes it a phantom instead. */
-  abstract contradiction(cell: number, state: number): Contradiction | undefined
+  abstract contradiction(cell: number, state: number): IllegalCellState | undefined
 
   /**
    * Records an update that sets a cell to a state. Call it in invocation order. @param end NEVER if the update is

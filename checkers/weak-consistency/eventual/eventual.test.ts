@@ -5,7 +5,7 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import { findEventualAnomalies, replicaHistories } from '../../testing/eventual.ts'
 import { restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { eventual, eventualWith } from './index.ts'
+import { createEventualChecker, eventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(2500)
 const seed = 20261121
@@ -37,7 +37,8 @@ const read = (node: string, process: number, value: unknown, key = ''): string[]
 ]
 const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
-const judge = (...text: readonly string[]): Verdict => eventual(parseHistory(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  eventualChecker(parseHistory(...text), unlimited)
 
 test('statistics count each type of anomaly under its name', () => {
   const { stats } = judge(...completed('n1', 0, 'add', 1), ...read('n1', 1, [1, 1, 2]))
@@ -83,8 +84,8 @@ describe('replicas are eventually consistent when', () => {
   test('the earlier write wins and the order option is "any"', () => {
     const text = [...completed('n1', 0, 'write', 1), ...completed('n2', 1, 'write', 2)]
     const history = parseHistory(...text, ...read('n1', 0, 1), ...read('n2', 1, 1))
-    expect(eventualWith({ order: 'any' })(history, unlimited).valid).toBe(true)
-    expect(anomaliesIn(eventual(history, unlimited))[0]?.type).toBe('lost')
+    expect(createEventualChecker({ order: 'any' })(history, unlimited).valid).toBe(true)
+    expect(anomaliesIn(eventualChecker(history, unlimited))[0]?.type).toBe('lost')
   })
 })
 
@@ -168,7 +169,7 @@ describe('replicas are not eventually consistent when', () => {
 
 describe('with the order "session", a register', () => {
   const inSessions = (...text: readonly string[]) =>
-    eventualWith({ order: 'session' })(parseHistory(...text), unlimited)
+    createEventualChecker({ order: 'session' })(parseHistory(...text), unlimited)
   const [first, second] = [completed('n1', 0, 'write', 1), completed('n1', 1, 'write', 2)]
 
   test('may end with the earlier of two writes whose processes did not see each other', () => {
@@ -228,14 +229,14 @@ describe('the verdict is unknown when', () => {
   test('a fault was not healed', () => {
     const reads = parseHistory(...read('n1', 0, []))
     const history = History.from([fault, ...[...reads].map(({ index: _, ...event }) => event)])
-    expect(eventual(history, unlimited)).toMatchObject({
+    expect(eventualChecker(history, unlimited)).toMatchObject({
       reason: 'the fault partition #2 was not healed',
     })
   })
 
   test('the last reads come before the grace period ends', () => {
     const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
-    const graceful = eventualWith({ graceMs: 1000 })
+    const graceful = createEventualChecker({ graceMs: 1000 })
     expect(graceful(parseHistory(...text), unlimited)).toMatchObject({
       reason: 'not read in the end: at n1, at n2',
     })
@@ -243,7 +244,7 @@ describe('the verdict is unknown when', () => {
 
   test('a limit is exceeded', () => {
     const limits = { exceeded: () => 'beyond the memory limit' }
-    expect(eventual(parseHistory(...read('n1', 0, [])), limits)).toMatchObject({
+    expect(eventualChecker(parseHistory(...read('n1', 0, [])), limits)).toMatchObject({
       reason: 'beyond the memory limit',
     })
   })
@@ -260,7 +261,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
   test('the checker finds exactly the anomalies that the definition gives, for the orders "any" and "realtime"', () => {
     fc.assert(
       fc.property(replicaHistories(kind), orders, (history, order) => {
-        const verdict = eventualWith({ order })(history, unlimited)
+        const verdict = createEventualChecker({ order })(history, unlimited)
         const expected = findEventualAnomalies(history, order)
         const certain = expected.filter((one) => one !== 'unknown')
         expect(listAnomalyElements(verdict).toSorted()).toEqual(certain)
@@ -276,7 +277,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
   test('every proof is a violation by itself, and is minimal', () => {
     fc.assert(
       fc.property(replicaHistories(kind), (history) => {
-        for (const { type, ops } of anomaliesIn(eventual(history, unlimited))) {
+        for (const { type, ops } of anomaliesIn(eventualChecker(history, unlimited))) {
           const showsAnomaly = (some: readonly number[]): boolean =>
             findEventualAnomalies(restrictToOperations(history, some)).some((one) =>
               one.startsWith(type),

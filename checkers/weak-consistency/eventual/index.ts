@@ -37,7 +37,7 @@ import {
   type ReplicaReads,
 } from '../../shared/quiescence.ts'
 import { EventualAnomalies, type ReplicaState } from './anomalies.ts'
-import { type Cells, type Order, UNSETTLED } from './cells.ts'
+import { type CellHistory, UNSETTLED, type UpdateOrder } from './cells.ts'
 import { RegisterCells } from './registers.ts'
 import { SetCells } from './sets.ts'
 
@@ -49,13 +49,16 @@ export interface EventualOptions {
    * all orders, as when replica clocks decide. `session`: a register write must follow only the values that its own process
    * had seen.
    */
-  readonly order?: Order | undefined
+  readonly order?: UpdateOrder | undefined
 }
 
-export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
+export const createEventualChecker = ({
+  graceMs = 0,
+  order = 'realtime',
+}: EventualOptions): Checker =>
   defineChecker('eventual', (history, meter) => {
     const quiescentFrom = findQuiescence(history)
-    const cells: Cells = isSet(history)
+    const cells: CellHistory = isSet(history)
       ? new SetCells(history, quiescentFrom, order, meter)
       : new RegisterCells(history, quiescentFrom, order, meter)
     const { time } = history.columns
@@ -83,7 +86,7 @@ export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOption
     )
   })
 
-export const eventual: Checker = eventualWith({})
+export const eventualChecker: Checker = createEventualChecker({})
 
 /**
  * Whether the history is about sets rather than registers. The update types decide; without updates, it is a set if reads
@@ -104,7 +107,7 @@ class ReplicaComparison {
   private readonly unresolved: string[] = []
 
   constructor(
-    private readonly cells: Cells,
+    private readonly cells: CellHistory,
     private readonly nodes: readonly string[],
     private readonly findings: EventualAnomalies,
     private readonly meter: Meter,
@@ -195,7 +198,7 @@ class ReplicaComparison {
   }
 }
 
-const makeStats = (cells: Cells, findings: EventualAnomalies): Stats => ({
+const makeStats = (cells: CellHistory, findings: EventualAnomalies): Stats => ({
   attempted: cells.attempted,
   acknowledged: cells.acknowledged,
   reads: cells.reads.length,
@@ -204,7 +207,7 @@ const makeStats = (cells: Cells, findings: EventualAnomalies): Stats => ({
 
 export default {
   summary: 'once writes stop, replicas agree on a state that includes every acknowledged update',
-  check: eventual,
+  check: eventualChecker,
   configurable: defineOptions(
     {
       'grace-ms': {
@@ -222,7 +225,7 @@ export default {
         default: 'realtime',
       },
     },
-    ({ 'grace-ms': graceMs, order }) => eventualWith({ graceMs, order }),
+    ({ 'grace-ms': graceMs, order }) => createEventualChecker({ graceMs, order }),
   ),
 } satisfies CheckerPlugin
 
@@ -231,7 +234,7 @@ export default {
  * different from the final state.
  */
 export const measureConvergence = (
-  cells: Cells,
+  cells: CellHistory,
   agreeing: ReadonlyMap<number, readonly ReplicaReads[]>,
   quiescentFrom: number,
 ): Stats => {

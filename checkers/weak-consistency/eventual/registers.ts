@@ -9,12 +9,12 @@ import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
 import { filterIndices } from '../../shared/sorting.ts'
-import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
+import { CellHistory, type IllegalCellState, UNSETTLED, type UpdateOrder } from './cells.ts'
 
 const settings = { initial: null, failedCas: 'drop', cas: true } as const
 
 /** One cell per register. Each value of a register is one state. */
-export class RegisterCells extends Cells {
+export class RegisterCells extends CellHistory {
   readonly reads: readonly CompletedRead[]
   private readonly all: RegisterColumns
   /** The version that each of `reads` returned. */
@@ -23,7 +23,7 @@ export class RegisterCells extends Cells {
   /** Used if `order` is `session`: the versions that a process saw and then overwrote, and that therefore cannot be final. */
   private readonly replaced: ReadonlyMap<number, Replacement>
 
-  constructor(history: History, quiescentFrom: number, order: Order, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: Meter) {
     const all = toRegisterColumns(history, settings)
     const { start, end, key, observed, installed, versions } = all
     super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
@@ -98,7 +98,7 @@ export class RegisterCells extends Cells {
     return `${this.name(cell)} = ${show(this.all.versions.value(state))}`
   }
 
-  contradiction(cell: number, state: number): Contradiction | undefined {
+  contradiction(cell: number, state: number): IllegalCellState | undefined {
     if (state >= this.keys && this.first[state] === NONE) return undefined
     const { history, all } = this
     const { partner, process } = history.columns

@@ -14,14 +14,14 @@ import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 import type { VersionTable } from '../../shared/registers/versions.ts'
 import { readSetHistory } from '../../shared/set-history.ts'
-import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
+import { CellHistory, type IllegalCellState, UNSETTLED, type UpdateOrder } from './cells.ts'
 
 /** Numbers the two states of an element: 2n for absent and 2n + 1 for present. */
 const absent = (cell: number): number => cell * 2
 const present = (cell: number): number => cell * 2 + 1
 const isPresent = (state: number): boolean => state % 2 === 1
 
-export class SetCells extends Cells {
+export class SetCells extends CellHistory {
   readonly reads: readonly CompletedRead[]
   private readonly elements: VersionTable
   private readonly held: Int32Array[]
@@ -35,7 +35,7 @@ export class SetCells extends Cells {
   private agreed = 0
   private readonly meter: Meter
 
-  constructor(history: History, quiescentFrom: number, order: Order, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: Meter) {
     const { elements, updates, reads } = readSetHistory(history, ['add', 'remove'], meter)
     const { size } = elements
     const cells = Array.from({ length: size }, (_, cell) => cell)
@@ -104,7 +104,7 @@ export class SetCells extends Cells {
     return `${isPresent(state) ? 'holds' : 'lacks'} ${this.name(cell)}`
   }
 
-  contradiction(cell: number, state: number): Contradiction | undefined {
+  contradiction(cell: number, state: number): IllegalCellState | undefined {
     if (isPresent(state) && this.first[state] === NONE) return undefined
     const { process, partner } = this.history.columns
     const start = this.acked[cell]!

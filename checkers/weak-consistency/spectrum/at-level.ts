@@ -7,7 +7,7 @@ import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { limitPolls } from '../../strong-consistency/sequential/decide-sequential.ts'
-import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
+import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } from './levels.ts'
 
 /** Limits the time spent on each fallback level, counted in polls of the limits. This is about ten seconds. */
 const MAX_POLLS = 1000
@@ -33,12 +33,12 @@ const inferFromOtherLevels = (
   history: History,
   limits: Limits,
 ): Verdict | undefined => {
-  const judge = ({ plugin }: Level): Verdict | undefined => {
+  const judge = ({ plugin }: ConsistencyLevel): Verdict | undefined => {
     const checker = plugin.against(model)
     return typeof checker === 'string' ? undefined : checker(history, limitPolls(limits, MAX_POLLS))
   }
   const level = levels.find((one) => one.name === name)
-  const weakerOnes = level === undefined ? [] : weakerThan(level)
+  const weakerOnes = level === undefined ? [] : listWeakerLevels(level)
   for (const weaker of weakerOnes.toReversed()) {
     const verdict = judge(weaker)
     if (verdict?.valid !== false) continue
@@ -49,7 +49,7 @@ const inferFromOtherLevels = (
     return { ...verdict, anomalies: [first!, ...rest] }
   }
   // For a level outside the hierarchy, such as bounded staleness, try only linearizability, which implies every level.
-  for (const stronger of level === undefined ? levels.slice(0, 1) : strongerThan(level)) {
+  for (const stronger of level === undefined ? levels.slice(0, 1) : listStrongerLevels(level)) {
     const verdict = judge(stronger)
     if (verdict?.valid === true) return { valid: true, stats: { impliedBy: stronger.name } }
   }

@@ -8,7 +8,7 @@ import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
+import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } from './levels.ts'
 
 /** Returns the checker for a register model, or an error message for any other model. */
 const spectrum = (model: Model): Checker | string =>
@@ -43,7 +43,7 @@ class SpectrumCheck {
     return makeVerdict(proofs, this.reasons(), this.stats(broken), undefined)
   }
 
-  private judge(level: Level): void {
+  private judge(level: ConsistencyLevel): void {
     if (this.known.has(level.name)) return
     const checker = level.plugin.against(this.model)
     const verdict: Verdict =
@@ -53,39 +53,41 @@ class SpectrumCheck {
     this.verdicts.set(level.name, verdict)
     this.known.set(level.name, verdict.valid)
     if (verdict.valid === true)
-      for (const weaker of weakerThan(level)) this.known.set(weaker.name, true)
+      for (const weaker of listWeakerLevels(level)) this.known.set(weaker.name, true)
     if (verdict.valid === false)
-      for (const stronger of strongerThan(level)) this.known.set(stronger.name, false)
+      for (const stronger of listStrongerLevels(level)) this.known.set(stronger.name, false)
   }
 
   private is(name: string, valid: Verdict['valid']): boolean {
     return this.known.get(name) === valid
   }
 
-  private strongestKept(): readonly Level[] {
+  private strongestKept(): readonly ConsistencyLevel[] {
     return levels.filter(
       (level) =>
-        this.is(level.name, true) && !strongerThan(level).some(({ name }) => this.is(name, true)),
+        this.is(level.name, true) &&
+        !listStrongerLevels(level).some(({ name }) => this.is(name, true)),
     )
   }
 
-  private weakestBroken(): readonly Level[] {
+  private weakestBroken(): readonly ConsistencyLevel[] {
     return levels.filter(
       (level) =>
-        this.is(level.name, false) && !weakerThan(level).some(({ name }) => this.is(name, false)),
+        this.is(level.name, false) &&
+        !listWeakerLevels(level).some(({ name }) => this.is(name, false)),
     )
   }
 
-  private proofs({ name }: Level): readonly Anomaly[] {
+  private proofs({ name }: ConsistencyLevel): readonly Anomaly[] {
     const verdict = this.verdicts.get(name)
     if (verdict?.valid !== false) return []
     const [shortest] = verdict.anomalies.toSorted((a, b) => a.ops.length - b.ops.length)
     return [{ ...shortest!, summary: `not ${name}: ${shortest!.summary}` }]
   }
 
-  private stats(broken: readonly Level[]): Stats {
+  private stats(broken: readonly ConsistencyLevel[]): Stats {
     const undecided = levels.filter(({ name }) => this.is(name, 'unknown'))
-    const names = (of: readonly Level[]): string => of.map(({ name }) => name).join(', ')
+    const names = (of: readonly ConsistencyLevel[]): string => of.map(({ name }) => name).join(', ')
     return {
       strongest: names(this.strongestKept()) || 'none',
       weakestBroken: names(broken) || 'none',

@@ -19,7 +19,7 @@ import writesFollowReads from '../writes-follow-reads.ts'
 /** A checker plugin that accepts a model. */
 type LevelPlugin = CheckerPlugin & Required<Pick<CheckerPlugin, 'against'>>
 
-export interface Level {
+export interface ConsistencyLevel {
   readonly name: string
   readonly plugin: LevelPlugin
   /** The next weaker levels. A history that satisfies this level satisfies them too. */
@@ -27,7 +27,7 @@ export interface Level {
 }
 
 /** All levels, from strong to weak. The first, linearizability, implies all others. */
-export const levels: readonly Level[] = [
+export const levels: readonly ConsistencyLevel[] = [
   { name: 'linearizable', plugin: linearizable, implies: ['sequential'] },
   {
     name: 'sequential',
@@ -59,15 +59,15 @@ export const levels: readonly Level[] = [
 ]
 
 /** All levels that the given level implies, directly or transitively. */
-export const weakerThan = (level: Level): readonly Level[] => {
+export const listWeakerLevels = (level: ConsistencyLevel): readonly ConsistencyLevel[] => {
   const found = new Set(levelsNamed(level.implies))
   for (const weaker of found) for (const next of levelsNamed(weaker.implies)) found.add(next)
   return [...found]
 }
 
 /** All levels that imply the given level, directly or transitively. */
-export const strongerThan = (level: Level): readonly Level[] =>
-  levels.filter((stronger) => weakerThan(stronger).includes(level))
+export const listStrongerLevels = (level: ConsistencyLevel): readonly ConsistencyLevel[] =>
+  levels.filter((stronger) => listWeakerLevels(stronger).includes(level))
 
-const levelsNamed = (names: readonly string[]): readonly Level[] =>
+const levelsNamed = (names: readonly string[]): readonly ConsistencyLevel[] =>
   levels.filter(({ name }) => names.includes(name))

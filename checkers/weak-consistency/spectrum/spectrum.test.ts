@@ -9,7 +9,7 @@ import { generateStoreHistory, type StoreKind } from '../../testing/stores.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import spectrum from './index.ts'
-import { type Level, levels, weakerThan } from './levels.ts'
+import { type ConsistencyLevel, levels, listWeakerLevels } from './levels.ts'
 
 const runs = { seed: 20261121, numRuns: propertyRuns(700) }
 const histories = fc.oneof(
@@ -17,8 +17,9 @@ const histories = fc.oneof(
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),
 )
 
-const valid = ({ plugin }: Level, history: History) => plugin.check(history, unlimited).valid
-const names = (of: readonly Level[]) => of.map(({ name }) => name)
+const valid = ({ plugin }: ConsistencyLevel, history: History) =>
+  plugin.check(history, unlimited).valid
+const names = (of: readonly ConsistencyLevel[]) => of.map(({ name }) => name)
 
 describe('the spectrum', () => {
   test('is consistent: if a level holds on a random history, no weaker level is violated', () => {
@@ -26,7 +27,7 @@ describe('the spectrum', () => {
       fc.property(histories, (history) => {
         const broken = levels.filter((level) => valid(level, history) === false)
         for (const level of levels.filter((one) => valid(one, history) === true))
-          for (const weaker of weakerThan(level))
+          for (const weaker of listWeakerLevels(level))
             expect([level.name, names(broken)]).not.toEqual([
               level.name,
               expect.arrayContaining([weaker.name]),
@@ -42,10 +43,10 @@ describe('the spectrum', () => {
         const kept = levels.filter((level) => valid(level, history) === true)
         const broken = levels.filter((level) => valid(level, history) === false)
         const strongest = kept.filter(
-          (level) => !kept.some((other) => weakerThan(other).includes(level)),
+          (level) => !kept.some((other) => listWeakerLevels(other).includes(level)),
         )
         const weakest = broken.filter(
-          (level) => !weakerThan(level).some((other) => broken.includes(other)),
+          (level) => !listWeakerLevels(level).some((other) => broken.includes(other)),
         )
         fc.pre(kept.length + broken.length === levels.length)
         const verdict = spectrum.check(history, unlimited)
@@ -133,7 +134,7 @@ describe('a simulated store of kind', () => {
         for (let seed = 0; seed < runs.numRuns >> 5; seed++) {
           const history = generateStoreHistory(kind as StoreKind, seed, size)
           for (const level of levels.filter(({ name }) => promised.includes(name)))
-            for (const kept of [level, ...weakerThan(level)])
+            for (const kept of [level, ...listWeakerLevels(level)])
               expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
         }
     },

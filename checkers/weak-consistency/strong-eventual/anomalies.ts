@@ -5,14 +5,16 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { canonical, show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
-import type { Crdt } from './crdts.ts'
-import type { Replicas, Snapshot } from './replicas.ts'
-import type { Reversal } from './timestamps.ts'
+import type { CrdtDefinition } from './crdts.ts'
+import type { ReplicaHistory, ReplicaSnapshot } from './replicas.ts'
+import type { TimestampReversal } from './timestamps.ts'
 
 export class AnomalyFormatter {
-  constructor(private readonly replicas: Replicas) {}
+  constructor(private readonly replicas: ReplicaHistory) {}
 
-  formatDivergence(found: readonly (readonly [Snapshot, Snapshot])[]): Anomaly | undefined {
+  formatDivergence(
+    found: readonly (readonly [ReplicaSnapshot, ReplicaSnapshot])[],
+  ): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const [one, other] = example
@@ -23,7 +25,7 @@ export class AnomalyFormatter {
     return makeAnomaly(this.replicas.history, 'divergence', summary, [one.start, other.start])
   }
 
-  formatPhantom(found: readonly Snapshot[]): Anomaly | undefined {
+  formatPhantom(found: readonly ReplicaSnapshot[]): Anomaly | undefined {
     const [read] = found
     if (read === undefined) return undefined
     const id = this.replicas.phantomOf(read)!
@@ -35,7 +37,7 @@ export class AnomalyFormatter {
     return makeAnomaly(this.replicas.history, 'phantom', summary, [read.start])
   }
 
-  formatWrongState(found: readonly Snapshot[], crdt: Crdt): Anomaly | undefined {
+  formatWrongState(found: readonly ReplicaSnapshot[], crdt: CrdtDefinition): Anomaly | undefined {
     if (found.length === 0) return undefined
     const read = found.reduce((a, b) => (b.ids!.length < a.ids!.length ? b : a))
     const expected = crdt.expected(this.replicas.knownUpdates(read)!)
@@ -46,7 +48,7 @@ export class AnomalyFormatter {
     return makeAnomaly(this.replicas.history, 'wrong-state', summary, [...starts, read.start])
   }
 
-  formatUndelivered(found: readonly (readonly [number, Snapshot])[]): Anomaly | undefined {
+  formatUndelivered(found: readonly (readonly [number, ReplicaSnapshot])[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const [start, read] = example
@@ -59,14 +61,14 @@ export class AnomalyFormatter {
     return makeAnomaly(this.replicas.history, 'undelivered', summary, [start, read.start])
   }
 
-  formatReversal(found: readonly Reversal[]): Anomaly | undefined {
+  formatReversal(found: readonly TimestampReversal[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const { history } = this.replicas
     const { process, partner } = history.columns
     const { earlier, later } = example
     const { read } = earlier
-    const describe = ({ update }: Reversal['later']): string =>
+    const describe = ({ update }: TimestampReversal['later']): string =>
       `${update.f} ${show(update.id)} (timestamp ${canonical(update.fields.timestamp)})`
     const summary =
       `${pluralize(found.length, 'update')} with a timestamp that is not later than that of an update before: ` +
@@ -76,15 +78,15 @@ export class AnomalyFormatter {
     return makeAnomaly(history, 'reversed-timestamps', summary, ops)
   }
 
-  private names({ ids }: Snapshot): readonly string[] {
+  private names({ ids }: ReplicaSnapshot): readonly string[] {
     return Array.from(ids!, (id) => show(this.replicas.name(id)))
   }
 
-  private formatRead(read: Snapshot): string {
+  private formatRead(read: ReplicaSnapshot): string {
     return `${this.formatReader(read)} read ${canonical(read.state)}`
   }
 
-  private formatReader({ start, end }: Snapshot): string {
+  private formatReader({ start, end }: ReplicaSnapshot): string {
     const { history } = this.replicas
     const node = history.nodeName(start)
     return (

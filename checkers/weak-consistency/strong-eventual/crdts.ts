@@ -8,28 +8,28 @@ import { compareNumbers } from '../../shared/exact-numbers.ts'
 import { listFieldNames } from '../../shared/key-names.ts'
 
 /** An update with the fields of its invocation and completion. */
-export interface Update {
+export interface CrdtUpdate {
   readonly id: Primitive
   readonly f: string
   readonly fields: Readonly<Record<string, unknown>>
 }
 
 /** The states that a set of updates may produce. There can be several if timestamps are tied. */
-export interface Expected {
+export interface AllowedStates {
   /** Whether a read may return this state. */
   readonly allows: (state: unknown) => boolean
   /** The expected state as text for messages, e.g. "{1, 2}". */
   readonly description: string
 }
 
-export interface Crdt {
+export interface CrdtDefinition {
   readonly name: string
   /** Maps each update type (such as `add`) to the fields that it requires besides `id`. */
   readonly updates: Readonly<Record<string, readonly string[]>>
   /** Serializes a state so that equal states give equal strings. */
   readonly canonical: (state: unknown) => string
   /** The legal states after `updates`, which must have no duplicates. O(n log n) at most. */
-  readonly expected: (updates: readonly Update[]) => Expected
+  readonly expected: (updates: readonly CrdtUpdate[]) => AllowedStates
 }
 
 const canonicalSet = (value: unknown): string =>
@@ -37,13 +37,13 @@ const canonicalSet = (value: unknown): string =>
     ? `{${[...new Set(value.map(canonical))].toSorted().join()}}`
     : canonical(value)
 
-const expectOnly = (state: unknown, asText: (state: unknown) => string): Expected => {
+const expectOnly = (state: unknown, asText: (state: unknown) => string): AllowedStates => {
   const text = asText(state)
   return { allows: (other) => asText(other) === text, description: text }
 }
 
 /** Reads an update's `observed` field: the IDs of the updates that its replica had seen. */
-const readObserved = ({ fields }: Update): readonly Primitive[] =>
+const readObserved = ({ fields }: CrdtUpdate): readonly Primitive[] =>
   Array.isArray(fields.observed) ? fields.observed.map(primitive) : []
 
 /**
@@ -60,8 +60,8 @@ export const compareTimestamps = (a: unknown, b: unknown): number => {
 }
 
 /** Finds the updates with the latest timestamp. It returns more than one if there is a tie. */
-const findLatest = (updates: readonly Update[]): readonly Update[] => {
-  let latest: Update[] = []
+const findLatest = (updates: readonly CrdtUpdate[]): readonly CrdtUpdate[] => {
+  let latest: CrdtUpdate[] = []
   for (const update of updates) {
     const order =
       latest.length === 0
@@ -75,7 +75,7 @@ const findLatest = (updates: readonly Update[]): readonly Update[] => {
 
 const formatValue = (value: unknown): string => show(primitive(value))
 
-const counter = (name: string, ...fs: readonly string[]): Crdt => ({
+const counter = (name: string, ...fs: readonly string[]): CrdtDefinition => ({
   name,
   updates: Object.fromEntries(fs.map((f) => [f, ['value']])),
   canonical,
@@ -93,9 +93,9 @@ const counter = (name: string, ...fs: readonly string[]): Crdt => ({
 /** Defines a CRDT whose state is an unordered list: the values of the updates that `choose` selects. */
 const setLikeCrdt = (
   name: string,
-  updates: Crdt['updates'],
-  choose: (updates: readonly Update[]) => readonly Update[],
-): Crdt => ({
+  updates: CrdtDefinition['updates'],
+  choose: (updates: readonly CrdtUpdate[]) => readonly CrdtUpdate[],
+): CrdtDefinition => ({
   name,
   updates,
   canonical: canonicalSet,
@@ -107,12 +107,15 @@ const setLikeCrdt = (
 })
 
 /** Returns a filter that drops each update that appears in the `observed` field of an update of type `kind`. */
-const notObservedBy = (all: readonly Update[], kind: string): ((update: Update) => boolean) => {
+const notObservedBy = (
+  all: readonly CrdtUpdate[],
+  kind: string,
+): ((update: CrdtUpdate) => boolean) => {
   const observed = new Set(all.filter(({ f }) => f === kind).flatMap(readObserved))
   return ({ id }) => !observed.has(id)
 }
 
-export const crdts: readonly Crdt[] = [
+export const crdtDefinitions: readonly CrdtDefinition[] = [
   counter('g-counter', 'increment'),
   counter('pn-counter', 'increment', 'decrement', 'add'),
   // An element is present if it has an add that no remove observed (§3.3.5).
@@ -144,7 +147,7 @@ export const crdts: readonly Crdt[] = [
     updates: { put: ['entry', 'value', 'timestamp'], remove: ['entry', 'timestamp'] },
     canonical,
     expected(updates) {
-      const byEntry = new Map<string, Update[]>()
+      const byEntry = new Map<string, CrdtUpdate[]>()
       for (const update of updates) appendTo(byEntry, String(update.fields.entry), update)
       const winners = [...byEntry].map(([entry, some]) => [entry, findLatest(some)] as const)
       return {
@@ -155,7 +158,7 @@ export const crdts: readonly Crdt[] = [
   },
 ]
 
-type Winners = readonly (readonly [entry: string, winners: readonly Update[]])[]
+type Winners = readonly (readonly [entry: string, winners: readonly CrdtUpdate[]])[]
 
 const isAllowedMapState = (state: unknown, winners: Winners): boolean => {
   if (typeof state !== 'object' || state === null) return false
@@ -174,7 +177,7 @@ const isAllowedMapState = (state: unknown, winners: Winners): boolean => {
   )
 }
 
-const formatEntry = (entry: string, winners: readonly Update[]): readonly string[] => {
+const formatEntry = (entry: string, winners: readonly CrdtUpdate[]): readonly string[] => {
   const values = winners.map(({ f, fields }) =>
     f === 'remove' ? 'absent' : formatValue(fields.value),
   )

@@ -27,23 +27,23 @@ import {
   findQuiescence,
 } from '../../shared/quiescence.ts'
 import { AnomalyFormatter } from './anomalies.ts'
-import type { Crdt } from './crdts.ts'
-import { Replicas, type Snapshot } from './replicas.ts'
-import { findReversals } from './timestamps.ts'
+import type { CrdtDefinition } from './crdts.ts'
+import { ReplicaHistory, type ReplicaSnapshot } from './replicas.ts'
+import { findTimestampReversals } from './timestamps.ts'
 
 export interface StrongEventualOptions {
   /** The CRDT to check states against. Without it, the checker only compares replicas with each other. */
-  readonly crdt?: Crdt
+  readonly crdt?: CrdtDefinition
 }
 
-export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
+export const createStrongEventualChecker = ({ crdt }: StrongEventualOptions): Checker =>
   definePerKeyChecker('strong-eventual', (history, meter) => {
-    const replicas = new Replicas(history, meter, crdt)
+    const replicas = new ReplicaHistory(history, meter, crdt)
     const formatter = new AnomalyFormatter(replicas)
     const divergent = findDivergences(replicas, meter, crdt?.canonical ?? canonical)
     const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
     const { wrong, judged } = findWrongStates(replicas, meter, crdt)
-    const reversals = findReversals(replicas, meter, crdt)
+    const reversals = findTimestampReversals(replicas, meter, crdt)
     const undelivered =
       explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
     const stats: Stats = {
@@ -69,16 +69,16 @@ export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
     )
   })
 
-export const strongEventual: Checker = strongEventualWith({})
+export const strongEventualChecker: Checker = createStrongEventualChecker({})
 
 /** Finds reads whose state differs from the first read with the same updates. Returns [first read, differing read] pairs. */
 const findDivergences = (
-  { snapshots }: Replicas,
+  { snapshots }: ReplicaHistory,
   meter: Meter,
   asText: (state: unknown) => string,
-): readonly (readonly [Snapshot, Snapshot])[] => {
-  const first = new Map<string, { readonly read: Snapshot; readonly state: string }>()
-  const found: (readonly [Snapshot, Snapshot])[] = []
+): readonly (readonly [ReplicaSnapshot, ReplicaSnapshot])[] => {
+  const first = new Map<string, { readonly read: ReplicaSnapshot; readonly state: string }>()
+  const found: (readonly [ReplicaSnapshot, ReplicaSnapshot])[] = []
   for (const read of snapshots) {
     meter.poll()
     const state = asText(read.state)
@@ -91,10 +91,10 @@ const findDivergences = (
 }
 
 const findWrongStates = (
-  replicas: Replicas,
+  replicas: ReplicaHistory,
   meter: Meter,
-  crdt: Crdt | undefined,
-): { readonly wrong: readonly Snapshot[]; readonly judged: number } => {
+  crdt: CrdtDefinition | undefined,
+): { readonly wrong: readonly ReplicaSnapshot[]; readonly judged: number } => {
   if (crdt === undefined) return { wrong: [], judged: 0 }
   let judged = 0
   const wrong = replicas.snapshots.filter((read) => {
@@ -109,13 +109,13 @@ const findWrongStates = (
 
 /** Finds acknowledged updates that a replica's final reads lack. Returns [update, read] pairs. */
 const findUndelivered = (
-  replicas: Replicas,
+  replicas: ReplicaHistory,
   meter: Meter,
-): readonly (readonly [update: number, read: Snapshot])[] => {
+): readonly (readonly [update: number, read: ReplicaSnapshot])[] => {
   const { history, snapshots } = replicas
   const rest = findQuiescence(history)
   const acknowledged = replicas.acknowledged()
-  const found: (readonly [number, Snapshot])[] = []
+  const found: (readonly [number, ReplicaSnapshot])[] = []
   const sites = findFinalReads(history, snapshots, ({ start }) => start > rest)
   for (const { last } of [...sites.values()].flat()) {
     const reads = last.map((at) => snapshots[at]!)
@@ -131,5 +131,5 @@ const findUndelivered = (
 
 export default {
   summary: 'replicas that have received the same updates have the same state',
-  check: strongEventual,
+  check: strongEventualChecker,
 } satisfies CheckerPlugin

@@ -4,10 +4,10 @@ import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/histor
 import { canonical, NotInModel, type Primitive, primitive } from '../../core/model.ts'
 import type { Meter } from '../../shared/limits.ts'
 import type { CompletedRead } from '../../shared/quiescence.ts'
-import type { Crdt, Update } from './crdts.ts'
+import type { CrdtDefinition, CrdtUpdate } from './crdts.ts'
 
 /** A successful read of one replica: its state, and the updates that it had received. */
-export interface Snapshot extends CompletedRead {
+export interface ReplicaSnapshot extends CompletedRead {
   readonly state: unknown
   /** The numbers of the updates that the read lists, sorted and distinct; undefined for a version vector. */
   readonly ids: Int32Array | undefined
@@ -15,8 +15,8 @@ export interface Snapshot extends CompletedRead {
   readonly version: string
 }
 
-export class Replicas {
-  readonly snapshots: Snapshot[] = []
+export class ReplicaHistory {
+  readonly snapshots: ReplicaSnapshot[] = []
   updates = 0
   private readonly numbers = new Map<string, number>()
   private readonly names: Primitive[] = []
@@ -25,12 +25,12 @@ export class Replicas {
   /** Maps the position of an update's invocation to its update number. */
   private readonly ids = new Map<number, number>()
   /** Caches the results of `updateOf` by update number. null stands for undefined. */
-  private readonly known: (Update | null)[] = []
+  private readonly known: (CrdtUpdate | null)[] = []
 
   constructor(
     readonly history: History,
     private readonly meter: Meter,
-    private readonly crdt: Crdt | undefined,
+    private readonly crdt: CrdtDefinition | undefined,
   ) {
     const { type, process, f, partner } = history.columns
     for (let position = 0; position < history.length; position++) {
@@ -54,7 +54,7 @@ export class Replicas {
   }
 
   /** Finds a phantom in a read: a listed update that failed, does not exist, or was invoked only after the read completed. */
-  phantomOf({ ids, end }: Snapshot): number | undefined {
+  phantomOf({ ids, end }: ReplicaSnapshot): number | undefined {
     return ids?.find((id) => this.starts[id] === NONE || this.starts[id]! > end)
   }
 
@@ -70,9 +70,9 @@ export class Replicas {
   }
 
   /** The updates that a read lists; undefined if any is a phantom or lacks a required field. */
-  knownUpdates(read: Snapshot): readonly Update[] | undefined {
+  knownUpdates(read: ReplicaSnapshot): readonly CrdtUpdate[] | undefined {
     if (read.ids === undefined || this.phantomOf(read) !== undefined) return undefined
-    const updates: Update[] = []
+    const updates: CrdtUpdate[] = []
     for (const id of read.ids) {
       this.meter.step()
       const update = this.updateOf(id)
@@ -91,14 +91,14 @@ export class Replicas {
    * Looks up an update by number. Undefined if it lacks a field that the CRDT needs, such as the timestamp of an
    * indeterminate write.
    */
-  updateOf(id: number): Update | undefined {
+  updateOf(id: number): CrdtUpdate | undefined {
     if (this.starts[id] === NONE) return undefined
     const known = this.known[id] ?? this.parseUpdate(id) ?? null
     this.known[id] = known
     return known ?? undefined
   }
 
-  private parseUpdate(id: number): Update | undefined {
+  private parseUpdate(id: number): CrdtUpdate | undefined {
     const start = this.starts[id]!
     const { value, partner, type, f } = this.history.columns
     const completion = partner[start]!

@@ -6,11 +6,12 @@ import { lines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { crdtHistories, toCanonicalState } from '../../testing/replicas.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { type Crdt, crdts } from './crdts.ts'
-import { strongEventual, strongEventualWith } from './index.ts'
+import { type CrdtDefinition, crdtDefinitions } from './crdts.ts'
+import { createStrongEventualChecker, strongEventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(400)
-const typeNamed = (wanted: string): Crdt => crdts.find(({ name }) => name === wanted)!
+const typeNamed = (wanted: string): CrdtDefinition =>
+  crdtDefinitions.find(({ name }) => name === wanted)!
 const gCounter = typeNamed('g-counter')
 const orSet = typeNamed('or-set')
 const lwwRegister = typeNamed('lww-register')
@@ -31,13 +32,13 @@ describe('without a data type', () => {
   test('reads that list the same updates, in any order, and show the same state are valid', () => {
     const text = ['0 invoke add 1', '0 ok add 1', '1 invoke add 2', '1 ok add 2']
     const reads = [...read(0, [1, 2], { a: 1, b: 2 }), ...read(1, [2, 1], { b: 2, a: 1 })]
-    expect(strongEventual(lines(...text, ...reads), unlimited).valid).toBe(true)
+    expect(strongEventualChecker(lines(...text, ...reads), unlimited).valid).toBe(true)
   })
 
   // This is "strong convergence" in Shapiro et al., SSS 2011, definition 2.3.
   test('reads of the same updates that show different states have diverged', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
-    expect(anomaliesIn(strongEventual(lines(...text), unlimited))).toMatchObject([
+    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))).toMatchObject([
       {
         type: 'divergence',
         ops: [2, 4],
@@ -50,26 +51,28 @@ describe('without a data type', () => {
 
   test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
-    expect(anomaliesIn(strongEventual(lines(...text), unlimited))[0]?.type).toBe('divergence')
+    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))[0]?.type).toBe(
+      'divergence',
+    )
   })
 
   test('a listed update that was never invoked, or that failed, is a phantom', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
       expect(
-        anomaliesIn(strongEventual(lines(...text, ...read(1, [1], 0)), unlimited)),
+        anomaliesIn(strongEventualChecker(lines(...text, ...read(1, [1], 0)), unlimited)),
       ).toMatchObject([{ type: 'phantom', ops: [text.length] }])
   })
 
   test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
-    expect(anomaliesIn(strongEventual(lines(...text), unlimited))).toMatchObject([
+    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))).toMatchObject([
       { type: 'undelivered', ops: [0, 4] },
     ])
   })
 
   test('malformed reads and duplicate update IDs are rejected with a reason', () => {
-    const judged = (...text: readonly string[]) => strongEventual(lines(...text), unlimited)
+    const judged = (...text: readonly string[]) => strongEventualChecker(lines(...text), unlimited)
     expect(judged('0 invoke read', '0 ok read 1')).toMatchObject({
       reason:
         'strong-eventual cannot read this history: the read 0 completed without {"updates", "state"}',
@@ -82,8 +85,8 @@ describe('without a data type', () => {
 })
 
 describe('with a data type', () => {
-  const judge = (crdt: Crdt, ...text: readonly string[]): Verdict =>
-    strongEventualWith({ crdt })(lines(...text), unlimited)
+  const judge = (crdt: CrdtDefinition, ...text: readonly string[]): Verdict =>
+    createStrongEventualChecker({ crdt })(lines(...text), unlimited)
 
   // The example is from Shapiro et al., RR-7506, §3.3.5, figure 14.
   test('an or-set keeps the add that a concurrent remove had not observed', () => {
@@ -224,7 +227,7 @@ const hasUndeliveredUpdate = (history: History): boolean => {
  * Brute-force check for reversed timestamps. It compares each update with every update that its client had made or read
  * before.
  */
-const hasReversedTimestamps = (history: History, { updates }: Crdt): boolean => {
+const hasReversedTimestamps = (history: History, { updates }: CrdtDefinition): boolean => {
   const all = [...history.operations()]
   const stampOf = ({ completion }: Operation) =>
     (completion!.value as { timestamp: readonly [number, number] }).timestamp
@@ -247,11 +250,11 @@ const hasReversedTimestamps = (history: History, { updates }: Crdt): boolean => 
   })
 }
 
-describe.each(crdts)('on random histories of a $name', (crdt) => {
+describe.each(crdtDefinitions)('on random histories of a $name', (crdt) => {
   test('exactly the wrong states are found, and every proof is minimal', () => {
     fc.assert(
       fc.property(crdtHistories(crdt.name), ({ history, wrong }) => {
-        const check = strongEventualWith({ crdt })
+        const check = createStrongEventualChecker({ crdt })
         const verdict = check(history, unlimited)
         const types = anomaliesIn(verdict).map(({ type }) => type)
         const judged = [...history.operations()].filter(

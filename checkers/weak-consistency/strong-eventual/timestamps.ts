@@ -9,39 +9,39 @@
  */
 import { NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
-import { type Crdt, compareTimestamps, type Update } from './crdts.ts'
-import type { Replicas, Snapshot } from './replicas.ts'
+import { type CrdtDefinition, type CrdtUpdate, compareTimestamps } from './crdts.ts'
+import type { ReplicaHistory, ReplicaSnapshot } from './replicas.ts'
 
 /** An update that a client knows about. `read` is the read that revealed it, or undefined if the client made the update itself. */
 interface KnownUpdate {
-  readonly update: Update
+  readonly update: CrdtUpdate
   readonly start: number
-  readonly read: Snapshot | undefined
+  readonly read: ReplicaSnapshot | undefined
 }
 
 /**
  * A pair of updates with reversed timestamps: the client knew of `earlier` when it made `later`, but `later` does not have a
  * greater timestamp.
  */
-export interface Reversal {
+export interface TimestampReversal {
   readonly earlier: KnownUpdate
   readonly later: Omit<KnownUpdate, 'read'>
 }
 
 /** Finds updates whose timestamps contradict causal order. Linear in the total number of update IDs that reads list. */
-export const findReversals = (
-  replicas: Replicas,
+export const findTimestampReversals = (
+  replicas: ReplicaHistory,
   meter: Meter,
-  crdt: Crdt | undefined,
-): readonly Reversal[] => {
+  crdt: CrdtDefinition | undefined,
+): readonly TimestampReversal[] => {
   if (crdt === undefined || !Object.values(crdt.updates).some(hasTimestamp)) return []
   const { history } = replicas
   const { type, process, partner } = history.columns
   const reads = new Map(replicas.snapshots.map((read) => [read.end, read]))
-  const found: Reversal[] = []
+  const found: TimestampReversal[] = []
   /** For each client, node and map entry: the known update with the latest timestamp. */
   const latest = new Map<string, KnownUpdate>()
-  const slotFor = (end: number, { fields }: Update): string =>
+  const slotFor = (end: number, { fields }: CrdtUpdate): string =>
     JSON.stringify([process[end], history.nodeName(partner[end]!), fields.entry])
   const learn = (end: number, known: KnownUpdate): void => {
     const slot = slotFor(end, known.update)

@@ -4,16 +4,16 @@ import type { History } from '../../../core/history/history.ts'
 import { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { createHistoryBuilders, fail, info } from '../../../testing/transactions.ts'
-import { transactionsOf } from '../columns.ts'
-import { dependenciesOf } from './dependencies.ts'
-import { versionsOf } from './versions.ts'
+import { buildTransactionColumns } from '../columns.ts'
+import { buildAppendDependencies } from './dependencies.ts'
+import { inferListVersionOrders } from './versions.ts'
 
 const { concurrent } = createHistoryBuilders('list-append')
 
 const edgesOf = (history: History): readonly (readonly [number, number, number])[] => {
   const meter = new Meter(unlimited)
-  const versions = versionsOf(transactionsOf(history, 'list-append'), meter)
-  const { length, from, relation, to } = dependenciesOf(versions, meter)
+  const versions = inferListVersionOrders(buildTransactionColumns(history, 'list-append'), meter)
+  const { length, from, relation, to } = buildAppendDependencies(versions, meter)
   return Array.from({ length }, (_, at) => [from[at]!, relation[at]!, to[at]!] as const)
 }
 

@@ -13,22 +13,22 @@ import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { linkAll } from '../ranges.ts'
 import {
-  eachAppend,
-  eachRead,
+  forEachAppend,
+  forEachRead,
   isUnread,
   itemAfter,
+  type ListVersionOrders,
   lastElement,
-  type Versions,
 } from './versions.ts'
 
 /** Builds the ww, wr and rw edges between the transactions. O(micro-operations + elements) @throws OutOfLimits */
-export const dependenciesOf = (versions: Versions, meter: Meter): EdgeList => {
+export const buildAppendDependencies = (versions: ListVersionOrders, meter: Meter): EdgeList => {
   const { transactions, writers, begin, following, end, ambiguous, item } = versions
   const { keys, key, owner, outcome } = transactions
   const edges = new EdgeList(transactions.size)
   // For each key with appends that no read saw: the writers of those appends, and the readers that saw all other appends.
   const unread = new Map<number, { readonly by: Set<number>; readonly readers: Set<number> }>()
-  eachAppend(transactions, (append, writer) => {
+  forEachAppend(transactions, (append, writer) => {
     if (!isUnread(versions, append) || outcome[writer] === FAIL) return
     const known = unread.get(key[append]!) ?? { by: new Set(), readers: new Set() }
     unread.set(key[append]!, known)
@@ -46,7 +46,7 @@ export const dependenciesOf = (versions: Versions, meter: Meter): EdgeList => {
     if (before === NONE) continue
     for (const writer of unread.get(list)?.by ?? []) edges.add(owner[before]!, writer, WW)
   }
-  eachRead(transactions, (read, reader, length) => {
+  forEachRead(transactions, (read, reader, length) => {
     meter.step()
     const list = key[read]!
     const next = itemAfter(versions, read, length)

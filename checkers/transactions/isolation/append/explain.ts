@@ -1,20 +1,26 @@
 /** Explains a list-append dependency in words, and names the transactions whose reads prove it. */
 import { NONE } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
-import { APPEND, ofKind, READ, readCodes } from '../columns.ts'
-import type { Reason } from '../cycles.ts'
+import { APPEND, listMicroOperationsOfKind, READ, readCodes } from '../columns.ts'
+import type { DependencyReason } from '../cycles.ts'
 import { formatKey, formatList, formatRead, formatValue } from '../describe.ts'
-import type { Step } from '../paths.ts'
-import { isUnread, itemAfter, lastElement, type Versions } from './versions.ts'
+import type { DependencyEdge } from '../paths.ts'
+import { isUnread, itemAfter, type ListVersionOrders, lastElement } from './versions.ts'
 
-export const reasonOf = (versions: Versions, step: Step): Reason | undefined => {
+export const explainAppendDependency = (
+  versions: ListVersionOrders,
+  step: DependencyEdge,
+): DependencyReason | undefined => {
   if (step.relation === WR) return explainWriteRead(versions, step)
   return step.relation === RW ? explainReadWrite(versions, step) : explainWriteWrite(versions, step)
 }
 
-const explainWriteRead = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainWriteRead = (
+  versions: ListVersionOrders,
+  { from, to }: DependencyEdge,
+): DependencyReason | undefined => {
   const { transactions, writers } = versions
-  for (const read of ofKind(transactions, to, READ)) {
+  for (const read of listMicroOperationsOfKind(transactions, to, READ)) {
     const { length } = readCodes(transactions, read)
     if (length === 0) continue
     const key = transactions.key[read]!
@@ -30,14 +36,17 @@ const explainWriteRead = (versions: Versions, { from, to }: Step): Reason | unde
   return undefined
 }
 
-const explainReadWrite = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainReadWrite = (
+  versions: ListVersionOrders,
+  { from, to }: DependencyEdge,
+): DependencyReason | undefined => {
   const { transactions, following, end } = versions
-  for (const read of ofKind(transactions, from, READ)) {
+  for (const read of listMicroOperationsOfKind(transactions, from, READ)) {
     const key = transactions.key[read]!
     const next = itemAfter(versions, read, readCodes(transactions, read).length)
     if (next === NONE) continue
     const after = next < end[key]! ? following[next]! : NONE
-    for (const append of ofKind(transactions, to, APPEND)) {
+    for (const append of listMicroOperationsOfKind(transactions, to, APPEND)) {
       if (transactions.key[append] !== key) continue
       if (after === NONE ? !isUnread(versions, append) : append !== after) continue
       const value = formatValue(transactions, transactions.value[append]!)
@@ -54,9 +63,12 @@ const explainReadWrite = (versions: Versions, { from, to }: Step): Reason | unde
   return undefined
 }
 
-const explainWriteWrite = (versions: Versions, { from, to }: Step): Reason | undefined => {
+const explainWriteWrite = (
+  versions: ListVersionOrders,
+  { from, to }: DependencyEdge,
+): DependencyReason | undefined => {
   const { transactions, item, begin } = versions
-  for (const append of ofKind(transactions, to, APPEND)) {
+  for (const append of listMicroOperationsOfKind(transactions, to, APPEND)) {
     const key = transactions.key[append]!
     if (item[append] === NONE && !isUnread(versions, append)) continue
     const before = appendBefore(versions, append)
@@ -79,7 +91,7 @@ const explainWriteWrite = (versions: Versions, { from, to }: Step): Reason | und
 }
 
 /** The append that precedes `append` in the version order, skipping failed ones, or NONE. */
-const appendBefore = (versions: Versions, append: number): number => {
+const appendBefore = (versions: ListVersionOrders, append: number): number => {
   const { transactions, item, begin, end, following } = versions
   const key = transactions.key[append]!
   const from = item[append] === NONE ? end[key]! : item[append]!
@@ -88,5 +100,7 @@ const appendBefore = (versions: Versions, append: number): number => {
   return NONE
 }
 
-const longestReader = ({ transactions, longest }: Versions, key: number): readonly number[] =>
-  longest[key] === NONE ? [] : [transactions.owner[longest[key]!]!]
+const longestReader = (
+  { transactions, longest }: ListVersionOrders,
+  key: number,
+): readonly number[] => (longest[key] === NONE ? [] : [transactions.owner[longest[key]!]!])

@@ -3,7 +3,7 @@
  * Gotsman 2015), a read of an element that it appends only later, and appends that took effect out of order.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
-import type { Tally } from '../anomaly-tally.ts'
+import type { AnomalyTally } from '../anomaly-tally.ts'
 import { APPEND, READ, readCodes, SCALAR } from '../columns.ts'
 import {
   describeRead,
@@ -11,32 +11,34 @@ import {
   formatList,
   formatRead,
   formatValue,
-  indexesOf,
   operation,
+  toInvocationIndexes,
 } from '../describe.ts'
-import { eachAppend, eachRead, isUnread, type Versions } from './versions.ts'
+import { forEachAppend, forEachRead, isUnread, type ListVersionOrders } from './versions.ts'
 
 /**
  * Adds `internal`, `future-read` and `cyclic-versions` anomalies to the tally. O(micro-operations) , unless a transaction
  * accesses one key many times.
  */
-export const findInternal = (versions: Versions, tally: Tally): void => {
+export const findInternalAnomalies = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, previous } = versions
-  eachRead(transactions, (read, reader) => {
+  forEachRead(transactions, (read, reader) => {
     if (previous[read] === NONE) return
     const expected = computeExpectation(versions, read)
     if (meetsExpectation(versions, read, expected)) return
     tally.add('internal', () => ({
       summary: `${describeRead(transactions, read)} where ${describeExpectation(versions, expected)}`,
-      ops: indexesOf(transactions, [reader]),
+      ops: toInvocationIndexes(transactions, [reader]),
     }))
   })
-  eachAppend(transactions, (append, writer) => findReversedAppends(versions, append, writer, tally))
+  forEachAppend(transactions, (append, writer) =>
+    findReversedAppends(versions, append, writer, tally),
+  )
   findFutureReads(versions, tally)
 }
 
 /** Finds future reads: a transaction reads an element, and appends that element only afterwards. */
-const findFutureReads = (versions: Versions, tally: Tally): void => {
+const findFutureReads = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, previous } = versions
   const { size, first, end, kind } = transactions
   // Maps each micro-operation of the current transaction to the previous read of the same key, if there is one.
@@ -58,10 +60,10 @@ const findFutureReads = (versions: Versions, tally: Tally): void => {
 }
 
 const reportFutureRead = (
-  { transactions }: Versions,
+  { transactions }: ListVersionOrders,
   read: number,
   append: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { owner, value } = transactions
   const one = owner[append]!
@@ -69,16 +71,16 @@ const reportFutureRead = (
     summary:
       `${describeRead(transactions, read)} before it appended ` +
       `${formatValue(transactions, value[append]!)} itself`,
-    ops: indexesOf(transactions, [one]),
+    ops: toInvocationIndexes(transactions, [one]),
   }))
 }
 
 /** Reports a transaction that appended a and then b to one key, if the longest read shows b before a, or b without a. */
 const findReversedAppends = (
-  versions: Versions,
+  versions: ListVersionOrders,
   append: number,
   writer: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { transactions, previous, item } = versions
   if (item[append] === NONE || transactions.outcome[writer] === FAIL) return
@@ -96,7 +98,7 @@ const findReversedAppends = (
     summary:
       `${operation(transactions, writer)} appended ${one} to ${formatKey(transactions, key)} before ${other}, ` +
       `and ${operation(transactions, reader)} read ${formatRead(transactions, read)}, without ${one} before ${other}`,
-    ops: indexesOf(transactions, [writer, reader]),
+    ops: toInvocationIndexes(transactions, [writer, reader]),
   }))
 }
 
@@ -111,7 +113,10 @@ interface Expectation {
   readonly appended: readonly number[]
 }
 
-const computeExpectation = ({ transactions, previous }: Versions, read: number): Expectation => {
+const computeExpectation = (
+  { transactions, previous }: ListVersionOrders,
+  read: number,
+): Expectation => {
   const appended: number[] = []
   let before = previous[read]!
   for (; before !== NONE && transactions.kind[before] === APPEND; before = previous[before]!)
@@ -120,7 +125,7 @@ const computeExpectation = ({ transactions, previous }: Versions, read: number):
 }
 
 const meetsExpectation = (
-  versions: Versions,
+  versions: ListVersionOrders,
   read: number,
   { read: before, appended }: Expectation,
 ): boolean => {
@@ -135,7 +140,10 @@ const meetsExpectation = (
   return known.every((code, index) => found[index] === code)
 }
 
-const describeExpectation = (versions: Versions, { read, appended }: Expectation): string => {
+const describeExpectation = (
+  versions: ListVersionOrders,
+  { read, appended }: Expectation,
+): string => {
   const { transactions } = versions
   if (read === NONE)
     return `it had appended ${appended.map((code) => formatValue(transactions, code)).join(', ')} before`
@@ -144,7 +152,7 @@ const describeExpectation = (versions: Versions, { read, appended }: Expectation
 }
 
 /** Whether a read saw the value of an append of the same key. */
-const readSawAppend = (versions: Versions, read: number, append: number): boolean => {
+const readSawAppend = (versions: ListVersionOrders, read: number, append: number): boolean => {
   const { transactions, longest, begin, item } = versions
   const { key, value, length } = transactions
   if (length[read] === SCALAR) return false

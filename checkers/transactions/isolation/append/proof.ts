@@ -1,38 +1,50 @@
 /** Verifies a list-append dependency from the transactions alone, independently of the code that inferred it. */
 import { OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
-import { APPEND, ofKind, READ, readCodes, SCALAR, type Transactions } from '../columns.ts'
-import type { Step } from '../paths.ts'
+import {
+  APPEND,
+  listMicroOperationsOfKind,
+  READ,
+  readCodes,
+  SCALAR,
+  type TransactionColumns,
+} from '../columns.ts'
+import type { DependencyEdge } from '../paths.ts'
 
 /**
  * Whether the transactions prove the ww, wr or rw edge. O(reads of the key) if an append was never read.
  * @param witnesses transactions whose reads show the order of the appends
  */
-export const provesAppend = (
-  transactions: Transactions,
-  { from, to, relation }: Step,
+export const provesAppendDependency = (
+  transactions: TransactionColumns,
+  { from, to, relation }: DependencyEdge,
   witnesses: readonly number[],
 ): boolean => {
   const { value, key } = transactions
-  return ofKind(transactions, relation === WR ? from : to, APPEND).some((append) => {
-    const [code, listKey] = [value[append]!, key[append]!]
-    if (relation === WR)
-      return listsReadBy(transactions, to, listKey).some((list) => list.at(-1) === code)
-    const shown = witnesses.flatMap((one) => listsReadBy(transactions, one, listKey))
-    const comesAfter = (before: number | undefined, readerLists: readonly Int32Array[]): boolean =>
-      shown.some((list) => list.includes(code))
-        ? shown.some((list) => occursBefore(list, before, list.indexOf(code)))
-        : (before === undefined ||
-            [...shown, ...readerLists].some((list) => list.includes(before))) &&
-          isUnread(transactions, listKey, code)
-    if (relation === RW) {
-      const lists = listsReadBy(transactions, from, listKey)
-      return lists.some((list) => !list.includes(code) && comesAfter(list.at(-1), [list]))
-    }
-    return ofKind(transactions, from, APPEND).some(
-      (first) => key[first] === listKey && first !== append && comesAfter(value[first]!, []),
-    )
-  })
+  return listMicroOperationsOfKind(transactions, relation === WR ? from : to, APPEND).some(
+    (append) => {
+      const [code, listKey] = [value[append]!, key[append]!]
+      if (relation === WR)
+        return listsReadBy(transactions, to, listKey).some((list) => list.at(-1) === code)
+      const shown = witnesses.flatMap((one) => listsReadBy(transactions, one, listKey))
+      const comesAfter = (
+        before: number | undefined,
+        readerLists: readonly Int32Array[],
+      ): boolean =>
+        shown.some((list) => list.includes(code))
+          ? shown.some((list) => occursBefore(list, before, list.indexOf(code)))
+          : (before === undefined ||
+              [...shown, ...readerLists].some((list) => list.includes(before))) &&
+            isUnread(transactions, listKey, code)
+      if (relation === RW) {
+        const lists = listsReadBy(transactions, from, listKey)
+        return lists.some((list) => !list.includes(code) && comesAfter(list.at(-1), [list]))
+      }
+      return listMicroOperationsOfKind(transactions, from, APPEND).some(
+        (first) => key[first] === listKey && first !== append && comesAfter(value[first]!, []),
+      )
+    },
+  )
 }
 
 /** Whether the element `code` occurs in the list before `index`. An undefined `code` stands for the start of the list. */
@@ -40,15 +52,19 @@ const occursBefore = (list: Int32Array, code: number | undefined, index: number)
   index >= 0 && (code === undefined || (list.includes(code) && list.indexOf(code) < index))
 
 /** The lists that a transaction read from one key. Empty unless the transaction committed. */
-const listsReadBy = (transactions: Transactions, txn: number, listKey: number): Int32Array[] =>
+const listsReadBy = (
+  transactions: TransactionColumns,
+  txn: number,
+  listKey: number,
+): Int32Array[] =>
   transactions.outcome[txn] === OK
-    ? ofKind(transactions, txn, READ)
+    ? listMicroOperationsOfKind(transactions, txn, READ)
         .filter((read) => transactions.key[read] === listKey)
         .map((read) => readCodes(transactions, read))
     : []
 
 /** Whether no committed transaction saw the element `code` in the list at `listKey`. */
-const isUnread = (transactions: Transactions, listKey: number, code: number): boolean => {
+const isUnread = (transactions: TransactionColumns, listKey: number, code: number): boolean => {
   const { size, first, end, kind, outcome, key, length, value, names } = transactions
   const scannedLength = new Map<number, number>()
   for (let txn = 0; txn < size; txn++) {

@@ -4,24 +4,28 @@
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import type { Tally } from '../anomaly-tally.ts'
-import { initialElements, type Transactions } from '../columns.ts'
+import type { AnomalyTally } from '../anomaly-tally.ts'
+import { initialElements, type TransactionColumns } from '../columns.ts'
 import {
   describeRead,
   formatKey,
   formatList,
   formatRead,
   formatValue,
-  indexesOf,
   operation,
+  toInvocationIndexes,
 } from '../describe.ts'
-import { eachRead, lastElement, type Versions } from './versions.ts'
+import { forEachRead, type ListVersionOrders, lastElement } from './versions.ts'
 
 /**
  * Adds an anomaly to the tally for each read that is invalid in every order. O(micro-operations + elements) @throws
  * OutOfLimits
  */
-export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): void => {
+export const findWrongReads = (
+  versions: ListVersionOrders,
+  tally: AnomalyTally,
+  meter: Meter,
+): void => {
   const invalid = findInvalidElements(versions, meter)
   const { transactions, common } = versions
   const { garbage, aborted, repeated } = invalid
@@ -30,7 +34,7 @@ export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): 
   )
   /** Keys for which an incompatible order was already reported. */
   const reportedKeys = new Set<number>()
-  eachRead(transactions, (read, reader, length) => {
+  forEachRead(transactions, (read, reader, length) => {
     meter.step()
     checkInitialElements(transactions, read, length, tally)
     if (length === 0) return
@@ -46,10 +50,10 @@ export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): 
 
 /** Reports a read that does not start with the list's initial elements. */
 const checkInitialElements = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   read: number,
   length: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { key, names, value, owner } = transactions
   const initial = initialElements(transactions, key[read]!)
@@ -58,17 +62,17 @@ const checkInitialElements = (
   if (initial.every((code, index) => codes[index] === code)) return
   tally.add('garbage-read', () => ({
     summary: `${describeRead(transactions, read)}, although the list began with ${formatList(transactions, initial)}`,
-    ops: indexesOf(transactions, [owner[read]!]),
+    ops: toInvocationIndexes(transactions, [owner[read]!]),
   }))
 }
 
 /** Reports the aborted, garbage and duplicate elements of a read. */
 const reportInvalidElements = (
-  { transactions, writers }: Versions,
+  { transactions, writers }: ListVersionOrders,
   invalid: InvalidElements,
   read: number,
   length: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { key, owner, value, names } = transactions
   const report = (
@@ -85,7 +89,7 @@ const reportInvalidElements = (
       const name = writer.map((one) => operation(transactions, one)).join()
       return {
         summary: `${describeRead(transactions, read)}${why(formatValue(transactions, code), name)}`,
-        ops: indexesOf(transactions, [owner[read]!, ...writer]),
+        ops: toInvocationIndexes(transactions, [owner[read]!, ...writer]),
       }
     })
   }
@@ -99,9 +103,9 @@ const reportInvalidElements = (
 }
 
 const reportIncompatibleOrder = (
-  { transactions, longest }: Versions,
+  { transactions, longest }: ListVersionOrders,
   read: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { key, owner } = transactions
   const other = longest[key[read]!]!
@@ -109,16 +113,16 @@ const reportIncompatibleOrder = (
     summary:
       `${describeRead(transactions, read)}, and ${operation(transactions, owner[other]!)} read ${formatRead(transactions, other)}: ` +
       'neither is the beginning of the other, so they cannot come from one list',
-    ops: indexesOf(transactions, [owner[read]!, owner[other]!]),
+    ops: toInvocationIndexes(transactions, [owner[read]!, owner[other]!]),
   }))
 }
 
 const findIntermediateRead = (
-  versions: Versions,
+  versions: ListVersionOrders,
   read: number,
   reader: number,
   length: number,
-  tally: Tally,
+  tally: AnomalyTally,
 ): void => {
   const { transactions, writers, intermediate, following, item, begin, longest } = versions
   const { key, owner, outcome, value } = transactions
@@ -136,7 +140,7 @@ const findIntermediateRead = (
       `${describeRead(transactions, read)}, an intermediate state of ${operation(transactions, writer)}, ` +
       `which appended more to ${formatKey(transactions, listKey)} after ` +
       formatValue(transactions, value[append]!),
-    ops: indexesOf(transactions, [reader, writer]),
+    ops: toInvocationIndexes(transactions, [reader, writer]),
   }))
 }
 
@@ -154,7 +158,7 @@ interface InvalidElements {
 }
 
 /** Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements) @throws OutOfLimits */
-const findInvalidElements = (versions: Versions, meter: Meter): InvalidElements => {
+const findInvalidElements = (versions: ListVersionOrders, meter: Meter): InvalidElements => {
   const { transactions } = versions
   const { lists } = transactions.names
   const column = (): Int32Array => new Int32Array(lists.size).fill(NONE)
@@ -167,7 +171,7 @@ const findInvalidElements = (versions: Versions, meter: Meter): InvalidElements 
 }
 
 const scanList = (
-  { transactions, writers, ambiguous, longest, item }: Versions,
+  { transactions, writers, ambiguous, longest, item }: ListVersionOrders,
   invalid: InvalidElements,
   seen: Int32Array,
   list: number,

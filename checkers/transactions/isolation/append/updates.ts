@@ -3,23 +3,23 @@
  * 1995), and dirty updates, where a committed append follows an aborted one.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
-import type { Tally } from '../anomaly-tally.ts'
+import type { AnomalyTally } from '../anomaly-tally.ts'
 import { READ } from '../columns.ts'
-import { formatKey, formatRead, formatValue, indexesOf, operation } from '../describe.ts'
-import { eachAppend, itemAfter, type Versions } from './versions.ts'
+import { formatKey, formatRead, formatValue, operation, toInvocationIndexes } from '../describe.ts'
+import { forEachAppend, itemAfter, type ListVersionOrders } from './versions.ts'
 
 /**
  * Adds a `lost-update` anomaly whenever two committed transactions read the same list and then append to it.
  * O(micro-operations)
  */
-export const findLostUpdates = (versions: Versions, tally: Tally): void => {
+export const findLostUpdates = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, end, following, item } = versions
   const { key, length, outcome, keys } = transactions
   // For each version of a list: the first read of that version whose transaction then appended to the list. A version is
   // identified by the position of the next element. The final version has no next element, so it is stored by key.
   const updaterRead = new Int32Array(following.length).fill(NONE)
   const updaterReadOfLast = new Int32Array(keys).fill(NONE)
-  eachAppend(transactions, (append, writer) => {
+  forEachAppend(transactions, (append, writer) => {
     if (outcome[writer] !== OK) return
     const read = findReadBeforeAppend(versions, append)
     if (read === NONE) return
@@ -39,7 +39,7 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
       summary:
         `${operation(transactions, other)} and ${operation(transactions, writer)} both read ` +
         `${formatKey(transactions, key[read]!)} = ${formatRead(transactions, read)} and appended to it`,
-      ops: indexesOf(transactions, [other, writer]),
+      ops: toInvocationIndexes(transactions, [other, writer]),
     }))
   })
 }
@@ -48,7 +48,10 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
  * Returns the first read of `append`'s key in the same transaction. NONE if there is no such read before `append`, or if the
  * transaction already appended to the key.
  */
-const findReadBeforeAppend = ({ transactions, previous }: Versions, append: number): number => {
+const findReadBeforeAppend = (
+  { transactions, previous }: ListVersionOrders,
+  append: number,
+): number => {
   let first = NONE
   for (let at = previous[append]!; at !== NONE; at = previous[at]!) {
     if (transactions.kind[at] !== READ) return NONE
@@ -58,17 +61,21 @@ const findReadBeforeAppend = ({ transactions, previous }: Versions, append: numb
 }
 
 /** Adds a `dirty-update` anomaly for each committed append that follows an aborted one. O(micro-operations + elements) */
-export const findDirtyUpdates = (versions: Versions, tally: Tally): void => {
+export const findDirtyUpdates = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, item } = versions
   const { outcome, key } = transactions
   const keys = new Set<number>()
-  eachAppend(transactions, (append, writer) => {
+  forEachAppend(transactions, (append, writer) => {
     if (outcome[writer] === FAIL && item[append] !== NONE) keys.add(key[append]!)
   })
   for (const one of keys) findDirtyUpdatesOfKey(versions, one, tally)
 }
 
-const findDirtyUpdatesOfKey = (versions: Versions, key: number, tally: Tally): void => {
+const findDirtyUpdatesOfKey = (
+  versions: ListVersionOrders,
+  key: number,
+  tally: AnomalyTally,
+): void => {
   const { transactions, begin, end, item, writers, longest } = versions
   const { outcome, owner, names, value } = transactions
   let failed = NONE
@@ -86,7 +93,7 @@ const findDirtyUpdatesOfKey = (versions: Versions, key: number, tally: Tally): v
           `${formatKey(transactions, key)} behind ${formatValue(transactions, value[dirty]!)}, ` +
           `which ${operation(transactions, owner[dirty]!)} appended and failed: ` +
           `${operation(transactions, reader)} read ${formatRead(transactions, longest[key]!)}`,
-        ops: indexesOf(transactions, [owner[dirty]!, writer, reader]),
+        ops: toInvocationIndexes(transactions, [owner[dirty]!, writer, reader]),
       }))
     }
     failed = NONE

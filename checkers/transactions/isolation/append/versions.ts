@@ -10,13 +10,13 @@
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { SharedPrefixLists } from '../../../core/history/lists.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { type Chains, chainsOf } from '../chains.ts'
-import { APPEND, READ, SCALAR, type Transactions } from '../columns.ts'
-import { Writers } from '../writers.ts'
+import { linkMicroOperationsByKey, type SameKeyLinks } from '../chains.ts'
+import { APPEND, READ, SCALAR, type TransactionColumns } from '../columns.ts'
+import { WriterIndex } from '../writers.ts'
 
-export interface Versions extends Chains {
-  readonly transactions: Transactions
-  readonly writers: Writers
+export interface ListVersionOrders extends SameKeyLinks {
+  readonly transactions: TransactionColumns
+  readonly writers: WriterIndex
   /** For each key: the read that returned the longest list, or NONE if all reads were empty. */
   readonly longest: Int32Array
   /** For each key: the range [begin, end) of `lists.items` that holds its longest read, and thus its version order. */
@@ -40,9 +40,12 @@ export interface Versions extends Chains {
 }
 
 /** Infers the version order of every key. O(micro-operations + elements) @throws OutOfLimits */
-export const versionsOf = (transactions: Transactions, meter: Meter): Versions => {
+export const inferListVersionOrders = (
+  transactions: TransactionColumns,
+  meter: Meter,
+): ListVersionOrders => {
   const { names, keys, owner, outcome } = transactions
-  const writers = new Writers(transactions)
+  const writers = new WriterIndex(transactions)
   const { longest, read } = longestReads(transactions)
   const ambiguous = writers.ambiguous()
   const { lists } = names
@@ -77,7 +80,7 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
       if (append !== NONE && item[append] === NONE) apart[append] = 1
     }
   }
-  const chains = chainsOf(transactions)
+  const chains = linkMicroOperationsByKey(transactions)
   const order = { longest, begin, end, following, item, common, read, apart }
   return { ...chains, ...order, transactions, writers, ambiguous }
 }
@@ -97,12 +100,12 @@ const commonPrefixLength = (
 }
 
 /** Whether no read saw the append. Such an append comes after all appends that were read. */
-export const isUnread = ({ item, ambiguous, apart }: Versions, append: number): boolean =>
+export const isUnread = ({ item, ambiguous, apart }: ListVersionOrders, append: number): boolean =>
   item[append] === NONE && ambiguous[append] === 0 && apart[append] === 0
 
 /** Visits every read of every ok transaction. */
-export const eachRead = (
-  { size, first, end, kind, length, outcome }: Transactions,
+export const forEachRead = (
+  { size, first, end, kind, length, outcome }: TransactionColumns,
   visit: (read: number, reader: number, length: number) => void,
 ): void => {
   for (let one = 0; one < size; one++) {
@@ -114,8 +117,8 @@ export const eachRead = (
 }
 
 /** Visits every append, whatever the outcome of its transaction. */
-export const eachAppend = (
-  { size, first, end, kind }: Transactions,
+export const forEachAppend = (
+  { size, first, end, kind }: TransactionColumns,
   visit: (append: number, writer: number) => void,
 ): void => {
   for (let one = 0; one < size; one++)
@@ -123,12 +126,12 @@ export const eachAppend = (
 }
 
 const longestReads = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
 ): { readonly longest: Int32Array; readonly read: Int32Array } => {
   const { keys, key, length, value, names } = transactions
   const longest = new Int32Array(keys).fill(NONE)
   const readLengths = new Int32Array(names.lists.size)
-  eachRead(transactions, (read, _, elements) => {
+  forEachRead(transactions, (read, _, elements) => {
     if (elements === 0) return
     if (elements > readLengths[value[read]!]!) readLengths[value[read]!] = elements
     const known = longest[key[read]!]!
@@ -138,15 +141,18 @@ const longestReads = (
 }
 
 /** The code of the last element of a list that was read. */
-export const lastElement = ({ names, value }: Transactions, read: number, length: number): number =>
-  names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
+export const lastElement = (
+  { names, value }: TransactionColumns,
+  read: number,
+  length: number,
+): number => names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
 
 /**
  * The index in `lists.items` just after a read's last element; it may equal the key's `end`. NONE if the read is not a
  * prefix of the key's longest read.
  */
 export const itemAfter = (
-  { transactions: { key, value }, begin, common }: Versions,
+  { transactions: { key, value }, begin, common }: ListVersionOrders,
   read: number,
   length: number,
 ): number => (length > 0 && length > common[value[read]!]! ? NONE : begin[key[read]!]! + length)

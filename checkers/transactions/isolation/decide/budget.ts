@@ -8,7 +8,7 @@ class OutOfSteps extends Error {
   override readonly name = 'OutOfSteps'
 }
 
-export class Budget {
+export class SearchBudget {
   spent = 0
   private nextPoll: number
   private bytes = 0

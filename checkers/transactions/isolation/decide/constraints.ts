@@ -7,23 +7,23 @@ import { pluralize } from '../../../shared/format.ts'
 import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../../shared/relations.ts'
 import { NULL_CODE } from '../columns.ts'
 import { formatKey, formatRead, formatValue } from '../describe.ts'
-import { NEVER, type Part, precedes, rangeOf } from './footprints.ts'
-import { type Level, Moments, SESSION } from './levels.ts'
-import type { Problem } from './read-footprints.ts'
+import { type FootprintSubset, listRowIndexes, mustPrecede, NEVER } from './footprints.ts'
+import { EventNumbering, type LevelDefinition, SESSION } from './levels.ts'
+import type { CommitOrderProblem } from './read-footprints.ts'
 
 /**
- * An ordering constraint: event `from` precedes event `to`. The events are begins and commits, numbered by `Moments`. If
+ * An ordering constraint: event `from` precedes event `to`. The events are begins and commits, numbered by `EventNumbering`. If
  * `from` equals `to`, the fact only contributes its text to the proof.
  */
-export interface Fact {
+export interface OrderingFact {
   readonly from: number
   readonly to: number
   readonly relation: number
   readonly why: string
 }
 
-/** One option of a `Choice`. The proof prints its `why` when all other options are ruled out. */
-export interface Alternative extends Fact {
+/** One option of a `OrderingChoice`. The proof prints its `why` when all other options are ruled out. */
+export interface ChoiceAlternative extends OrderingFact {
   /** The text used when a case split assumes this alternative. */
   readonly assumed: string
   /**
@@ -32,29 +32,29 @@ export interface Alternative extends Fact {
    */
   readonly isNoEdge?: boolean
   /** Further constraints that apply only if this alternative is chosen. */
-  readonly choices?: readonly Choice[]
+  readonly choices?: readonly OrderingChoice[]
 }
 
 /** A disjunction: at least one of the alternatives must hold. */
-export interface Choice {
+export interface OrderingChoice {
   readonly question: string
-  readonly alternatives: readonly Alternative[]
+  readonly alternatives: readonly ChoiceAlternative[]
   /** Set if the choice is about which version a read saw. */
   readonly isSource?: true
 }
 
-export class Constraints {
+export class OrderingConstraints {
   readonly moments: number
-  readonly facts: Fact[] = []
-  readonly choices: Choice[] = []
-  private readonly numbers: Moments
+  readonly facts: OrderingFact[] = []
+  readonly choices: OrderingChoice[] = []
+  private readonly numbers: EventNumbering
 
   constructor(
-    private readonly problem: Problem,
-    private readonly part: Part,
-    private readonly level: Level,
+    private readonly problem: CommitOrderProblem,
+    private readonly part: FootprintSubset,
+    private readonly level: LevelDefinition,
   ) {
-    this.numbers = new Moments(level.view)
+    this.numbers = new EventNumbering(level.view)
     this.moments = this.numbers.begin(part.size)
     for (let one = 0; one < part.size; one++) {
       const [from, to] = [this.numbers.begin(one), this.numbers.commit(one)]
@@ -62,7 +62,7 @@ export class Constraints {
     }
     for (let one = 0; one < part.size; one++) {
       for (let before = one - 1; before >= 0; before--) this.addGivenOrder(before, one)
-      for (const read of rangeOf(part.firstRead, one)) this.addRead(read, one)
+      for (const read of listRowIndexes(part.firstRead, one)) this.addRead(read, one)
     }
     for (let one = part.keys; one < part.key.length; one++)
       for (const other of this.writtenVersions(part.key[one]!))
@@ -77,16 +77,16 @@ export class Constraints {
   }
 
   /** Builds the fact "`one` commits before `other` begins". */
-  private follows(one: number, other: number, relation: number, why: string): Fact {
+  private follows(one: number, other: number, relation: number, why: string): OrderingFact {
     return { from: this.numbers.commit(one), to: this.numbers.begin(other), relation, why }
   }
 
   private addGivenOrder(one: number, other: number): void {
     const { part, level, facts } = this
-    if (!precedes(part, level.given, one, other)) return
+    if (!mustPrecede(part, level.given, one, other)) return
     const [first, second] = [transactionName(one), transactionName(other)]
     facts.push(
-      precedes(part, SESSION, one, other)
+      mustPrecede(part, SESSION, one, other)
         ? this.follows(
             one,
             other,
@@ -128,18 +128,18 @@ export class Constraints {
    * Builds the alternative "this read saw `version`". Each other write of the key must then come before that version or
    * after the read.
    */
-  private readFrom(read: number, reader: number, version: number): Alternative {
+  private readFrom(read: number, reader: number, version: number): ChoiceAlternative {
     const { part, numbers } = this
     const writer = part.writer[version]!
     const saw = `${this.describeRead(read, reader)} ${part.readAt[read]! < 0 ? 'because it saw' : 'from'} ${this.nameVersion(version)}`
     const others = this.writtenVersions(part.readKey[read]!).filter(
       (other) => other !== version && part.writer[other] !== reader,
     )
-    const choices = (this.level.view === 'committed' ? [] : others).map((other): Choice => {
+    const choices = (this.level.view === 'committed' ? [] : others).map((other): OrderingChoice => {
       const overwriter = part.writer[other]!
       const wrote = this.describeWrite(other)
       const key = this.formatKey(other)
-      const unseen: Alternative = {
+      const unseen: ChoiceAlternative = {
         from: numbers.begin(reader),
         to: numbers.commit(overwriter),
         relation: RW,
@@ -148,7 +148,7 @@ export class Constraints {
         isNoEdge: this.level.view === 'parallel',
       }
       if (writer === NONE) return { question: saw, alternatives: [unseen] }
-      const older: Alternative = {
+      const older: ChoiceAlternative = {
         from: numbers.commit(overwriter),
         to: numbers.commit(writer),
         relation: WW,
@@ -177,7 +177,7 @@ export class Constraints {
     }
     if (level.view !== 'snapshot' && level.view !== 'parallel') return
     const key = this.formatKey(version)
-    const sees = (one: number, other: number): Alternative => {
+    const sees = (one: number, other: number): ChoiceAlternative => {
       const why =
         `both wrote ${key}, so that one of them had to see the other, ` +
         `and ${transactionName(one)} did not see ${transactionName(other)}`

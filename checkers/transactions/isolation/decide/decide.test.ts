@@ -15,16 +15,16 @@ import { propertyRuns } from '../../../testing/runs.ts'
 import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
 import { seededRandom } from '../../../testing/stores.ts'
 import { createHistoryBuilders } from '../../../testing/transactions.ts'
-import { listAppend } from '../../list-append.ts'
-import { rwRegister } from '../../rw-register.ts'
-import { transactionsOf } from '../columns.ts'
-import { Writers } from '../writers.ts'
-import { Budget } from './budget.ts'
-import { restrict } from './footprints.ts'
-import { levels } from './levels.ts'
-import { type Problem, readProblem } from './read-footprints.ts'
-import { replays } from './replay.ts'
-import { Attempt, type SearchResult, searchOrder } from './search.ts'
+import { createListAppendChecker } from '../../list-append.ts'
+import { createRwRegisterChecker } from '../../rw-register.ts'
+import { buildTransactionColumns } from '../columns.ts'
+import { WriterIndex } from '../writers.ts'
+import { SearchBudget } from './budget.ts'
+import { restrictFootprints } from './footprints.ts'
+import { levelDefinitions } from './levels.ts'
+import { buildCommitOrderProblem, type CommitOrderProblem } from './read-footprints.ts'
+import { isValidCommitOrder } from './replay.ts'
+import { CommitOrderSearchAttempt, type SearchResult, searchCommitOrder } from './search.ts'
 
 const RUNS = propertyRuns(300)
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
@@ -49,9 +49,15 @@ const smallHistory = (seed: number, more: Partial<DatabaseOptions> = {}): Histor
 }
 
 const meter = new Meter(unlimited)
-const problemOf = (history: History): Problem => {
-  const transactions = transactionsOf(history, 'rw-register', {}, { deletes: true })
-  return readProblem(transactions, 'rw-register', [], new Writers(transactions), meter)
+const problemOf = (history: History): CommitOrderProblem => {
+  const transactions = buildTransactionColumns(history, 'rw-register', {}, { deletes: true })
+  return buildCommitOrderProblem(
+    transactions,
+    'rw-register',
+    [],
+    new WriterIndex(transactions),
+    meter,
+  )
 }
 
 const proofOf = (verdict: Verdict) => (verdict.valid === false ? verdict.anomalies[0] : undefined)
@@ -67,7 +73,7 @@ describe('short histories', () => {
     (_, more) => {
       const verdicts = seeds(RUNS).map((seed) => {
         const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
-        const verdict = rwRegister(level)(history, unlimited)
+        const verdict = createRwRegisterChecker(level)(history, unlimited)
         if (!isVacuous(verdict))
           expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
         const ops = proofOf(verdict)?.ops
@@ -92,7 +98,7 @@ describe('short histories', () => {
     (level, kind, given) => {
       for (const seed of seeds(RUNS / 3)) {
         const history = smallHistory(seed, { values: 3, transactions: 5 })
-        const verdict = rwRegister(level)(history, unlimited)
+        const verdict = createRwRegisterChecker(level)(history, unlimited)
         if (isVacuous(verdict)) continue
         expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
       }
@@ -105,13 +111,19 @@ describe('short histories', () => {
       const history = smallHistory(seed, seed % 5 === 0 ? { values: 4 } : {})
       const { footprints, ignored } = problemOf(history)
       if (ignored.size > 0) continue
-      const level = levels.get(name)!
+      const level = levelDefinitions.get(name)!
       const findings: SearchResult = { cores: new Map(), steps: 0 }
-      new Attempt(footprints, level, level.given, findings, new Budget(meter, 1e9)).run(true)
+      new CommitOrderSearchAttempt(
+        footprints,
+        level,
+        level.given,
+        findings,
+        new SearchBudget(meter, 1e9),
+      ).run(true)
       expect([seed, findings.order !== undefined]).toEqual([seed, hasValidExecution(history, name)])
       for (const core of findings.cores.values())
         expect(
-          searchOrder(restrict(footprints, core, level), level, 1e9, meter).order,
+          searchCommitOrder(restrictFootprints(footprints, core, level), level, 1e9, meter).order,
         ).toBeUndefined()
     }
   })
@@ -129,7 +141,9 @@ describe('short histories', () => {
       const history = smallHistory(seed, { transactions: 3, faults: 0, clients: 2, keys: 2 })
       if ([...history.operations()].some(({ outcome }) => outcome !== 'ok')) continue
       const problem = problemOf(history)
-      const isAccepted = all.some((events) => replays(problem, levels.get(name)!, events, meter))
+      const isAccepted = all.some((events) =>
+        isValidCommitOrder(problem, levelDefinitions.get(name)!, events, meter),
+      )
       expect([seed, isAccepted]).toEqual([seed, hasValidExecution(history, name)])
     }
   })
@@ -146,7 +160,9 @@ describe('long histories', () => {
     ['strong-session-serializable', { lag: 30 }],
     ['snapshot-isolation', { snapshots: true, lag: 30 }],
   ])('from a correct database satisfy %s: %j', (level, more) => {
-    expect(rwRegister(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(true)
+    expect(createRwRegisterChecker(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(
+      true,
+    )
   })
 
   test('get the same verdict as the short history that is embedded in them', () => {
@@ -160,7 +176,7 @@ describe('long histories', () => {
         ),
       )
       const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
-      const { valid } = rwRegister(level)(history, unlimited)
+      const { valid } = createRwRegisterChecker(level)(history, unlimited)
       expect([seed, valid]).toEqual([seed, hasValidExecution(short, level)])
       return valid
     })
@@ -171,7 +187,10 @@ describe('long histories', () => {
     'with eight planted transactions that violate %s get a proof by cases that names only eight',
     (level) => {
       const proof = proofOf(
-        rwRegister(level)(historyOf({ ...long, planted: CYCLE_IN_EVERY_VERSION_ORDER }), unlimited),
+        createRwRegisterChecker(level)(
+          historyOf({ ...long, planted: CYCLE_IN_EVERY_VERSION_ORDER }),
+          unlimited,
+        ),
       )
       expect(proof?.ops).toHaveLength(8)
       expect(proof?.reasoning?.filter((line) => line.startsWith('Case'))).toEqual([
@@ -186,7 +205,7 @@ describe('long histories', () => {
     const verdicts = seeds(40).map((polls) => {
       let left = polls
       const exceeded = () => (left-- > 0 ? undefined : 'out of time')
-      return rwRegister('serializable')(history, { exceeded }).valid
+      return createRwRegisterChecker('serializable')(history, { exceeded }).valid
     })
     expect(verdicts.join(' ')).toMatch(/^(unknown )+(false ?)+$/)
   })
@@ -194,7 +213,7 @@ describe('long histories', () => {
 
 test('a proof lists the premises of each step', () => {
   const skewed = createHistoryBuilders('rw-register').concurrent('wx1wy1', 'rx1wy2', 'ry1wx2')
-  expect(proofOf(rwRegister('serializable')(skewed, unlimited))).toMatchObject({
+  expect(proofOf(createRwRegisterChecker('serializable')(skewed, unlimited))).toMatchObject({
     type: 'G2-item',
     reasoning: [
       '(1) T1 < T3: T3 read y = 1 from T1.',
@@ -213,18 +232,20 @@ test('thousands of reads of the initial state and thousands of unread appends ar
   })
   let polls = 0
   const exceeded = () => (++polls > 300 ? 'out of time' : undefined)
-  expect(listAppend('serializable')(History.from(events), { exceeded }).valid).toBe(true)
+  expect(createListAppendChecker('serializable')(History.from(events), { exceeded }).valid).toBe(
+    true,
+  )
 })
 
 test.each([
   [
     'a read that misses its own write, at repeatable read',
-    rwRegister('repeatable-read'),
+    createRwRegisterChecker('repeatable-read'),
     ['wx1rx'],
   ],
   [
     'a value written twice, with linearizable keys',
-    rwRegister('serializable', ['linearizable-keys']),
+    createRwRegisterChecker('serializable', ['linearizable-keys']),
     ['wx1', 'wx2', 'rx1', 'wx2'],
   ],
 ])('the verdict is unknown for %s', (_, check, texts) => {
@@ -235,14 +256,14 @@ test.each([
 
 test('two transactions with unread appends to one key must not overlap under snapshot isolation', () => {
   const history = createHistoryBuilders('list-append').concurrent('ryax1az1', 'rzax2ay1')
-  expect(listAppend('prefix')(history, unlimited).valid).toBe(true)
-  expect(listAppend('snapshot-isolation')(history, unlimited).valid).toBe(false)
+  expect(createListAppendChecker('prefix')(history, unlimited).valid).toBe(true)
+  expect(createListAppendChecker('snapshot-isolation')(history, unlimited).valid).toBe(false)
 })
 
 describe('a tolerated anomaly', () => {
   const { concurrent } = createHistoryBuilders('rw-register')
   const check = (tolerate: readonly string[], ...texts: readonly string[]) =>
-    rwRegister('serializable', [], { tolerate })(concurrent(...texts), unlimited)
+    createRwRegisterChecker('serializable', [], { tolerate })(concurrent(...texts), unlimited)
   const writeSkew = ['rxwy1', 'rywx1']
   const readSkew = ['wa1wb1', 'ra1rb']
 
@@ -270,7 +291,8 @@ describe('a tolerated anomaly', () => {
       planted: CYCLE_IN_EVERY_VERSION_ORDER,
     })
     expect(
-      rwRegister('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited).valid,
+      createRwRegisterChecker('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited)
+        .valid,
     ).toBe(false)
   })
 })

@@ -2,16 +2,19 @@
 import { PASS } from '../../../shared/relations.ts'
 import { elideMiddle } from '../describe.ts'
 import { transactionName } from './constraints.ts'
-import type { Moments } from './levels.ts'
-import type { Claim, Proof } from './refute.ts'
+import type { EventNumbering } from './levels.ts'
+import type { ProofClaim, RefutationProof } from './refute.ts'
 
 /** Whether to print the claim. A PASS claim says only that a transaction begins before it commits, which is obvious. */
-const isWorthPrinting = ({ relation }: Claim): boolean => relation !== PASS
+const isWorthPrinting = ({ relation }: ProofClaim): boolean => relation !== PASS
 
-const countCases = (proof: Proof): number =>
+const countCases = (proof: RefutationProof): number =>
   'cycle' in proof ? 1 : proof.cases.reduce((sum, one) => sum + countCases(one.proof), 0)
 
-export const summarizeProof = (proof: Proof | undefined, moments: Moments): string => {
+export const summarizeProof = (
+  proof: RefutationProof | undefined,
+  moments: EventNumbering,
+): string => {
   const general = 'no order of commits explains what these transactions read'
   if (proof === undefined) return general
   if ('cases' in proof) {
@@ -30,7 +33,10 @@ export const summarizeProof = (proof: Proof | undefined, moments: Moments): stri
  * Formats the proof as the numbered steps of `Anomaly.reasoning`. Returns no steps if the summary already holds the entire
  * proof.
  */
-export const listReasoning = (proof: Proof | undefined, moments: Moments): readonly string[] => {
+export const listReasoning = (
+  proof: RefutationProof | undefined,
+  moments: EventNumbering,
+): readonly string[] => {
   if (proof === undefined || countCases(proof) === 0) return []
   if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(isWorthPrinting)))
     return []
@@ -43,13 +49,13 @@ class ProofWriter {
   readonly lines: string[] = []
   private steps = 0
 
-  constructor(private readonly moments: Moments) {}
+  constructor(private readonly moments: EventNumbering) {}
 
   /**
    * @param path the numbers of the enclosing cases
    * @param numbers the step number of each claim already printed in these cases
    */
-  write(proof: Proof, path: readonly number[], numbers: Map<Claim, number>): void {
+  write(proof: RefutationProof, path: readonly number[], numbers: Map<ProofClaim, number>): void {
     const indent = '  '.repeat(path.length)
     if ('cycle' in proof) {
       const cycle = this.printClaims(proof.cycle, indent, numbers)
@@ -71,9 +77,9 @@ class ProofWriter {
 
   /** Prints each claim once, after its premises. @returns the step numbers of the claims */
   private printClaims(
-    claims: readonly Claim[],
+    claims: readonly ProofClaim[],
     indent: string,
-    numbers: Map<Claim, number>,
+    numbers: Map<ProofClaim, number>,
   ): string {
     const references = [...new Set(claims)].filter(isWorthPrinting).map((claim) => {
       if (!numbers.has(claim)) {
@@ -87,7 +93,7 @@ class ProofWriter {
     return references.join(', ')
   }
 
-  private describeOrder({ from, to }: Claim): string {
+  private describeOrder({ from, to }: ProofClaim): string {
     const { moments } = this
     const [one, other] = [moments.transaction(from), moments.transaction(to)]
     if (moments.begin(one) === moments.commit(one))

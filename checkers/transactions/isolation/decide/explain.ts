@@ -4,16 +4,23 @@ import { NONE, OK } from '../../../core/history/history.ts'
 import { type Meter, OutOfLimits, unlessOutOfLimits } from '../../../shared/limits.ts'
 import { minimize } from '../../../shared/minimize.ts'
 import { PASS, relationName } from '../../../shared/relations.ts'
-import { indexOf, READ, type Transactions } from '../columns.ts'
-import { elideMiddle, indexesOf, operation } from '../describe.ts'
-import { Budget } from './budget.ts'
-import { Constraints, transactionName } from './constraints.ts'
+import { getInvocationIndex, READ, type TransactionColumns } from '../columns.ts'
+import { elideMiddle, operation, toInvocationIndexes } from '../describe.ts'
+import { SearchBudget } from './budget.ts'
+import { OrderingConstraints, transactionName } from './constraints.ts'
 import { listReasoning, summarizeProof } from './describe-proof.ts'
-import { type Footprints, restrict } from './footprints.ts'
-import { type Level, Moments, NO_ORDER, REAL_TIME, SESSION, type View } from './levels.ts'
-import type { Problem } from './read-footprints.ts'
-import { type Proof, refute } from './refute.ts'
-import { searchOrder } from './search.ts'
+import { restrictFootprints, type TransactionFootprints } from './footprints.ts'
+import {
+  EventNumbering,
+  type LevelDefinition,
+  NO_ORDER,
+  REAL_TIME,
+  SESSION,
+  type VisibilityRule,
+} from './levels.ts'
+import type { CommitOrderProblem } from './read-footprints.ts'
+import { type RefutationProof, refuteConstraints } from './refute.ts'
+import { searchCommitOrder } from './search.ts'
 
 /** The minimizer's budget, in transactions summed over all its searches. If it runs out, the proof is not minimal. */
 const MINIMIZER_TRANSACTIONS = 300_000
@@ -25,19 +32,19 @@ const LONGEST_PROOF = 400
 
 /** A set of transactions that has no valid commit order at a level. */
 export interface Refutation {
-  readonly level: Level
+  readonly level: LevelDefinition
   readonly core: readonly number[]
 }
 
 /** For each family of levels: the class of cycle that the history must contain if it has no valid commit order. */
-const cycleTypes: Readonly<Record<Exclude<View, 'committed' | 'prefix'>, string>> = {
+const cycleTypes: Readonly<Record<Exclude<VisibilityRule, 'committed' | 'prefix'>, string>> = {
   parallel: 'G-single',
   snapshot: 'G-nonadjacent',
   serializable: 'G2',
 }
 
 /** The weakest anomaly that must exist if the level is refuted. */
-export const anomalyType = ({ view, given, allowsPhantoms }: Level): string => {
+export const anomalyType = ({ view, given, allowsPhantoms }: LevelDefinition): string => {
   if (view === 'prefix') return allowsPhantoms ? 'long-fork' : 'long-fork-predicate'
   const cycle = view === 'committed' ? 'G1c' : `${cycleTypes[view]}${allowsPhantoms ? '-item' : ''}`
   return `${cycle}${['', '-process', '-realtime'][given]}`
@@ -47,21 +54,29 @@ export const anomalyType = ({ view, given, allowsPhantoms }: Level): string => {
  * Builds the anomaly for a refuted level. If time or memory runs out, it does not throw: the anomaly then lists more
  * transactions than needed, or has no written proof.
  */
-export const explain = (problem: Problem, refutation: Refutation, meter: Meter): Anomaly => {
+export const explainRefutation = (
+  problem: CommitOrderProblem,
+  refutation: Refutation,
+  meter: Meter,
+): Anomaly => {
   const { transactions, footprints } = problem
   const members = minimizeCore(footprints, refutation, meter)
-  const prove = (level: Level): Proof | 'has an order' | undefined => {
+  const prove = (level: LevelDefinition): RefutationProof | 'has an order' | undefined => {
     if (members.length > LONGEST_PROOF) return undefined
-    const constraints = new Constraints(problem, restrict(footprints, members, level), level)
-    const budget = new Budget(meter, PROOF_STEPS)
+    const constraints = new OrderingConstraints(
+      problem,
+      restrictFootprints(footprints, members, level),
+      level,
+    )
+    const budget = new SearchBudget(meter, PROOF_STEPS)
     return unlessOutOfLimits(
-      () => budget.run(() => refute(constraints, budget) ?? 'has an order'),
+      () => budget.run(() => refuteConstraints(constraints, budget) ?? 'has an order'),
       () => undefined,
     )
   }
   // Name the anomaly after the weakest level that these transactions violate.
   let { level } = refutation
-  const weaken = (changes: readonly Partial<Level>[]): void => {
+  const weaken = (changes: readonly Partial<LevelDefinition>[]): void => {
     const weaker = changes.map((change) => ({ ...level, ...change }))
     level = weaker.find((one) => typeof prove(one) === 'object') ?? level
   }
@@ -72,7 +87,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   const proof = prove(level)
   if (proof === 'has an order')
     throw new Error(`the search found no order for ${members.length} transactions that have one`)
-  const moments = new Moments(level.view)
+  const moments = new EventNumbering(level.view)
   if (level.view === 'serializable')
     weaken([{ view: 'committed' }, { view: 'parallel' }, { view: 'snapshot' }])
   else if (level.view === 'snapshot') weaken([{ view: 'committed' }, { view: 'parallel' }])
@@ -84,7 +99,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   )
   const reasoning = listReasoning(proof, moments)
   const indexAt = (moment: number): number =>
-    indexOf(transactions, originals[moments.transaction(moment)]!)
+    getInvocationIndex(transactions, originals[moments.transaction(moment)]!)
   const edges = (proof !== undefined && 'cycle' in proof ? proof.cycle : [])
     .filter(({ relation }) => relation !== PASS)
     .map(({ from, to, relation, why }) => ({
@@ -93,11 +108,11 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
       relation: relationName(relation),
       why,
     }))
-  const part = restrict(footprints, members, level)
+  const part = restrictFootprints(footprints, members, level)
   return {
     type: findWrongRead(part, level) ?? anomalyType(level),
     summary: `${summarizeProof(proof, moments)} (${elideMiddle(names, 1).join(', ')})`,
-    ops: indexesOf(transactions, [...originals, ...findListReaders(transactions, part)]),
+    ops: toInvocationIndexes(transactions, [...originals, ...findListReaders(transactions, part)]),
     ...(reasoning.length === 0 ? {} : { reasoning }),
     ...(edges.length === 0 ? {} : { edges }),
   }
@@ -107,7 +122,10 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
  * Names the anomaly if the proof is a single transaction with an impossible read: G1b, a future read, or a missed predicate
  * row.
  */
-const findWrongRead = (part: Footprints, { given }: Level): string | undefined => {
+const findWrongRead = (
+  part: TransactionFootprints,
+  { given }: LevelDefinition,
+): string | undefined => {
   if (part.size > 1 || given !== NO_ORDER) return undefined
   const versionsOf = (source: number) => (source < 0 ? part.candidates[~source]! : [source])
   const read = part.source.findIndex((source) =>
@@ -119,7 +137,7 @@ const findWrongRead = (part: Footprints, { given }: Level): string | undefined =
 }
 
 const minimizeCore = (
-  footprints: Footprints,
+  footprints: TransactionFootprints,
   { level, core }: Refutation,
   meter: Meter,
 ): readonly number[] => {
@@ -128,7 +146,12 @@ const minimizeCore = (
     left -= members.length
     if (left < 0) throw new OutOfLimits('the minimizer has used up its transactions')
     meter.poll()
-    const { cores } = searchOrder(restrict(footprints, members, level), level, SEARCH_STEPS, meter)
+    const { cores } = searchCommitOrder(
+      restrictFootprints(footprints, members, level),
+      level,
+      SEARCH_STEPS,
+      meter,
+    )
     return [...cores.keys()].some((given) => given <= level.given)
   })
 }
@@ -137,7 +160,10 @@ const minimizeCore = (
  * Finds the extra transactions that a proof needs to show the order of appends. For each list with two appends in the proof,
  * that is the transaction with the longest read.
  */
-const findListReaders = (transactions: Transactions, part: Footprints): readonly number[] => {
+const findListReaders = (
+  transactions: TransactionColumns,
+  part: TransactionFootprints,
+): readonly number[] => {
   const { owner, kind, key, length, outcome } = transactions
   if (part.rank === undefined) return []
   const written = [...part.key.subarray(part.keys)].map((one) => part.originalKey[one]!)

@@ -7,7 +7,7 @@
  */
 import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo, internKey } from '../../../core/maps.ts'
-import { type Level, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
+import { type LevelDefinition, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
 
 /**
  * A sentinel that sorts last. It is the completion time of a transaction of unknown outcome, and the rank of an append that
@@ -15,7 +15,7 @@ import { type Level, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
  */
 export const NEVER = 2 ** 31 - 1
 
-export interface Footprints {
+export interface TransactionFootprints {
   /** The number of transactions. They are in the order of their invocations. */
   readonly size: number
   /** For each transaction: its number in the `Transactions` columns, which also include failed transactions. */
@@ -59,8 +59,8 @@ export interface Footprints {
 }
 
 /** Whether transaction `one` must precede `other` because of session order or real-time order, whichever `given` selects. */
-export const precedes = (
-  { process, invoked, completed }: Footprints,
+export const mustPrecede = (
+  { process, invoked, completed }: TransactionFootprints,
   given: RequiredOrder,
   one: number,
   other: number,
@@ -74,7 +74,7 @@ export const precedes = (
  * @param others transactions that write the version's key
  */
 export const isHidden = (
-  footprints: Footprints,
+  footprints: TransactionFootprints,
   given: RequiredOrder,
   version: number,
   reader: number,
@@ -82,11 +82,11 @@ export const isHidden = (
 ): boolean => {
   const writer = footprints.writer[version]!
   if (writer === reader) return true
-  if (writer !== NONE && precedes(footprints, given, reader, writer)) return true
+  if (writer !== NONE && mustPrecede(footprints, given, reader, writer)) return true
   return others.some(
     (other) =>
-      precedes(footprints, given, other, reader) &&
-      (writer === NONE || precedes(footprints, given, writer, other)),
+      mustPrecede(footprints, given, other, reader) &&
+      (writer === NONE || mustPrecede(footprints, given, writer, other)),
   )
 }
 
@@ -96,7 +96,7 @@ export const isHidden = (
  */
 export const FEW_CANDIDATES = 4
 
-/** Builds the read columns of `Footprints`, one transaction at a time. */
+/** Builds the read columns of `TransactionFootprints`, one transaction at a time. */
 export class ReadColumns {
   readonly candidates: (readonly number[])[] = []
   private readonly first: Int32Array
@@ -130,7 +130,10 @@ export class ReadColumns {
     this.first[one + 1] = this.key.length
   }
 
-  finish(): Pick<Footprints, 'firstRead' | 'readKey' | 'source' | 'readAt' | 'candidates'> {
+  finish(): Pick<
+    TransactionFootprints,
+    'firstRead' | 'readKey' | 'source' | 'readAt' | 'candidates'
+  > {
     const used = ({ items, length }: IntList): Int32Array => items.subarray(0, length)
     return {
       firstRead: this.first,
@@ -143,10 +146,10 @@ export class ReadColumns {
 }
 
 /** The integers in [first[one], first[one + 1]). */
-export const rangeOf = (first: Int32Array, one: number): number[] =>
+export const listRowIndexes = (first: Int32Array, one: number): number[] =>
   Array.from({ length: first[one + 1]! - first[one]! }, (_, at) => first[one]! + at)
 
-export interface Part extends Footprints {
+export interface FootprintSubset extends TransactionFootprints {
   /** For each read: how many candidate versions were dropped because session or real-time order rules them out. */
   readonly hidden: ReadonlyMap<number, number>
 }
@@ -156,16 +159,16 @@ export interface Part extends Footprints {
  * constraints is safe: if the subset has no valid commit order, neither has the full history.
  * @param members in ascending order
  */
-export const restrict = (
-  all: Footprints,
+export const restrictFootprints = (
+  all: TransactionFootprints,
   members: readonly number[],
-  { view, given, allowsPhantoms }: Level,
-): Part => {
-  const written = members.flatMap((one) => rangeOf(all.firstVersion, one))
+  { view, given, allowsPhantoms }: LevelDefinition,
+): FootprintSubset => {
+  const written = members.flatMap((one) => listRowIndexes(all.firstVersion, one))
   const keys = new Map<number, number>()
   for (const version of written) internKey(keys, all.key[version]!)
   for (const one of members)
-    for (const read of rangeOf(all.firstRead, one)) internKey(keys, all.readKey[read]!)
+    for (const read of listRowIndexes(all.firstRead, one)) internKey(keys, all.readKey[read]!)
   const versions = [...keys.keys(), ...written]
   const renumbered = new Map(versions.map((version, at) => [version, at]))
   const numbers = new Map(members.map((one, at) => [one, at]))
@@ -195,7 +198,7 @@ export const restrict = (
   const firstVersion = new Int32Array(members.length + 1).fill(keys.size)
   for (const [at, one] of members.entries()) {
     firstVersion[at + 1] = firstVersion[at]! + all.firstVersion[one + 1]! - all.firstVersion[one]!
-    for (const read of rangeOf(all.firstRead, one)) {
+    for (const read of listRowIndexes(all.firstRead, one)) {
       const source = allowsPhantoms && all.readAt[read]! < 0 ? undefined : sourceOf(read, one)
       if (source !== undefined) reads.add(keys.get(all.readKey[read]!)!, source, all.readAt[read]!)
     }

@@ -2,15 +2,15 @@
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo } from '../../../core/maps.ts'
 import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
-import type { Budget } from './budget.ts'
-import { type Footprints, NEVER } from './footprints.ts'
+import type { SearchBudget } from './budget.ts'
+import { NEVER, type TransactionFootprints } from './footprints.ts'
 import {
-  Moments,
+  EventNumbering,
   REAL_TIME,
   type RequiredOrder,
   readsLatest,
   SESSION,
-  type View,
+  type VisibilityRule,
 } from './levels.ts'
 import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
@@ -25,13 +25,13 @@ export interface InitialGraph {
 }
 
 export const buildGraph = (
-  footprints: Footprints,
-  view: View,
+  footprints: TransactionFootprints,
+  view: VisibilityRule,
   given: RequiredOrder,
-  budget: Budget,
+  budget: SearchBudget,
 ): InitialGraph => {
   const { size, source, writer, rank } = footprints
-  const moments = new Moments(view)
+  const moments = new EventNumbering(view)
   const events = sortEvents(footprints)
   const points = given === REAL_TIME ? countPoints(events) : 0
   const edges = size * 4 + points + source.length * 2 + (rank === undefined ? 0 : writer.length)
@@ -63,7 +63,7 @@ const HUB_THRESHOLD = 8
  * one hub node, to avoid a quadratic number of edges.
  */
 const findCrowdedVersions = (
-  footprints: Footprints,
+  footprints: TransactionFootprints,
 ): readonly { readonly readers: readonly number[]; readonly writers: readonly number[] }[] => {
   const { size, keys, key, rank, writer, firstRead, readKey, source } = footprints
   const last = key.slice(0, keys)
@@ -92,7 +92,7 @@ const findCrowdedVersions = (
  * Lists all invocations and completions in history order. Transaction `t` appears as `t` when invoked and as `~t` when it
  * completes.
  */
-const sortEvents = ({ size, invoked, completed }: Footprints): Int32Array => {
+const sortEvents = ({ size, invoked, completed }: TransactionFootprints): Int32Array => {
   let last = 0
   for (let one = 0; one < size; one++)
     last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
@@ -130,8 +130,8 @@ const countPoints = (events: Int32Array): number => {
 const addEvents = (
   graph: OrderedGraph,
   events: Int32Array,
-  moments: Moments,
-  { size, completed }: Footprints,
+  moments: EventNumbering,
+  { size, completed }: TransactionFootprints,
   keepsRealTime: boolean,
 ): Int32Array => {
   const preferred = new Int32Array(graph.size)
@@ -160,8 +160,8 @@ const addEvents = (
 
 const addSessions = (
   graph: OrderedGraph,
-  { size, process, completed }: Footprints,
-  moments: Moments,
+  { size, process, completed }: TransactionFootprints,
+  moments: EventNumbering,
 ): void => {
   const last = new Map<number, number>()
   for (let one = 0; one < size; one++) {
@@ -176,7 +176,7 @@ const addSessions = (
  * level allows lost updates.
  * @returns for each version, the transaction that writes the next version, or NONE
  */
-const findUpdates = (footprints: Footprints, view: View): Int32Array => {
+const findUpdates = (footprints: TransactionFootprints, view: VisibilityRule): Int32Array => {
   const { size, keys, firstVersion, key, firstRead, readKey, source } = footprints
   const next = new Int32Array(key.length).fill(NONE)
   if (view === 'prefix') return next
@@ -195,11 +195,11 @@ const findUpdates = (footprints: Footprints, view: View): Int32Array => {
  */
 const addVersionOrder = (
   graph: OrderedGraph,
-  { keys, key, writer }: Footprints,
+  { keys, key, writer }: TransactionFootprints,
   rank: Int32Array,
-  view: View,
+  view: VisibilityRule,
 ): Int32Array => {
-  const moments = new Moments(view)
+  const moments = new EventNumbering(view)
   const next = new Int32Array(key.length).fill(NONE)
   let highest = 0
   for (let at = keys; at < key.length; at++)
@@ -227,11 +227,11 @@ const addVersionOrder = (
  */
 const addReads = (
   graph: OrderedGraph,
-  { size, keys, writer, firstRead, source }: Footprints,
-  view: View,
+  { size, keys, writer, firstRead, source }: TransactionFootprints,
+  view: VisibilityRule,
   next: Int32Array,
 ): void => {
-  const moments = new Moments(view)
+  const moments = new EventNumbering(view)
   for (let one = 0; one < size; one++)
     for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
       const version = source[at]!

@@ -8,7 +8,7 @@
  * - `parallel`: the transactions that it read from or overwrote, transitively;
  * - `committed`: any of them, chosen separately for each read.
  */
-export type View = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializable'
+export type VisibilityRule = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializable'
 
 /** The order that a commit order must respect: none, session order, or real-time order (which includes session order). */
 export const NO_ORDER = 0
@@ -16,15 +16,18 @@ export const SESSION = 1
 export const REAL_TIME = 2
 export type RequiredOrder = typeof NO_ORDER | typeof SESSION | typeof REAL_TIME
 
-export interface Level {
-  readonly view: View
+export interface LevelDefinition {
+  readonly view: VisibilityRule
   readonly given: RequiredOrder
   /** If set, the rows that a predicate read did not return are not checked. */
   readonly allowsPhantoms?: true
 }
 
 /** Maps the name of each level to its definition, from the strongest level to the weakest. */
-export const levels: ReadonlyMap<string, Level> = new Map<string, Level>([
+export const levelDefinitions: ReadonlyMap<string, LevelDefinition> = new Map<
+  string,
+  LevelDefinition
+>([
   ['strict-serializable', { view: 'serializable', given: REAL_TIME }],
   ['strong-snapshot-isolation', { view: 'snapshot', given: REAL_TIME }],
   ['strong-session-serializable', { view: 'serializable', given: SESSION }],
@@ -41,16 +44,17 @@ export const levels: ReadonlyMap<string, Level> = new Map<string, Level>([
 ])
 
 /** Whether each read returns the latest version that was committed when its transaction began. */
-export const readsLatest = (view: View): boolean => view !== 'parallel' && view !== 'committed'
+export const readsLatest = (view: VisibilityRule): boolean =>
+  view !== 'parallel' && view !== 'committed'
 
 /**
  * Numbers the events that the search puts in order, called moments. At snapshot isolation and prefix consistency, a
  * transaction has two moments: its begin and its commit. At other levels it has one.
  */
-export class Moments {
+export class EventNumbering {
   private readonly shift: number
 
-  constructor(view: View) {
+  constructor(view: VisibilityRule) {
     this.shift = view === 'prefix' || view === 'snapshot' ? 1 : 0
   }
 

@@ -11,7 +11,7 @@
  * An insertion is linear in the nodes between the two positions and their edges. Removing the newest edge is O(1).
  */
 import { growArray, NONE } from '../../../core/history/typed-arrays.ts'
-import type { Budget } from './budget.ts'
+import type { SearchBudget } from './budget.ts'
 
 /** Edge labels >= 0 are solver literals. KNOWN marks an edge that follows from the reads alone. */
 export const KNOWN = -1
@@ -53,7 +53,7 @@ export class OrderedGraph {
   constructor(
     readonly size: number,
     expectedEdges: number,
-    private readonly budget: Budget,
+    private readonly budget: SearchBudget,
   ) {
     const capacity = expectedEdges + 16
     budget.hold(size * BYTES_PER_NODE + capacity * BYTES_PER_EDGE)

@@ -12,9 +12,9 @@
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
-import type { Budget } from './budget.ts'
-import type { Footprints } from './footprints.ts'
-import { Moments, type View } from './levels.ts'
+import type { SearchBudget } from './budget.ts'
+import type { TransactionFootprints } from './footprints.ts'
+import { EventNumbering, type VisibilityRule } from './levels.ts'
 import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
 
 /**
@@ -24,16 +24,16 @@ import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
 const MAX_CLOCK_ENTRIES = 100_000_000
 
 /** The reason for an inferred edge: a path from `from` to `to` that uses only edges older than `below`. */
-export interface Premise {
+export interface InferredEdgeReason {
   readonly from: number
   readonly to: number
   readonly below: number
 }
 
-export class Pruner {
-  private readonly moments: Moments
+export class ConstraintPruner {
+  private readonly moments: EventNumbering
   private readonly firstEdge: number
-  /** Three numbers per inferred edge: the fields of its `Premise`. */
+  /** Three numbers per inferred edge: the fields of its `InferredEdgeReason`. */
   private readonly premises: number[] = []
   /** For each node: the number of the chain (a path in the graph) that it belongs to. */
   private readonly chain: Int32Array
@@ -51,12 +51,12 @@ export class Pruner {
 
   /** @param graph must be sorted */
   constructor(
-    private readonly footprints: Footprints,
-    private readonly view: View,
+    private readonly footprints: TransactionFootprints,
+    private readonly view: VisibilityRule,
     private readonly graph: OrderedGraph,
-    private readonly budget: Budget,
+    private readonly budget: SearchBudget,
   ) {
-    this.moments = new Moments(view)
+    this.moments = new EventNumbering(view)
     this.firstEdge = graph.edges
     this.chain = new Int32Array(graph.size)
     this.firstGroup = new Int32Array(footprints.keys + 1)
@@ -87,7 +87,7 @@ export class Pruner {
     return cycle
   }
 
-  premiseOf(edge: number): Premise {
+  premiseOf(edge: number): InferredEdgeReason {
     const [from, to, below] = this.premises.slice(
       (edge - this.firstEdge) * 3,
       (edge - this.firstEdge) * 3 + 3,

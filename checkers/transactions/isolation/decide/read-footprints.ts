@@ -2,30 +2,37 @@
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { initialElements, keyOf, READ, SCALAR, type Transactions, valueFor } from '../columns.ts'
+import {
+  getKeyName,
+  initialElements,
+  READ,
+  SCALAR,
+  type TransactionColumns,
+  valueFor,
+} from '../columns.ts'
 import type { DataType } from '../initial.ts'
-import type { Scan } from '../scans.ts'
-import type { Writers } from '../writers.ts'
-import { type Footprints, NEVER, ReadColumns } from './footprints.ts'
+import type { PredicateScan } from '../scans.ts'
+import type { WriterIndex } from '../writers.ts'
+import { NEVER, ReadColumns, type TransactionFootprints } from './footprints.ts'
 
 /** A history, ready for the search. */
-export interface Problem {
-  readonly transactions: Transactions
+export interface CommitOrderProblem {
+  readonly transactions: TransactionColumns
   readonly type: DataType
-  readonly scans: readonly Scan[]
-  readonly footprints: Footprints
+  readonly scans: readonly PredicateScan[]
+  readonly footprints: TransactionFootprints
   /** Reads that are invalid in every order, such as aborted reads. They are reported separately, and the search ignores them. */
   readonly ignored: ReadonlySet<number>
 }
 
 /** Prepares a history for the commit-order search. No value may be appended to a list twice. @throws OutOfLimits */
-export const readProblem = (
-  transactions: Transactions,
+export const buildCommitOrderProblem = (
+  transactions: TransactionColumns,
   type: DataType,
-  scans: readonly Scan[],
-  writers: Writers,
+  scans: readonly PredicateScan[],
+  writers: WriterIndex,
   meter: Meter,
-): Problem => {
+): CommitOrderProblem => {
   const reader = new FootprintBuilder(transactions, scans, writers, meter)
   const footprints = reader.read(type)
   meter.hold(footprints.size * 24 + footprints.key.length * 16 + footprints.source.length * 12)
@@ -54,9 +61,9 @@ class FootprintBuilder {
   private versionsOfKey: Map<number, number[]> | undefined
 
   constructor(
-    private readonly transactions: Transactions,
-    private readonly scans: readonly Scan[],
-    private readonly writers: Writers,
+    private readonly transactions: TransactionColumns,
+    private readonly scans: readonly PredicateScan[],
+    private readonly writers: WriterIndex,
     private readonly meter: Meter,
   ) {
     const { size, outcome, first, end, kind, keys, owner } = transactions
@@ -80,7 +87,7 @@ class FootprintBuilder {
     this.ownValue = new Int32Array(keys)
   }
 
-  read(type: DataType): Footprints {
+  read(type: DataType): TransactionFootprints {
     const { original, transactions, firstVersion } = this
     const versions = this.addVersions()
     const rank = type === 'list-append' ? this.rankVersions(versions) : undefined
@@ -243,7 +250,7 @@ class FootprintBuilder {
     const failsPredicate = (code: number): boolean => !matches(valueFor(transactions, code))
     for (let key = 0; key < transactions.keys; key++) {
       this.meter.step()
-      if (rows.has(String(keyOf(transactions, key)))) continue
+      if (rows.has(String(getKeyName(transactions, key)))) continue
       if (this.ownWriter[key] === one) {
         if (!failsPredicate(this.ownValue[key]!)) reads.add(key, reads.addCandidates([]), ~number)
         continue

@@ -9,25 +9,33 @@
  *
  * It does not use the search, so it also confirms the search's result. Exponential in the number of case splits.
  */
-import type { Budget } from './budget.ts'
-import type { Alternative, Choice, Constraints, Fact } from './constraints.ts'
+import type { SearchBudget } from './budget.ts'
+import type {
+  ChoiceAlternative,
+  OrderingChoice,
+  OrderingConstraints,
+  OrderingFact,
+} from './constraints.ts'
 
-export interface Claim extends Fact {
+export interface ProofClaim extends OrderingFact {
   /** Returns the premises: the earlier claims that imply this claim. */
-  readonly since: () => readonly Claim[]
+  readonly since: () => readonly ProofClaim[]
 }
 
-export type Proof =
-  | { readonly cycle: readonly Claim[] }
-  | { readonly question: string; readonly cases: readonly Case[] }
+export type RefutationProof =
+  | { readonly cycle: readonly ProofClaim[] }
+  | { readonly question: string; readonly cases: readonly ProofCase[] }
 
-export interface Case {
-  readonly assumption: Claim
-  readonly proof: Proof
+export interface ProofCase {
+  readonly assumption: ProofClaim
+  readonly proof: RefutationProof
 }
 
 /** Proves that the constraints contradict each other. Returns undefined if a valid order exists. */
-export const refute = (constraints: Constraints, budget: Budget): Proof | undefined => {
+export const refuteConstraints = (
+  constraints: OrderingConstraints,
+  budget: SearchBudget,
+): RefutationProof | undefined => {
   const state = new ProofState(new Array<bigint>(constraints.moments).fill(0n), [], [], budget)
   for (const fact of constraints.facts) {
     const cycle = state.add({ ...fact, since: () => [] })
@@ -37,7 +45,7 @@ export const refute = (constraints: Constraints, budget: Budget): Proof | undefi
   return state.prove()
 }
 
-const dependsOnAssumption = (proof: Proof, assumption: Claim): boolean => {
+const dependsOnAssumption = (proof: RefutationProof, assumption: ProofClaim): boolean => {
   if ('cases' in proof) return proof.cases.some((one) => dependsOnAssumption(one.proof, assumption))
   const claims = new Set(proof.cycle)
   for (const claim of claims) for (const earlier of claim.since()) claims.add(earlier)
@@ -46,25 +54,25 @@ const dependsOnAssumption = (proof: Proof, assumption: Claim): boolean => {
 
 /** An unresolved choice, and the assumptions under which it applies. */
 interface OpenChoice {
-  readonly choice: Choice
-  readonly premises: readonly Claim[]
+  readonly choice: OrderingChoice
+  readonly premises: readonly ProofClaim[]
 }
 
 class ProofState {
   constructor(
     /** The transitive closure of the claims. For each begin or commit: a bit set of the events that must come after it. */
     private readonly later: bigint[],
-    private readonly claims: Claim[],
+    private readonly claims: ProofClaim[],
     private choices: readonly OpenChoice[],
-    private readonly budget: Budget,
+    private readonly budget: SearchBudget,
   ) {}
 
-  open(choices: readonly Choice[], premises: readonly Claim[] = []): void {
+  open(choices: readonly OrderingChoice[], premises: readonly ProofClaim[] = []): void {
     this.choices = [...this.choices, ...choices.map((choice) => ({ choice, premises }))]
   }
 
   /** Adds a claim to the known order. @returns a cycle, if the claim closes one */
-  add(claim: Claim): readonly Claim[] | undefined {
+  add(claim: ProofClaim): readonly ProofClaim[] | undefined {
     const { from, to } = claim
     const { later } = this
     if (this.precedes(to, from)) return [claim, ...this.findPath(to, from, this.claims.length)]
@@ -77,12 +85,12 @@ class ProofState {
     return undefined
   }
 
-  prove(): Proof | undefined {
+  prove(): RefutationProof | undefined {
     const cycle = this.conclude()
     if (cycle !== undefined) return { cycle }
     const open = this.pickChoice()
     if (open === undefined) return undefined
-    const cases: Case[] = []
+    const cases: ProofCase[] = []
     for (const alternative of open.choice.alternatives) {
       const { state, assumption, cycle: closed } = this.assume(open, alternative)
       const proof = closed === undefined ? state.prove() : { cycle: closed }
@@ -92,7 +100,7 @@ class ProofState {
     return { question: open.choice.question, cases }
   }
 
-  private assume(open: OpenChoice, alternative: Alternative) {
+  private assume(open: OpenChoice, alternative: ChoiceAlternative) {
     const choices = this.choices.filter((other) => other !== open)
     const state = new ProofState([...this.later], [...this.claims], choices, this.budget)
     const assumption = { ...alternative, why: alternative.assumed, since: () => open.premises }
@@ -118,7 +126,7 @@ class ProofState {
   }
 
   /** Unit propagation: resolves every choice that has only one alternative left. @returns a cycle, if one appears */
-  private conclude(): readonly Claim[] | undefined {
+  private conclude(): readonly ProofClaim[] | undefined {
     for (let before = -1; before !== this.claims.length; ) {
       before = this.claims.length
       this.budget.spend(this.choices.length * 20)
@@ -136,7 +144,7 @@ class ProofState {
     return undefined
   }
 
-  private findConclusion({ choice, premises }: OpenChoice): Claim | 'satisfied' | 'none yet' {
+  private findConclusion({ choice, premises }: OpenChoice): ProofClaim | 'satisfied' | 'none yet' {
     const { alternatives } = choice
     if (choice.isSource) return 'none yet'
     if (alternatives.some(({ from, to }) => this.precedes(from, to))) return 'satisfied'
@@ -145,7 +153,7 @@ class ProofState {
     const taken = possible[0] ?? alternatives[0]!
     const below = this.claims.length
     const excluded = alternatives.filter((other) => other !== taken)
-    let since: readonly Claim[] | undefined
+    let since: readonly ProofClaim[] | undefined
     const findReasons = () => excluded.flatMap(({ from, to }) => this.findPath(to, from, below))
     return { ...taken, since: () => (since ??= [...premises, ...findReasons()]) }
   }
@@ -158,15 +166,15 @@ class ProofState {
    * Finds a shortest path that uses only the first `below` claims. This is not charged to the budget, because it also runs
    * later, when the proof is printed.
    */
-  private findPath(from: number, to: number, below: number): readonly Claim[] {
+  private findPath(from: number, to: number, below: number): readonly ProofClaim[] {
     const claims = this.claims.slice(0, below)
-    const reachedBy = new Map<number, Claim | undefined>([[from, undefined]])
+    const reachedBy = new Map<number, ProofClaim | undefined>([[from, undefined]])
     for (const moment of reachedBy.keys()) {
       if (reachedBy.has(to)) break
       for (const claim of claims)
         if (claim.from === moment && !reachedBy.has(claim.to)) reachedBy.set(claim.to, claim)
     }
-    const path: Claim[] = []
+    const path: ProofClaim[] = []
     for (let claim = reachedBy.get(to); claim !== undefined; claim = reachedBy.get(claim.from))
       path.unshift(claim)
     return path

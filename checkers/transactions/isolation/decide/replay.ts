@@ -5,19 +5,26 @@
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { initialElements, keyOf, READ, SCALAR, type Transactions, valueFor } from '../columns.ts'
-import type { Scan } from '../scans.ts'
-import { type Level, REAL_TIME, SESSION } from './levels.ts'
-import type { Problem } from './read-footprints.ts'
+import {
+  getKeyName,
+  initialElements,
+  READ,
+  SCALAR,
+  type TransactionColumns,
+  valueFor,
+} from '../columns.ts'
+import type { PredicateScan } from '../scans.ts'
+import { type LevelDefinition, REAL_TIME, SESSION } from './levels.ts'
+import type { CommitOrderProblem } from './read-footprints.ts'
 
 /**
  * Replays the transactions in the given order, and returns whether the level allows the order and every read gets its
  * recorded value.
  * @param events the order: `t` means that transaction `t` takes its snapshot, and `~t` means that it commits
  */
-export const replays = (
-  { transactions, type, scans }: Pick<Problem, 'transactions' | 'type' | 'scans'>,
-  { view, given, allowsPhantoms }: Level,
+export const isValidCommitOrder = (
+  { transactions, type, scans }: Pick<CommitOrderProblem, 'transactions' | 'type' | 'scans'>,
+  { view, given, allowsPhantoms }: LevelDefinition,
   events: Int32Array,
   meter: Meter,
 ): boolean => {
@@ -25,7 +32,7 @@ export const replays = (
   if (given === REAL_TIME && !keepsRealTime(transactions, events)) return false
   const store =
     type === 'list-append' ? new ListStore(transactions) : new RegisterStore(transactions)
-  const scansOf = new Map<number, Scan[]>()
+  const scansOf = new Map<number, PredicateScan[]>()
   for (const scan of allowsPhantoms ? [] : scans) appendTo(scansOf, scan.transaction, scan)
   const begun = new Int32Array(size).fill(NONE)
   const committed = new Int32Array(size).fill(NONE)
@@ -73,7 +80,7 @@ export const replays = (
 
 /** Whether the order respects real time: if T1 completed before T2 was invoked, T1 commits before T2 begins. */
 const keepsRealTime = (
-  { invoked, completed, outcome }: Transactions,
+  { invoked, completed, outcome }: TransactionColumns,
   events: Int32Array,
 ): boolean => {
   let latest = NONE
@@ -86,7 +93,7 @@ const keepsRealTime = (
 }
 
 const keepsSessions = (
-  { size, process, outcome }: Transactions,
+  { size, process, outcome }: TransactionColumns,
   begun: Int32Array,
   committed: Int32Array,
 ): boolean => {
@@ -108,7 +115,7 @@ class RegisterStore {
   private readonly ownValues: Int32Array
   private readonly ownWriter: Int32Array
 
-  constructor(private readonly transactions: Transactions) {
+  constructor(private readonly transactions: TransactionColumns) {
     this.values = transactions.encodedInitials.initial.slice()
     this.ownValues = new Int32Array(transactions.keys)
     this.ownWriter = new Int32Array(transactions.keys).fill(NONE)
@@ -129,12 +136,12 @@ class RegisterStore {
   }
 
   /** Whether the scan failed to return a matching row. */
-  scanMissesRow({ matches, rows }: Scan, one: number): boolean {
+  scanMissesRow({ matches, rows }: PredicateScan, one: number): boolean {
     const { transactions } = this
     return this.values.some(
       (_, key) =>
         matches(valueFor(transactions, this.get(key, one))) &&
-        !rows.has(String(keyOf(transactions, key))),
+        !rows.has(String(getKeyName(transactions, key))),
     )
   }
 
@@ -160,7 +167,7 @@ class ListStore {
    */
   private readonly compared: Int32Array
 
-  constructor(private readonly transactions: Transactions) {
+  constructor(private readonly transactions: TransactionColumns) {
     const { keys, key, kind, owner, names } = transactions
     const start = new Int32Array(keys + 1)
     for (let at = 0; at < owner.length; at++)

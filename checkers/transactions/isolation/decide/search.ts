@@ -15,12 +15,12 @@
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { Budget } from './budget.ts'
-import type { Footprints } from './footprints.ts'
+import { SearchBudget } from './budget.ts'
+import type { TransactionFootprints } from './footprints.ts'
 import { buildGraph } from './known-edges.ts'
 import {
-  type Level,
-  Moments,
+  EventNumbering,
+  type LevelDefinition,
   NO_ORDER,
   REAL_TIME,
   type RequiredOrder,
@@ -28,8 +28,8 @@ import {
   SESSION,
 } from './levels.ts'
 import { INFERRED, type OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
-import { Pruner } from './prune.ts'
-import { type Clause, Solver } from './solver.ts'
+import { ConstraintPruner } from './prune.ts'
+import { type Clause, ClauseLearningSolver } from './solver.ts'
 import { Sweep } from './sweep.ts'
 
 /** The budget of the first attempt, in steps per read, write and transaction. */
@@ -61,9 +61,9 @@ export interface SearchResult {
  * @param findings receives results as soon as they are found, so that they survive a timeout
  * @throws OutOfLimits
  */
-export const searchOrder = (
-  footprints: Footprints,
-  level: Level,
+export const searchCommitOrder = (
+  footprints: TransactionFootprints,
+  level: LevelDefinition,
   steps: number | 'linear',
   meter: Meter,
   findings: SearchResult = { cores: new Map(), steps: 0 },
@@ -78,9 +78,15 @@ export const searchOrder = (
     prunes: boolean,
   ): void => {
     if (findings.order !== undefined || isRefuted(required)) return
-    const budget = new Budget(meter, maxSteps)
+    const budget = new SearchBudget(meter, maxSteps)
     budget.run(() =>
-      new Attempt(footprints, { ...level, given: required }, assumed, findings, budget).run(prunes),
+      new CommitOrderSearchAttempt(
+        footprints,
+        { ...level, given: required },
+        assumed,
+        findings,
+        budget,
+      ).run(prunes),
     )
     findings.steps += budget.spent
   }
@@ -109,28 +115,28 @@ interface Core {
 }
 
 /** A single run of the commit-order search, with its own graph, solver and step budget. */
-export class Attempt {
-  private readonly moments: Moments
+export class CommitOrderSearchAttempt {
+  private readonly moments: EventNumbering
   private readonly graph: OrderedGraph
   private readonly preferred: Int32Array
-  private readonly solver: Solver
-  private pruner: Pruner | undefined
+  private readonly solver: ClauseLearningSolver
+  private pruner: ConstraintPruner | undefined
   /** For each transaction: whether real-time order, session order or neither is still assumed for it. */
   private readonly assumedOrders: Uint8Array
 
   /** @param kept the order (real time, session or none) to assume at first; `relax` weakens it, but never below `level.given` */
   constructor(
-    private readonly footprints: Footprints,
-    private readonly level: Level,
+    private readonly footprints: TransactionFootprints,
+    private readonly level: LevelDefinition,
     private kept: RequiredOrder,
     private readonly findings: SearchResult,
-    private readonly budget: Budget,
+    private readonly budget: SearchBudget,
   ) {
     const { graph, preferred } = buildGraph(footprints, level.view, kept, budget)
-    this.moments = new Moments(level.view)
+    this.moments = new EventNumbering(level.view)
     this.graph = graph
     this.preferred = preferred
-    this.solver = new Solver(graph, budget)
+    this.solver = new ClauseLearningSolver(graph, budget)
     this.assumedOrders = new Uint8Array(footprints.size).fill(kept)
   }
 
@@ -138,7 +144,7 @@ export class Attempt {
     const { footprints, level, graph, solver, budget } = this
     if (!graph.sort(this.preferred, (edges) => this.relax({ literals: [], edges }))) return
     if (prunes) {
-      this.pruner = new Pruner(footprints, level.view, graph, budget)
+      this.pruner = new ConstraintPruner(footprints, level.view, graph, budget)
       const edges = this.pruner.prune()
       if (edges !== undefined && !this.relax({ literals: [], edges })) return
     }

@@ -12,7 +12,7 @@
  * A literal is `2 · variable`, or `2 · variable + 1` for its negation. The negation of "a < b" is "b < a".
  */
 import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
-import type { Budget } from './budget.ts'
+import type { SearchBudget } from './budget.ts'
 import type { RequiredOrder } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 
@@ -32,7 +32,7 @@ export interface Clause {
 const BYTES_PER_VARIABLE = 100
 const BYTES_PER_CLAUSE = 200
 
-export class Solver {
+export class ClauseLearningSolver {
   /**
    * For each literal "a precedes b": the node a. The node b is stored under the negated literal. NONE for plain boolean
    * variables.
@@ -55,7 +55,7 @@ export class Solver {
 
   constructor(
     private readonly graph: OrderedGraph,
-    private readonly budget: Budget,
+    private readonly budget: SearchBudget,
   ) {}
 
   /** The literal "`from` comes before `to`". */

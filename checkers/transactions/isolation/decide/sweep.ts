@@ -10,11 +10,11 @@
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
-import type { Budget } from './budget.ts'
-import { FEW_CANDIDATES, type Footprints, isHidden, precedes } from './footprints.ts'
-import { Moments, type RequiredOrder, type View } from './levels.ts'
+import type { SearchBudget } from './budget.ts'
+import { FEW_CANDIDATES, isHidden, mustPrecede, type TransactionFootprints } from './footprints.ts'
+import { EventNumbering, type RequiredOrder, type VisibilityRule } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
-import type { Clause, Solver } from './solver.ts'
+import type { Clause, ClauseLearningSolver } from './solver.ts'
 
 /**
  * How many versions to walk back when looking for writers that must precede a read. This affects speed only: with a lower
@@ -23,7 +23,7 @@ import type { Clause, Solver } from './solver.ts'
 const LOOK_BACK = 32
 
 export class Sweep {
-  private readonly moments: Moments
+  private readonly moments: EventNumbering
   /** The nodes replayed so far, in order. */
   private readonly done: Int32Array
   private count = 0
@@ -36,14 +36,14 @@ export class Sweep {
 
   /** @param givenOf for each transaction: whether real-time order, session order or neither is assumed for it */
   constructor(
-    private readonly footprints: Footprints,
-    private readonly view: View,
+    private readonly footprints: TransactionFootprints,
+    private readonly view: VisibilityRule,
     private readonly assumedOrders: Uint8Array,
     private readonly graph: OrderedGraph,
-    private readonly solver: Solver,
-    private readonly budget: Budget,
+    private readonly solver: ClauseLearningSolver,
+    private readonly budget: SearchBudget,
   ) {
-    this.moments = new Moments(view)
+    this.moments = new EventNumbering(view)
     this.done = new Int32Array(graph.size)
     this.current = footprints.key.slice(0, footprints.keys)
     this.replaced = new Int32Array(footprints.key.length)
@@ -174,7 +174,7 @@ export class Sweep {
       left > 0 && version >= keys && earlier.length < 4;
       left--
     ) {
-      if (precedes(footprints, given, writer[version]!, reader)) earlier.push(writer[version]!)
+      if (mustPrecede(footprints, given, writer[version]!, reader)) earlier.push(writer[version]!)
       version = this.replaced[version]!
     }
     const all = candidates[~source[read]!]!

@@ -8,19 +8,19 @@ import type { Meter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
 import { linkAll, Ranges } from '../ranges.ts'
-import type { Order } from './order.ts'
-import { readsOf } from './shown-versions.ts'
-import { writerOf } from './versions.ts'
+import type { RegisterVersionOrder } from './order.ts'
+import { listReadsOfVersion } from './shown-versions.ts'
+import { findVersionWriter } from './versions.ts'
 
 /** Builds the ww, wr and rw edges between the transactions. O(n log n) @throws OutOfLimits */
-export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
+export const buildRegisterDependencies = (order: RegisterVersionOrder, meter: Meter): EdgeList => {
   const { versions, shown, pairs } = order
   const { transactions, version } = versions
   const { kind, owner } = transactions
   const edges = new EdgeList(transactions.size)
   for (let at = 0; at < version.length; at++) {
     if (version[at] === NONE || kind[at] !== READ) continue
-    const writer = writerOf(versions, version[at]!)
+    const writer = findVersionWriter(versions, version[at]!)
     if (writer !== NONE) edges.add(writer, owner[at]!, WR)
   }
   meter.poll()
@@ -28,7 +28,7 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   const addAntiDependencies = (readVersion: number, writers: readonly number[]): void =>
     linkAll(
       edges,
-      Array.from(readsOf(shown, readVersion), (read) => owner[read]!),
+      Array.from(listReadsOfVersion(shown, readVersion), (read) => owner[read]!),
       writers,
       RW,
     )
@@ -36,7 +36,7 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   for (let key = 0; key < transactions.keys; key++) {
     const [first, ...others] = shown.all.subarray(shown.start[key]!, shown.start[key + 1]!)
     if (first === undefined || first < owner.length) continue
-    const writers = others.map((one) => writerOf(versions, one))
+    const writers = others.map((one) => findVersionWriter(versions, one))
     addAntiDependencies(
       first,
       writers.filter((writer) => writer !== NONE),
@@ -44,14 +44,14 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
   }
   const after = new Map<number, Set<number>>()
   for (const [one, other] of pairs) {
-    const writer = writerOf(versions, other)
+    const writer = findVersionWriter(versions, other)
     if (writer === NONE) continue
     const known = after.get(one)
     if (known === undefined) after.set(one, new Set([writer]))
     else known.add(writer)
   }
   for (const [one, writers] of after) {
-    const writer = writerOf(versions, one)
+    const writer = findVersionWriter(versions, one)
     if (writer !== NONE) for (const target of writers) edges.add(writer, target, WW)
     addAntiDependencies(one, [...writers])
   }
@@ -64,19 +64,22 @@ export const dependenciesOf = (order: Order, meter: Meter): EdgeList => {
  * Adds the edges that `linearizable-keys` implies. If version a precedes version b in real time, then a's writer (ww) and
  * a's readers (rw) precede b's writer.
  */
-const addRealTimeEdges = ({ versions, shown, zones, timed }: Order, edges: EdgeList): void => {
+const addRealTimeEdges = (
+  { versions, shown, zones, timed }: RegisterVersionOrder,
+  edges: EdgeList,
+): void => {
   if (zones === undefined) return
   const { owner, keys } = versions.transactions
-  const found = zones.found((one) => writerOf(versions, one) !== NONE)
+  const found = zones.found((one) => findVersionWriter(versions, one) !== NONE)
   for (let key = 0; key < keys; key++) {
     if (!timed(key)) continue
-    const targets = found.of(key).map((one) => writerOf(versions, one))
+    const targets = found.of(key).map((one) => findVersionWriter(versions, one))
     const ranges = new Ranges(edges, targets)
     zones.eachLeft(shown, key, found, (one, low) => {
       const selfIndexes = found.placesOf(one)
-      const writer = writerOf(versions, one)
+      const writer = findVersionWriter(versions, one)
       if (writer !== NONE) ranges.linkWithout(writer, WW, low, selfIndexes)
-      for (const read of readsOf(shown, one)) {
+      for (const read of listReadsOfVersion(shown, one)) {
         const without = [...selfIndexes, ...found.placesOf(shown.update[read]!)].sort(
           (a, b) => a - b,
         )

@@ -2,34 +2,47 @@
 import { NONE } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
-import type { Reason } from '../cycles.ts'
+import type { DependencyReason } from '../cycles.ts'
 import { formatKey, formatValue, operation } from '../describe.ts'
-import { precedes } from '../orders.ts'
-import type { Step } from '../paths.ts'
-import type { Order } from './order.ts'
-import { codeOfVersion, eachInteraction, keyOfVersion, writerOf } from './versions.ts'
+import { precedesInRealTime } from '../orders.ts'
+import type { DependencyEdge } from '../paths.ts'
+import type { RegisterVersionOrder } from './order.ts'
+import { codeOfVersion, findVersionWriter, forEachVersionAccess, keyOfVersion } from './versions.ts'
 
-export const reasonOf = (order: Order, step: Step): Reason | undefined =>
+export const explainRegisterDependency = (
+  order: RegisterVersionOrder,
+  step: DependencyEdge,
+): DependencyReason | undefined =>
   step.relation === WR ? explainWriteRead(order, step) : explainOverwrite(order, step)
 
 /** Yields a transaction's external reads if `reads` is true, and otherwise its final writes. */
-function* externalAccesses({ versions }: Order, one: number, reads: boolean): Iterable<number> {
+function* externalAccesses(
+  { versions }: RegisterVersionOrder,
+  one: number,
+  reads: boolean,
+): Iterable<number> {
   const { first, end, kind } = versions.transactions
   for (let at = first[one]!; at < end[one]!; at++)
     if (versions.version[at] !== NONE && (kind[at] === READ) === reads) yield at
 }
 
-const explainWriteRead = (order: Order, { from, to }: Step): Reason | undefined => {
+const explainWriteRead = (
+  order: RegisterVersionOrder,
+  { from, to }: DependencyEdge,
+): DependencyReason | undefined => {
   const { versions } = order
   for (const read of externalAccesses(order, to, true))
-    if (writerOf(versions, versions.version[read]!) === from) {
+    if (findVersionWriter(versions, versions.version[read]!) === from) {
       const words = formatAssignment(order, versions.version[read]!)
       return { witnesses: [], why: (one, other) => `${other} read ${words}, which ${one} wrote` }
     }
   return undefined
 }
 
-const explainOverwrite = (order: Order, { from, to, relation }: Step): Reason | undefined => {
+const explainOverwrite = (
+  order: RegisterVersionOrder,
+  { from, to, relation }: DependencyEdge,
+): DependencyReason | undefined => {
   const { versions } = order
   const { key } = versions.transactions
   const writes = new Map([...externalAccesses(order, to, false)].map((at) => [key[at]!, at]))
@@ -60,7 +73,7 @@ interface VersionOrderReason {
 
 /** Explains why version `before` precedes version `after` of the same register. */
 const explainVersionOrder = (
-  order: Order,
+  order: RegisterVersionOrder,
   before: number,
   after: number,
 ): VersionOrderReason | undefined => {
@@ -76,7 +89,7 @@ const explainVersionOrder = (
     }
   const ended = timed(key) ? zones!.ended[before]! : NONE
   const began = ended === NONE ? NONE : zones!.began[after]!
-  if (began !== NONE && precedes(transactions, ended, began))
+  if (began !== NONE && precedesInRealTime(transactions, ended, began))
     return {
       words:
         `${operation(transactions, ended)} left ${old} and had ended ` +
@@ -97,7 +110,7 @@ const isPair = (
  * transaction on the register.
  */
 const explainByProcessOrder = (
-  order: Order,
+  order: RegisterVersionOrder,
   before: number,
   after: number,
 ): VersionOrderReason | undefined => {
@@ -108,7 +121,7 @@ const explainByProcessOrder = (
   let source: VersionOrderReason | undefined
   for (let one = 0; one < transactions.size && source === undefined; one++) {
     const process = transactions.process[one]!
-    eachInteraction(versions, one, (found, left) => {
+    forEachVersionAccess(versions, one, (found, left) => {
       if (keyOfVersion(versions, found) !== key) return
       const known = last.get(process)
       if (known?.left === before && found === after)
@@ -125,8 +138,8 @@ const explainByProcessOrder = (
 }
 
 /** Formats a version as "x = 3". */
-const formatAssignment = (order: Order, version: number): string =>
+const formatAssignment = (order: RegisterVersionOrder, version: number): string =>
   `${formatKey(order.versions.transactions, keyOfVersion(order.versions, version))} = ${formatVersionValue(order, version)}`
 
-const formatVersionValue = ({ versions }: Order, version: number): string =>
+const formatVersionValue = ({ versions }: RegisterVersionOrder, version: number): string =>
   formatValue(versions.transactions, codeOfVersion(versions, version))

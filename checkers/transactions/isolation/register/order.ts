@@ -14,15 +14,15 @@ import { buildDigraph, EdgeList } from '../../../shared/graph.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { Ranges } from '../ranges.ts'
 import { indexVersions, type VersionIndex } from './shown-versions.ts'
-import { eachInteraction, keyOfVersion, type Versions } from './versions.ts'
-import { Zones } from './zones.ts'
+import { forEachVersionAccess, keyOfVersion, type RegisterVersions } from './versions.ts'
+import { VersionZones } from './zones.ts'
 
 /** The assumptions from which a version order can be inferred. If they conflict, earlier entries win. */
-export const sources = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const
-export type Source = (typeof sources)[number]
+export const versionOrderSources = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const
+export type VersionOrderSource = (typeof versionOrderSources)[number]
 
-export interface Order {
-  readonly versions: Versions
+export interface RegisterVersionOrder {
+  readonly versions: RegisterVersions
   readonly shown: VersionIndex
   /** The version pairs ordered by `wfr-keys` and `sequential-keys`. */
   readonly pairs: readonly (readonly [before: number, after: number])[]
@@ -30,27 +30,31 @@ export interface Order {
    * The real-time order of versions, if `linearizable-keys` was chosen. `timed` is false for registers where that order
    * caused a cycle.
    */
-  readonly zones: Zones | undefined
+  readonly zones: VersionZones | undefined
   readonly timed: (key: number) => boolean
-  readonly contradictions: readonly Contradiction[]
+  readonly contradictions: readonly VersionOrderCycle[]
 }
 
 /** Versions of one register that form a cycle in the version order. */
-export interface Contradiction {
+export interface VersionOrderCycle {
   readonly key: number
   readonly versions: readonly number[]
   readonly sources: readonly string[]
 }
 
 /** Infers the version order of all registers from the chosen sources. O(n log n) for n versions. @throws OutOfLimits */
-export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Meter): Order => {
+export const inferRegisterVersionOrder = (
+  versions: RegisterVersions,
+  chosen: readonly VersionOrderSource[],
+  meter: Meter,
+): RegisterVersionOrder => {
   const shown = indexVersions(versions)
   meter.hold(shown.all.length * 8 + shown.reads.length * 4 + versions.size * 8)
-  const sourceOrders = sources
+  const sourceOrders = versionOrderSources
     .filter((source) => chosen.includes(source))
     .map((source) => inferFromSource(source, versions, shown))
   const allCycles = findVersionCycles(versions, shown, sourceOrders)
-  const contradictions: Contradiction[] = []
+  const contradictions: VersionOrderCycle[] = []
   const accepted: SourceOrder[] = []
   for (const sourceOrder of allCycles.length === 0 ? [] : sourceOrders) {
     meter.poll()
@@ -74,22 +78,26 @@ export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Me
 
 /** The version orderings that follow from one source, such as `wfr-keys`. */
 interface SourceOrder {
-  readonly source: Source
+  readonly source: VersionOrderSource
   readonly pairs: readonly (readonly [before: number, after: number])[]
-  readonly zones?: Zones
+  readonly zones?: VersionZones
   /** The registers for which the source is ignored. */
   readonly except: ReadonlySet<number>
 }
 
-const inferFromSource = (source: Source, versions: Versions, shown: VersionIndex): SourceOrder => {
+const inferFromSource = (
+  source: VersionOrderSource,
+  versions: RegisterVersions,
+  shown: VersionIndex,
+): SourceOrder => {
   const except = new Set<number>()
   if (source === 'wfr-keys') return { source, pairs: readWritePairs(versions, shown), except }
   if (source === 'sequential-keys') return { source, pairs: processOrderPairs(versions), except }
-  return { source, pairs: [], zones: new Zones(versions), except }
+  return { source, pairs: [], zones: new VersionZones(versions), except }
 }
 
 const excludeKeys = (
-  versions: Versions,
+  versions: RegisterVersions,
   sourceOrder: SourceOrder,
   except: ReadonlySet<number>,
 ): SourceOrder => ({
@@ -98,7 +106,10 @@ const excludeKeys = (
   except,
 })
 
-const readWritePairs = ({ version }: Versions, { update }: VersionIndex): [number, number][] => {
+const readWritePairs = (
+  { version }: RegisterVersions,
+  { update }: VersionIndex,
+): [number, number][] => {
   const pairs: [number, number][] = []
   for (let read = 0; read < update.length; read++) {
     const [found, left] = [version[read]!, update[read]!]
@@ -111,7 +122,7 @@ const readWritePairs = ({ version }: Versions, { update }: VersionIndex): [numbe
  * Infers version order from `sequential-keys`. The last version that a process read or wrote precedes the next version that
  * it accesses on the same register.
  */
-const processOrderPairs = (versions: Versions): [number, number][] => {
+const processOrderPairs = (versions: RegisterVersions): [number, number][] => {
   const { size, process, outcome, keys } = versions.transactions
   const pairs: [number, number][] = []
   const last = new Map<number, number>()
@@ -120,7 +131,7 @@ const processOrderPairs = (versions: Versions): [number, number][] => {
     if (outcome[one] === FAIL) continue
     const processNumber = number.get(process[one]!) ?? number.size
     number.set(process[one]!, processNumber)
-    eachInteraction(versions, one, (found, left) => {
+    forEachVersionAccess(versions, one, (found, left) => {
       const place = processNumber * keys + keyOfVersion(versions, found)
       const before = last.get(place)
       if (before !== undefined && before !== found) pairs.push([before, found])
@@ -134,10 +145,10 @@ const BEFORE = 1
 
 /** Combines the orderings of several sources, and returns each set of versions that forms a cycle. */
 const findVersionCycles = (
-  versions: Versions,
+  versions: RegisterVersions,
   shown: VersionIndex,
   sourceOrders: readonly SourceOrder[],
-): readonly Omit<Contradiction, 'sources'>[] => {
+): readonly Omit<VersionOrderCycle, 'sources'>[] => {
   if (sourceOrders.length === 0) return []
   const { all, start, place } = shown
   const edges = new EdgeList(all.length)

@@ -4,18 +4,18 @@
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
-import { READ, type Transactions } from '../columns.ts'
-import type { Step } from '../paths.ts'
-import type { Source } from './order.ts'
+import { READ, type TransactionColumns } from '../columns.ts'
+import type { DependencyEdge } from '../paths.ts'
+import type { VersionOrderSource } from './order.ts'
 
 /**
  * Whether the transactions prove the ww, wr or rw edge.
  * @param witnesses other transactions that show the order of the two versions
  */
-export const provesWrite = (
-  transactions: Transactions,
-  chosen: readonly Source[],
-  { from, to, relation }: Step,
+export const provesRegisterDependency = (
+  transactions: TransactionColumns,
+  chosen: readonly VersionOrderSource[],
+  { from, to, relation }: DependencyEdge,
   witnesses: readonly number[],
 ): boolean => {
   const all = new Map(
@@ -40,8 +40,8 @@ export const provesWrite = (
 }
 
 const isBefore = (
-  { outcome, completed, invoked, process }: Transactions,
-  chosen: readonly Source[],
+  { outcome, completed, invoked, process }: TransactionColumns,
+  chosen: readonly VersionOrderSource[],
   one: number,
   other: number,
 ): boolean =>
@@ -58,7 +58,7 @@ interface RegisterAccess {
 
 /** Maps each register that the transaction accessed to its external read and final write. */
 const accessesByRegister = (
-  { first, end, kind, key, value, outcome }: Transactions,
+  { first, end, kind, key, value, outcome }: TransactionColumns,
   one: number,
 ): ReadonlyMap<number, RegisterAccess> => {
   const shown = new Map<number, RegisterAccess>()

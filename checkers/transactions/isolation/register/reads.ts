@@ -4,13 +4,23 @@
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import type { Tally } from '../anomaly-tally.ts'
+import type { AnomalyTally } from '../anomaly-tally.ts'
 import { READ } from '../columns.ts'
-import { describeRead, formatKey, formatValue, indexesOf, operation } from '../describe.ts'
-import type { Versions } from './versions.ts'
+import {
+  describeRead,
+  formatKey,
+  formatValue,
+  operation,
+  toInvocationIndexes,
+} from '../describe.ts'
+import type { RegisterVersions } from './versions.ts'
 
 /** Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations) @throws OutOfLimits */
-export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): void => {
+export const findWrongReads = (
+  versions: RegisterVersions,
+  tally: AnomalyTally,
+  meter: Meter,
+): void => {
   const { size, first, end, kind, outcome } = versions.transactions
   const reads = new ReadChecker(versions, tally)
   for (let one = 0; one < size; one++) {
@@ -28,8 +38,8 @@ class ReadChecker {
   private readonly updaterRead: Int32Array
 
   constructor(
-    private readonly versions: Versions,
-    private readonly tally: Tally,
+    private readonly versions: RegisterVersions,
+    private readonly tally: AnomalyTally,
   ) {
     this.updaterRead = new Int32Array(versions.size).fill(NONE)
   }
@@ -85,7 +95,7 @@ class ReadChecker {
       summary:
         `${operation(transactions, other)} and ${operation(transactions, writer)} both read ` +
         `${formatKey(transactions, key[read]!)} = ${formatValue(transactions, value[read]!)} and wrote it`,
-      ops: indexesOf(transactions, [other, writer]),
+      ops: toInvocationIndexes(transactions, [other, writer]),
     }))
   }
 
@@ -93,7 +103,7 @@ class ReadChecker {
     const { transactions } = this.versions
     this.tally.add(type, () => ({
       summary: `${describeRead(transactions, read)}, ${why}`,
-      ops: indexesOf(transactions, [transactions.owner[read]!, ...others]),
+      ops: toInvocationIndexes(transactions, [transactions.owner[read]!, ...others]),
     }))
   }
 }

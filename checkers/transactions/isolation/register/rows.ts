@@ -1,7 +1,7 @@
 /** Groups versions by register, and sorts each group by a history position that the caller supplies. */
 import { NONE } from '../../../core/history/history.ts'
 import { binarySearch, bucketSort } from '../../../shared/sorting.ts'
-import { keyOfVersion, type Versions } from './versions.ts'
+import { keyOfVersion, type RegisterVersions } from './versions.ts'
 
 export class SortedVersions {
   /** Sorted by register, then by position. */
@@ -12,7 +12,7 @@ export class SortedVersions {
 
   /** O(n) @param of for each version: the history position to sort it by, or NONE to leave it out */
   constructor(
-    private readonly all: Versions,
+    private readonly all: RegisterVersions,
     of: Int32Array,
   ) {
     const { keys, history } = all.transactions

@@ -5,7 +5,7 @@
 import { NONE, OK } from '../../../core/history/history.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
 import { READ } from '../columns.ts'
-import { keyOfVersion, type Versions } from './versions.ts'
+import { keyOfVersion, type RegisterVersions } from './versions.ts'
 
 export interface VersionIndex {
   /**
@@ -24,7 +24,7 @@ export interface VersionIndex {
 }
 
 /** Groups the versions by register, and the reads by version. O(micro-operations + registers) */
-export const indexVersions = (versions: Versions): VersionIndex => {
+export const indexVersions = (versions: RegisterVersions): VersionIndex => {
   const { transactions, version, size, previous } = versions
   const { kind, keys, owner, outcome } = transactions
   // Mark the versions to index. An aborted or intermediate write is included only if a transaction read it.
@@ -56,5 +56,7 @@ export const indexVersions = (versions: Versions): VersionIndex => {
 }
 
 /** The external reads of a version. */
-export const readsOf = ({ place, reads, readsFrom }: VersionIndex, version: number): Int32Array =>
-  reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)
+export const listReadsOfVersion = (
+  { place, reads, readsFrom }: VersionIndex,
+  version: number,
+): Int32Array => reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)

@@ -7,13 +7,13 @@
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
-import { type Chains, chainsOf } from '../chains.ts'
-import { READ, type Transactions } from '../columns.ts'
-import { Writers } from '../writers.ts'
+import { linkMicroOperationsByKey, type SameKeyLinks } from '../chains.ts'
+import { READ, type TransactionColumns } from '../columns.ts'
+import { WriterIndex } from '../writers.ts'
 
-export interface Versions extends Chains {
-  readonly transactions: Transactions
-  readonly writers: Writers
+export interface RegisterVersions extends SameKeyLinks {
+  readonly transactions: TransactionColumns
+  readonly writers: WriterIndex
   /** The upper bound of version numbers: the count of micro-operations plus the count of registers. */
   readonly size: number
   /**
@@ -26,11 +26,14 @@ export interface Versions extends Chains {
 }
 
 /** Finds the version that each external read saw and each final write installed. O(micro-operations) @throws OutOfLimits */
-export const versionsOf = (transactions: Transactions, meter: Meter): Versions => {
+export const findRegisterVersions = (
+  transactions: TransactionColumns,
+  meter: Meter,
+): RegisterVersions => {
   const { size, first, end, kind, key, value, owner, outcome, keys } = transactions
   const { initial } = transactions.encodedInitials
-  const writers = new Writers(transactions)
-  const chains = chainsOf(transactions)
+  const writers = new WriterIndex(transactions)
+  const chains = linkMicroOperationsByKey(transactions)
   const ambiguous = writers.ambiguous()
   meter.hold(writers.bytes + owner.length * 14)
   const version = new Int32Array(owner.length).fill(NONE)
@@ -61,19 +64,22 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
 }
 
 /** The register of a version. */
-export const keyOfVersion = ({ transactions }: Versions, version: number): number => {
+export const keyOfVersion = ({ transactions }: RegisterVersions, version: number): number => {
   const { owner, key } = transactions
   return version < owner.length ? key[version]! : version - owner.length
 }
 
 /** The code of the value of a version. */
-export const codeOfVersion = ({ transactions }: Versions, version: number): number =>
+export const codeOfVersion = ({ transactions }: RegisterVersions, version: number): number =>
   version < transactions.owner.length
     ? transactions.value[version]!
     : transactions.encodedInitials.initial[version - transactions.owner.length]!
 
 /** The transaction whose final write is this version, or NONE. */
-export const writerOf = ({ transactions, version: versions }: Versions, version: number): number =>
+export const findVersionWriter = (
+  { transactions, version: versions }: RegisterVersions,
+  version: number,
+): number =>
   version < versions.length && versions[version] === version && transactions.kind[version] !== READ
     ? transactions.owner[version]!
     : NONE
@@ -83,8 +89,8 @@ export const writerOf = ({ transactions, version: versions }: Versions, version:
  * that it wrote last (`left`). If it only read or only wrote, both are that one version. Quadratic in the transaction's
  * length.
  */
-export const eachInteraction = (
-  versions: Versions,
+export const forEachVersionAccess = (
+  versions: RegisterVersions,
   transaction: number,
   visit: (found: number, left: number) => void,
 ): void => {
@@ -105,7 +111,7 @@ export const eachInteraction = (
 }
 
 /** Whether the reading transaction later writes the same register. */
-const isFollowedByWrite = ({ transactions, version }: Versions, read: number): boolean => {
+const isFollowedByWrite = ({ transactions, version }: RegisterVersions, read: number): boolean => {
   const { owner, end, key, kind } = transactions
   for (let at = read + 1; at < end[owner[read]!]!; at++)
     if (key[at] === key[read] && kind[at] !== READ && version[at] !== NONE) return true

@@ -8,9 +8,9 @@
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { SortedVersions } from './rows.ts'
 import type { VersionIndex } from './shown-versions.ts'
-import { eachInteraction, type Versions } from './versions.ts'
+import { forEachVersionAccess, type RegisterVersions } from './versions.ts'
 
-export class Zones {
+export class VersionZones {
   /**
    * For each version: the earliest-completing transaction that wrote it, or that read it without overwriting it. NONE if
    * there is none.
@@ -23,13 +23,13 @@ export class Zones {
   readonly began: Int32Array
 
   /** Takes time quadratic in the length of each transaction. */
-  constructor(private readonly versions: Versions) {
+  constructor(private readonly versions: RegisterVersions) {
     const { size, outcome, completed } = versions.transactions
     const ended = new Int32Array(versions.size).fill(NONE)
     const began = new Int32Array(versions.size).fill(NONE)
     for (let one = 0; one < size; one++) {
       if (outcome[one] === FAIL) continue
-      eachInteraction(versions, one, (found, left) => {
+      forEachVersionAccess(versions, one, (found, left) => {
         // Transactions are numbered in invocation order, so the last assignment wins.
         began[found] = one
         if (outcome[one] !== OK) return

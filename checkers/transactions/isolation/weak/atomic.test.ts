@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { type EventInput, HistoryBuilder } from '../../../core/history/history.ts'
-import { rwRegister } from '../../rw-register.ts'
+import { createRwRegisterChecker } from '../../rw-register.ts'
 
 const SESSIONS = 600
 /** With this many keys, a batch holds 512 sessions. */
@@ -27,7 +27,7 @@ const checkWithFinalTransaction = (steps: readonly Step[]) => {
       ['w', session, 2],
     ])
   perform(LAST, steps)
-  return rwRegister('strong-session-read-atomic')(builder.build(), unlimited)
+  return createRwRegisterChecker('strong-session-read-atomic')(builder.build(), unlimited)
 }
 
 describe('the last of many sessions', () => {

@@ -15,8 +15,8 @@ import type { Meter } from '../../../shared/limits.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
-import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
-import type { Lists } from './lists.ts'
+import { forEachReader, type ReadDependencies, writesTo } from './dependencies.ts'
+import type { ListObservations } from './lists.ts'
 
 /**
  * The maximum size of the table that holds the last writer for each session and key. Sessions are processed in batches of
@@ -29,15 +29,15 @@ const MAX_TABLE_ENTRIES = 1 << 20
  * @param sessions whether a transaction sees the earlier transactions of its session
  * @throws OutOfLimits
  */
-export const atomicOrder = (
-  dependencies: Dependencies,
-  lists: Lists | undefined,
+export const inferReadAtomicOrder = (
+  dependencies: ReadDependencies,
+  lists: ListObservations | undefined,
   sessions: boolean,
   meter: Meter,
 ): OrderConstraints => {
   const edges = new ReadAtomicEdges(dependencies, lists)
   if (sessions) edges.addSessionEdges(meter)
-  eachReader(dependencies, meter, (one, from, end) => edges.addReaderEdges(one, from, end))
+  forEachReader(dependencies, meter, (one, from, end) => edges.addReaderEdges(one, from, end))
   return edges.implied
 }
 
@@ -49,8 +49,8 @@ class ReadAtomicEdges {
   private readonly readBy: Int32Array
 
   constructor(
-    private readonly dependencies: Dependencies,
-    private readonly lists: Lists | undefined,
+    private readonly dependencies: ReadDependencies,
+    private readonly lists: ListObservations | undefined,
   ) {
     const { size, keys } = dependencies.transactions
     this.readOf = new Int32Array(keys).fill(NONE)
@@ -149,7 +149,7 @@ class ReadAtomicEdges {
 
 /** Sorts the committed transactions into batches of `batchSize` sessions. Each batch is in invocation order. */
 const sortIntoBatches = (
-  { happened, sessions, session }: Dependencies,
+  { happened, sessions, session }: ReadDependencies,
   batchSize: number,
 ): Int32Array =>
   bucketSort(

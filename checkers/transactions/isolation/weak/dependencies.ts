@@ -11,8 +11,8 @@ import {
   INITIAL,
   type SessionHistory,
 } from '../../../weak-consistency/causality/session-history.ts'
-import { initialElements, READ, SCALAR, type Transactions, WRITE } from '../columns.ts'
-import type { Writers } from '../writers.ts'
+import { initialElements, READ, SCALAR, type TransactionColumns, WRITE } from '../columns.ts'
+import type { WriterIndex } from '../writers.ts'
 
 /**
  * A transaction with at most this many writes is searched linearly. A longer one has its writes sorted by key, for binary
@@ -20,8 +20,8 @@ import type { Writers } from '../writers.ts'
  */
 const MAX_LINEAR_SEARCH = 8
 
-export interface Dependencies extends SessionHistory {
-  readonly transactions: Transactions
+export interface ReadDependencies extends SessionHistory {
+  readonly transactions: TransactionColumns
   /** For each stored list: the length of the longest prefix that was read. */
   readonly observed: Int32Array
   /** The first write of each value that was written more than once. Reads of such a value have no unique writer. */
@@ -32,11 +32,11 @@ export interface Dependencies extends SessionHistory {
  * Finds the writer of every read. It skips garbage and aborted reads, which are reported separately, and reads of a
  * transaction's own writes. O(micro-operations)
  */
-export const dependenciesOf = (
-  transactions: Transactions,
-  writers: Writers,
-  { sessions }: Pick<Level, 'sessions'>,
-): Dependencies => {
+export const findReadDependencies = (
+  transactions: TransactionColumns,
+  writers: WriterIndex,
+  { sessions }: Pick<WeakLevel, 'sessions'>,
+): ReadDependencies => {
   const reading = new DependencyBuilder(transactions, writers)
   const own = sessions ? transactions.process : Int32Array.from(transactions.process.keys())
   return reading.dependencies(own)
@@ -44,7 +44,7 @@ export const dependenciesOf = (
 
 /** Whether a transaction wrote a key. O(log its writes) */
 export const writesTo = (
-  { transactions, firstWrite, write }: Dependencies,
+  { transactions, firstWrite, write }: ReadDependencies,
   one: number,
   key: number,
 ): boolean => {
@@ -61,8 +61,8 @@ export const writesTo = (
  * Visits each transaction that has at least two external reads, and passes their index range [from, end) in `read`. @throws
  * OutOfLimits
  */
-export const eachReader = (
-  { transactions, firstRead }: Dependencies,
+export const forEachReader = (
+  { transactions, firstRead }: ReadDependencies,
   meter: Meter,
   visit: (one: number, from: number, end: number) => void,
 ): void => {
@@ -74,7 +74,7 @@ export const eachReader = (
 }
 
 /** Estimates the memory that the dependencies use, in bytes. */
-export const bytesOfDependencies = ({ happened, read, write }: Dependencies): number =>
+export const bytesOfDependencies = ({ happened, read, write }: ReadDependencies): number =>
   happened.length * 21 + read.length * 8 + write.length * 4
 
 class DependencyBuilder {
@@ -85,8 +85,8 @@ class DependencyBuilder {
   private readonly ambiguous: ReadonlySet<number>
 
   constructor(
-    private readonly transactions: Transactions,
-    private readonly writers: Writers,
+    private readonly transactions: TransactionColumns,
+    private readonly writers: WriterIndex,
   ) {
     const { size, outcome, keys, key, value, names } = transactions
     this.happened = new Uint8Array(size)
@@ -97,7 +97,7 @@ class DependencyBuilder {
   }
 
   /** @param process the session of each transaction */
-  dependencies(process: Int32Array): Dependencies {
+  dependencies(process: Int32Array): ReadDependencies {
     const { transactions, happened, observed, ambiguous } = this
     const reads = this.reads()
     this.markObservedAppends()
@@ -106,7 +106,7 @@ class DependencyBuilder {
     return { ...known, ...groupIntoSessions(process, happened), ...reads, ...writes }
   }
 
-  private reads(): Pick<Dependencies, 'firstRead' | 'read' | 'source'> {
+  private reads(): Pick<ReadDependencies, 'firstRead' | 'read' | 'source'> {
     const { size, first, end, kind, outcome } = this.transactions
     const count = this.count(READ)
     const firstRead = new Int32Array(size + 1)
@@ -184,7 +184,7 @@ class DependencyBuilder {
       }
   }
 
-  private writes(): Pick<Dependencies, 'firstWrite' | 'write'> {
+  private writes(): Pick<ReadDependencies, 'firstWrite' | 'write'> {
     const { size, first, end, kind, key } = this.transactions
     const firstWrite = new Int32Array(size + 1)
     const write = new Int32Array(this.count(WRITE))
@@ -206,14 +206,20 @@ class DependencyBuilder {
 }
 
 /** The visibility guarantees, from weakest to strongest. */
-export const views = ['read-committed', 'monotonic-atomic-view', 'read-atomic', 'causal'] as const
+export const visibilityGuarantees = [
+  'read-committed',
+  'monotonic-atomic-view',
+  'read-atomic',
+  'causal',
+] as const
 
-export interface Level {
-  readonly view: (typeof views)[number]
+export interface WeakLevel {
+  readonly view: (typeof visibilityGuarantees)[number]
   /** If true, a transaction must see all earlier transactions of its session, and commit after them. */
   readonly sessions: boolean
 }
 
 /** Whether every history that satisfies `level` also satisfies `other`. */
-export const implies = (level: Level, other: Level): boolean =>
-  views.indexOf(level.view) >= views.indexOf(other.view) && (level.sessions || !other.sessions)
+export const impliesWeakLevel = (level: WeakLevel, other: WeakLevel): boolean =>
+  visibilityGuarantees.indexOf(level.view) >= visibilityGuarantees.indexOf(other.view) &&
+  (level.sessions || !other.sessions)

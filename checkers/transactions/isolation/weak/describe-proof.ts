@@ -3,16 +3,16 @@
 import type { Anomaly, Edge } from '../../../core/checker.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { PROCESS, relationName, WR, WW } from '../../../shared/relations.ts'
-import { INITIAL, type Step } from '../../../weak-consistency/causality/session-history.ts'
-import { APPEND, indexOf, ofKind } from '../columns.ts'
+import { INITIAL, type ProofEdge } from '../../../weak-consistency/causality/session-history.ts'
+import { APPEND, getInvocationIndex, listMicroOperationsOfKind } from '../columns.ts'
 import { formatKey, formatRead, formatValue, operation } from '../describe.ts'
-import type { Proof } from './proof.ts'
+import type { WeakLevelProof } from './proof.ts'
 
 /**
  * Formats a proof as an anomaly. Its `edges` list the cycle first, and then the paths by which each reader saw the write
  * that it missed.
  */
-export const describeProof = (proof: Proof): Omit<Anomaly, 'type'> => {
+export const describeProof = (proof: WeakLevelProof): Omit<Anomaly, 'type'> => {
   const text = new ProofText(proof)
   const { finding, seen, found } = proof
   const { transactions } = found.dependencies
@@ -21,20 +21,20 @@ export const describeProof = (proof: Proof): Omit<Anomaly, 'type'> => {
   const steps = [...finding, ...[...seen.values()].flat()]
   return {
     summary: `${text.summary(finding)} (${names.join(', ')})`,
-    ops: all.map((one) => indexOf(transactions, one)),
+    ops: all.map((one) => getInvocationIndex(transactions, one)),
     edges: steps.filter(({ to }) => to !== INITIAL).map((step) => text.edge(step)),
   }
 }
 
 class ProofText {
-  constructor(private readonly proof: Proof) {}
+  constructor(private readonly proof: WeakLevelProof) {}
 
   /** Transactions are named T1, T2, … within the proof. */
   name(one: number): string {
     return `T${one + 1}`
   }
 
-  summary(finding: readonly Step[]): string {
+  summary(finding: readonly ProofEdge[]): string {
     if (finding[0]!.to === INITIAL) return this.why(finding[0]!)
     const claims = finding.map(
       (step) => `${this.name(step.from)} < ${this.name(step.to)}, because ${this.why(step)}`,
@@ -42,18 +42,18 @@ class ProofText {
     return `${claims.join('; ')}: a contradiction`
   }
 
-  edge(step: Step): Edge {
+  edge(step: ProofEdge): Edge {
     const { transactions } = this.dependencies
     const { from, to, relation } = step
     return {
-      from: indexOf(transactions, from),
-      to: indexOf(transactions, to),
+      from: getInvocationIndex(transactions, from),
+      to: getInvocationIndex(transactions, to),
       relation: relationName(relation),
       why: this.why(step),
     }
   }
 
-  private why(step: Step): string {
+  private why(step: ProofEdge): string {
     const { from, to, relation, read } = step
     switch (relation) {
       case PROCESS:
@@ -70,7 +70,7 @@ class ProofText {
   }
 
   /** Explains a ww edge by finding a read that shows the order of the two transactions' appends. */
-  private explainAppendOrder({ from, to }: Step): string {
+  private explainAppendOrder({ from, to }: ProofEdge): string {
     const { transactions } = this.dependencies
     const { owner, length, names, value } = transactions
     for (let read = 0; read < owner.length; read++) {
@@ -94,11 +94,13 @@ class ProofText {
   private appends(one: number, read: number): readonly number[] {
     const { transactions } = this.dependencies
     const { key } = transactions
-    return ofKind(transactions, one, APPEND).filter((at) => key[at] === key[read])
+    return listMicroOperationsOfKind(transactions, one, APPEND).filter(
+      (at) => key[at] === key[read],
+    )
   }
 
   /** Explains an implied edge, e.g. "T3 read x = 1 from T1 although it had seen T2, which wrote 2 to x (…)". */
-  private explainMissedWrite(step: Step): string {
+  private explainMissedWrite(step: ProofEdge): string {
     const { from, to, read } = step
     const { transactions } = this.dependencies
     const source = to === INITIAL ? 'the initial state' : this.name(to)

@@ -3,23 +3,23 @@
  * weakest level that it violates. Causal consistency is checked first: if it holds, so do all the others.
  */
 import type { Meter } from '../../../shared/limits.ts'
-import type { Tally } from '../anomaly-tally.ts'
-import type { Transactions } from '../columns.ts'
+import type { AnomalyTally } from '../anomaly-tally.ts'
+import type { TransactionColumns } from '../columns.ts'
 import type { DataType } from '../initial.ts'
-import type { Level } from './dependencies.ts'
+import type { WeakLevel } from './dependencies.ts'
 import { describeProof } from './describe-proof.ts'
-import { proofOf } from './proof.ts'
-import { search } from './search.ts'
+import { buildWeakLevelProof } from './proof.ts'
+import { searchWeakLevel } from './search.ts'
 
-const causal: Level = { view: 'causal', sessions: true }
+const causal: WeakLevel = { view: 'causal', sessions: true }
 /**
  * Causal consistency without session order. This search is slow, because every transaction counts as its own session, so it
  * runs only on request or on short histories.
  */
-const causalWithoutSessions: Level = { view: 'causal', sessions: false }
-const readAtomicWithSessions: Level = { view: 'read-atomic', sessions: true }
+const causalWithoutSessions: WeakLevel = { view: 'causal', sessions: false }
+const readAtomicWithSessions: WeakLevel = { view: 'read-atomic', sessions: true }
 /** The levels that are weaker than read atomic with sessions. */
-const levelsBelowReadAtomic: readonly Level[] = [
+const levelsBelowReadAtomic: readonly WeakLevel[] = [
   { view: 'read-committed', sessions: false },
   { view: 'read-committed', sessions: true },
   { view: 'monotonic-atomic-view', sessions: false },
@@ -30,7 +30,7 @@ const levelsBelowReadAtomic: readonly Level[] = [
 /** Histories with at most this many transactions are always checked for causal consistency without sessions. */
 const MAX_SHORT_HISTORY = 1000
 
-/** The names of the levels that `findWeak` decides. */
+/** The names of the levels that `findWeakLevelViolations` decides. */
 export const weakLevels: ReadonlySet<string> = new Set([
   'causal',
   'causal-cerone',
@@ -47,11 +47,11 @@ export const weakLevels: ReadonlySet<string> = new Set([
  * @returns the strongest levels that were searched
  * @throws OutOfLimits
  */
-export const findWeak = (
-  transactions: Transactions,
+export const findWeakLevelViolations = (
+  transactions: TransactionColumns,
   type: DataType,
   requested: string,
-  tally: Tally,
+  tally: AnomalyTally,
   meter: Meter,
 ): readonly string[] => {
   const all = ['causal', 'update-atomic']
@@ -66,9 +66,9 @@ export const findWeak = (
 
 /** Adds the violations of the levels up to read atomic to the tally. @throws OutOfLimits */
 const findFracturedReads = (
-  transactions: Transactions,
+  transactions: TransactionColumns,
   type: DataType,
-  tally: Tally,
+  tally: AnomalyTally,
   meter: Meter,
 ): void => {
   if (!tallyViolations(readAtomicWithSessions, transactions, type, tally, meter)) return
@@ -81,15 +81,15 @@ const findFracturedReads = (
  * weaker level, because that level's search reports them.
  */
 const tallyViolations = (
-  level: Level,
-  transactions: Transactions,
+  level: WeakLevel,
+  transactions: TransactionColumns,
   type: DataType,
-  tally: Tally,
+  tally: AnomalyTally,
   meter: Meter,
 ): boolean => {
-  const found = search(transactions, level, meter)
+  const found = searchWeakLevel(transactions, level, meter)
   for (const finding of found.findings) {
-    const proof = proofOf(found, finding, type, level, meter)
+    const proof = buildWeakLevelProof(found, finding, type, level, meter)
     const isSame = proof.level.sessions === level.sessions || level.view === 'causal'
     if (proof.level.view === level.view && isSame) tally.add(proof.type, () => describeProof(proof))
   }

@@ -6,10 +6,10 @@ import { FAIL } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
-import type { Writers } from '../writers.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { WriterIndex } from '../writers.ts'
+import type { ReadDependencies } from './dependencies.ts'
 
-export class Lists {
+export class ListObservations {
   /** For each key: the range [begin, end) of the per-element arrays that holds its longest read. */
   readonly begin: Int32Array
   readonly end: Int32Array
@@ -26,13 +26,13 @@ export class Lists {
 
   /** O(elements + writes) */
   constructor(
-    private readonly dependencies: Dependencies,
-    writers: Writers,
+    private readonly dependencies: ReadDependencies,
+    writers: WriterIndex,
   ) {
     const { transactions, observed, ambiguous, write } = dependencies
     const { names, keys, owner, outcome, key: keyOf, size } = transactions
     const { items, start, key } = names.lists
-    const longest = longestSpines(dependencies)
+    const longest = findLongestReadLists(dependencies)
     const elements = longest.reduce((sum, storedList) => sum + observed[storedList]!, 0)
     this.begin = new Int32Array(keys)
     this.end = new Int32Array(keys)
@@ -133,12 +133,15 @@ export class Lists {
  * The ww edges of lists: from each writer to the writer of the next element. Unread appends follow all appends that were
  * read, as in Elle. Registers yield no edges. O(elements + writes)
  */
-export const listWriteOrder = (dependencies: Dependencies, writers: Writers): OrderConstraints => {
+export const listWriteOrder = (
+  dependencies: ReadDependencies,
+  writers: WriterIndex,
+): OrderConstraints => {
   const { transactions, write, observed } = dependencies
   const { names, key, value, owner, outcome } = transactions
   const { items, start, key: keyOf } = names.lists
   const pairs = new OrderConstraints()
-  const longest = longestSpines(dependencies)
+  const longest = findLongestReadLists(dependencies)
   /** For each key: the writer of the last element that any read saw. */
   const last = new Int32Array(transactions.keys).fill(NONE)
   const seen = new Uint8Array(longest.length === 0 ? 0 : owner.length)
@@ -171,7 +174,10 @@ export const listWriteOrder = (dependencies: Dependencies, writers: Writers): Or
  * For each key, finds the stored list that holds its longest read. Keys whose reads are not all prefixes of that list are
  * left out.
  */
-export const longestSpines = ({ transactions, observed }: Dependencies): readonly number[] => {
+export const findLongestReadLists = ({
+  transactions,
+  observed,
+}: ReadDependencies): readonly number[] => {
   const { lists } = transactions.names
   const best = new Map<number, number>()
   for (let storedList = 0; storedList < observed.length; storedList++) {

@@ -4,8 +4,8 @@ import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
 import { by, createHistoryBuilders, info } from '../../../testing/transactions.ts'
 import { summarizeVerdict, typesOf } from '../../../testing/verdicts.ts'
-import { listAppend } from '../../list-append.ts'
-import { rwRegister } from '../../rw-register.ts'
+import { createListAppendChecker } from '../../list-append.ts'
+import { createRwRegisterChecker } from '../../rw-register.ts'
 
 const { oneByOne } = createHistoryBuilders('rw-register')
 
@@ -54,7 +54,7 @@ const known: readonly (readonly [name: string, History, type: string, not: strin
   ],
 ]
 
-const judge = (history: History) => rwRegister('causal')(history, unlimited)
+const judge = (history: History) => createRwRegisterChecker('causal')(history, unlimited)
 
 describe('histories from the literature', () => {
   test.each(known)('%s', (_, history, type, not) => {
@@ -79,25 +79,27 @@ describe('histories from the literature', () => {
 test('a causality violation is still reported if the history also violates session order', () => {
   const process = (steps: string) => by(0, steps)
   const history = oneByOne(...['wx1', 'rx', 'rx1wy2', 'ry2rx'].map(process))
-  const at = (level: string) => rwRegister(level)(history, unlimited)
+  const at = (level: string) => createRwRegisterChecker(level)(history, unlimited)
   expect(String(at('strict-serializable').stats?.not).split(', ')).toContain('causal-cerone')
   expect(at('prefix').valid).toBe(false)
 })
 
 test('update-serializable has no search, so it is unknown if every stronger level is violated', () => {
   const skew = oneByOne('rxrywx1', 'rxrywy1')
-  expect(rwRegister('update-serializable')(skew, unlimited)).toMatchObject({
+  expect(createRwRegisterChecker('update-serializable')(skew, unlimited)).toMatchObject({
     valid: 'unknown',
     reason:
       'G-update, which breaks update-serializable, is not searched for, and every stronger level is broken',
   })
-  expect(rwRegister('forward-consistent-view')(skew, unlimited).valid).toBe(true)
+  expect(createRwRegisterChecker('forward-consistent-view')(skew, unlimited).valid).toBe(true)
 })
 
 test('a long fork violates prefix consistency, but not parallel snapshot isolation', () => {
   const fork = oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')
-  expect(summarizeVerdict(rwRegister('prefix')(fork, unlimited)).types).toEqual(['long-fork'])
-  expect(rwRegister('parallel-snapshot-isolation')(fork, unlimited).valid).toBe(true)
+  expect(summarizeVerdict(createRwRegisterChecker('prefix')(fork, unlimited)).types).toEqual([
+    'long-fork',
+  ])
+  expect(createRwRegisterChecker('parallel-snapshot-isolation')(fork, unlimited).valid).toBe(true)
 })
 
 describe('a list read sees the writers of all its elements', () => {
@@ -109,19 +111,19 @@ describe('a list read sees the writers of all its elements', () => {
     [['ay2', 'ry2ax1', 'ax3', 'ryrx13'], 'causality-violation', 'causal-cerone'],
     [[by(0, 'ay2'), by(0, 'ax1'), 'ax3', 'ryrx13'], 'causality-violation-process', 'causal'],
   ])('%j is reported as %s, which violates %s', (steps, type, not) => {
-    const verdict = listAppend(not)(lists.oneByOne(...steps), unlimited)
+    const verdict = createListAppendChecker(not)(lists.oneByOne(...steps), unlimited)
     expect(typesOf(verdict)).toEqual([type])
     expect(String(verdict.stats?.not).split(', ')).toContain(not)
   })
 
   test('a reader is valid if it also sees the other writes of those writers', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ry2rx13', 'rxry')
-    expect(listAppend('causal')(history, unlimited).valid).toBe(true)
+    expect(createListAppendChecker('causal')(history, unlimited).valid).toBe(true)
   })
 
   test('a proof can name the writer of an element that is not the last in the list', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ryrx13')
-    expect(listAppend('read-atomic')(history, unlimited)).toMatchObject({
+    expect(createListAppendChecker('read-atomic')(history, unlimited)).toMatchObject({
       anomalies: [
         {
           ops: [0, 2, 4],
@@ -187,11 +189,11 @@ describe('a long history', () => {
   test('is unknown if it exceeds the time or memory limit', () => {
     const history = chain(20_000, 'nothing')
     const slow: Limits = { exceeded: () => 'out of time (1 s)' }
-    expect(rwRegister('causal')(history, slow)).toMatchObject({
+    expect(createRwRegisterChecker('causal')(history, slow)).toMatchObject({
       valid: 'unknown',
       reason: 'out of time (1 s)',
     })
     const small: Limits = { exceeded: (bytes) => (bytes > 2e6 ? 'out of memory' : undefined) }
-    expect(rwRegister('causal')(history, small)).toMatchObject({ valid: 'unknown' })
+    expect(createRwRegisterChecker('causal')(history, small)).toMatchObject({ valid: 'unknown' })
   })
 })

@@ -12,20 +12,20 @@
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
-import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
-import type { Lists } from './lists.ts'
+import { forEachReader, type ReadDependencies, writesTo } from './dependencies.ts'
+import type { ListObservations } from './lists.ts'
 
 /**
  * Computes the commit orderings that monotonic atomic view implies. O(n^1.5) , and linear if all transactions are short.
  * @throws OutOfLimits
  */
-export const monotonicOrder = (
-  dependencies: Dependencies,
-  lists: Lists | undefined,
+export const inferMonotonicAtomicViewOrder = (
+  dependencies: ReadDependencies,
+  lists: ListObservations | undefined,
   meter: Meter,
 ): OrderConstraints => {
   const edges = new MonotonicViewEdges(dependencies, lists)
-  eachReader(dependencies, meter, (_, from, end) => edges.addReaderEdges(from, end))
+  forEachReader(dependencies, meter, (_, from, end) => edges.addReaderEdges(from, end))
   return edges.implied
 }
 
@@ -45,8 +45,8 @@ class MonotonicViewEdges {
   private from = 0
 
   constructor(
-    private readonly dependencies: Dependencies,
-    private readonly lists: Lists | undefined,
+    private readonly dependencies: ReadDependencies,
+    private readonly lists: ListObservations | undefined,
   ) {
     const { size, keys } = dependencies.transactions
     this.near = new Int32Array(keys).fill(NONE)

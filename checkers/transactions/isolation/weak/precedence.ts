@@ -6,13 +6,16 @@ import { NONE } from '../../../core/history/typed-arrays.ts'
 import {
   causalGraph,
   INITIAL,
-  type Precedence,
+  type PrecedenceGraph,
 } from '../../../weak-consistency/causality/session-history.ts'
-import type { Dependencies } from './dependencies.ts'
-import type { Lists } from './lists.ts'
+import type { ReadDependencies } from './dependencies.ts'
+import type { ListObservations } from './lists.ts'
 
 /** Builds the graph of session and wr edges, with extra nodes for list elements. O(reads + elements) */
-export const precedenceOf = (dependencies: Dependencies, lists: Lists | undefined): Precedence => {
+export const buildPrecedenceGraph = (
+  dependencies: ReadDependencies,
+  lists: ListObservations | undefined,
+): PrecedenceGraph => {
   if (lists === undefined) return causalGraph(dependencies)
   const { previous, firstRead, source } = dependencies
   const { size } = dependencies.transactions

@@ -11,24 +11,24 @@ import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts
 import {
   findPath,
   INITIAL,
-  type Step,
-  stepsAlong,
+  listProofEdgesAlong,
+  type ProofEdge,
 } from '../../../weak-consistency/causality/session-history.ts'
-import type { Transactions } from '../columns.ts'
+import type { TransactionColumns } from '../columns.ts'
 import type { DataType } from '../initial.ts'
 import { minimizeTransactions, restrictTransactions } from '../minimize-transactions.ts'
-import { implies, type Level, writesTo } from './dependencies.ts'
-import { precedenceOf } from './precedence.ts'
-import { type Finding, search, type WeakSearchResult } from './search.ts'
+import { impliesWeakLevel, type WeakLevel, writesTo } from './dependencies.ts'
+import { buildPrecedenceGraph } from './precedence.ts'
+import { searchWeakLevel, type WeakLevelViolation, type WeakSearchResult } from './search.ts'
 
-export interface Proof {
+export interface WeakLevelProof {
   readonly type: string
   /** The weakest level that the proof violates. */
-  readonly level: Level
+  readonly level: WeakLevel
   readonly found: WeakSearchResult
-  readonly finding: Finding
+  readonly finding: WeakLevelViolation
   /** For each edge that the level implies: the path that shows how the reader had seen the edge's `from` transaction. */
-  readonly seen: ReadonlyMap<Step, readonly Step[]>
+  readonly seen: ReadonlyMap<ProofEdge, readonly ProofEdge[]>
 }
 
 /**
@@ -41,18 +41,18 @@ const MAX_MINIMIZED = 100
  * Minimizes a violation and names it. For m transactions, this takes a few rounds of m searches. The proof is not minimal if
  * m is large or a limit is reached.
  */
-export const proofOf = (
+export const buildWeakLevelProof = (
   found: WeakSearchResult,
-  finding: Finding,
+  finding: WeakLevelViolation,
   type: DataType,
-  level: Level,
+  level: WeakLevel,
   meter: Meter,
-): Proof => {
+): WeakLevelProof => {
   const all = found.dependencies.transactions
   let kept = restrictTransactions(all, involvedTransactions(found, finding, level), type)
-  const violates = (some: Transactions): boolean =>
-    search(some, level, new Meter(unlimited)).total > 0
-  const isWrong = (subset: Transactions): boolean => {
+  const violates = (some: TransactionColumns): boolean =>
+    searchWeakLevel(some, level, new Meter(unlimited)).total > 0
+  const isWrong = (subset: TransactionColumns): boolean => {
     meter.poll()
     return violates(subset)
   }
@@ -67,7 +67,7 @@ export const proofOf = (
  * The weak levels, weakest first, each with the name of the anomaly that violates it. Where the name is undefined, the cycle
  * is called G0 or G1c.
  */
-const anomalyNames: readonly (readonly [Level, string | undefined])[] = [
+const anomalyNames: readonly (readonly [WeakLevel, string | undefined])[] = [
   [{ view: 'read-committed', sessions: false }, undefined],
   [{ view: 'monotonic-atomic-view', sessions: false }, 'observed-transaction-vanishes'],
   [{ view: 'read-atomic', sessions: false }, 'fractured-read'],
@@ -78,10 +78,10 @@ const anomalyNames: readonly (readonly [Level, string | undefined])[] = [
   [{ view: 'causal', sessions: true }, 'causality-violation-process'],
 ]
 
-const classifyProof = (kept: Transactions, requested: Level): Proof => {
+const classifyProof = (kept: TransactionColumns, requested: WeakLevel): WeakLevelProof => {
   for (const [level, type] of anomalyNames) {
-    if (!implies(requested, level)) continue
-    const found = search(kept, level, new Meter(unlimited))
+    if (!impliesWeakLevel(requested, level)) continue
+    const found = searchWeakLevel(kept, level, new Meter(unlimited))
     const [finding] = found.findings
     if (finding === undefined) continue
     const implied = finding.filter(({ relation }) => relation === IMPLIED)
@@ -92,7 +92,7 @@ const classifyProof = (kept: Transactions, requested: Level): Proof => {
 }
 
 /** Adya's name for a cycle of wr, ww and process edges. */
-const adyaCycleName = (finding: Finding): string => {
+const adyaCycleName = (finding: WeakLevelViolation): string => {
   const relations = new Set(finding.map(({ relation }) => relation))
   const process = relations.delete(PROCESS)
   const name = relations.size === 1 && relations.has(WW) ? 'G0' : 'G1c'
@@ -102,8 +102,8 @@ const adyaCycleName = (finding: Finding): string => {
 /** Lists the transactions that a proof of the violation needs: those on the cycle, and those that justify its edges. */
 const involvedTransactions = (
   found: WeakSearchResult,
-  finding: Finding,
-  level: Level,
+  finding: WeakLevelViolation,
+  level: WeakLevel,
 ): readonly number[] => {
   const all = new Set<number>()
   for (const step of finding) {
@@ -127,7 +127,7 @@ const involvedTransactions = (
  */
 const findOrderWitnesses = (
   { dependencies }: WeakSearchResult,
-  { from, to }: Step,
+  { from, to }: ProofEdge,
 ): readonly number[] => {
   const { key, length, owner, outcome } = dependencies.transactions
   const longest = new Map<number, number>()
@@ -147,9 +147,9 @@ const findOrderWitnesses = (
  */
 const findVisibilityPath = (
   { dependencies, lists }: WeakSearchResult,
-  { from, read }: Step,
-  { view }: Level,
-): readonly Step[] => {
+  { from, read }: ProofEdge,
+  { view }: WeakLevel,
+): readonly ProofEdge[] => {
   const { firstRead, source, transactions } = dependencies
   const to = transactions.owner[dependencies.read[read]!]!
   const shows = (other: number, one: number): boolean =>
@@ -157,8 +157,8 @@ const findVisibilityPath = (
   const end = view === 'monotonic-atomic-view' ? read : firstRead[to + 1]!
   for (let other = firstRead[to]!; other < end; other++)
     if (shows(other, from)) return [{ from, to, relation: WR, read: other }]
-  const path = findPath(precedenceOf(dependencies, lists), from, to)
+  const path = findPath(buildPrecedenceGraph(dependencies, lists), from, to)
   if (path === undefined) throw new Error(`transaction ${to} has not seen ${from}`)
   const members = path.filter((node) => node < transactions.size)
-  return stepsAlong(dependencies, new OrderConstraints(), members, shows)
+  return listProofEdgesAlong(dependencies, new OrderConstraints(), members, shows)
 }

@@ -9,31 +9,31 @@ import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts
 import {
   findCycles,
   INITIAL,
-  impliedStep,
-  type Step,
+  impliedProofEdge,
+  type ProofEdge,
 } from '../../../weak-consistency/causality/session-history.ts'
-import { bytesOf, type Transactions } from '../columns.ts'
-import { Writers } from '../writers.ts'
-import { atomicOrder } from './atomic.ts'
+import { countColumnBytes, type TransactionColumns } from '../columns.ts'
+import { WriterIndex } from '../writers.ts'
+import { inferReadAtomicOrder } from './atomic.ts'
 import {
   bytesOfDependencies,
-  type Dependencies,
-  dependenciesOf,
-  type Level,
+  findReadDependencies,
+  type ReadDependencies,
+  type WeakLevel,
 } from './dependencies.ts'
-import { Lists, listWriteOrder } from './lists.ts'
-import { monotonicOrder } from './monotonic.ts'
-import { precedenceOf } from './precedence.ts'
+import { ListObservations, listWriteOrder } from './lists.ts'
+import { inferMonotonicAtomicViewOrder } from './monotonic.ts'
+import { buildPrecedenceGraph } from './precedence.ts'
 
 /** A violation: either a cycle of edges, or a single edge to INITIAL, which stands for a stale read of the initial state. */
-export type Finding = readonly Step[]
+export type WeakLevelViolation = readonly ProofEdge[]
 
 export interface WeakSearchResult {
-  readonly dependencies: Dependencies
+  readonly dependencies: ReadDependencies
   /** Which transactions each list read saw. Undefined for registers. */
-  readonly lists: Lists | undefined
+  readonly lists: ListObservations | undefined
   /** The first violations found, at most `MAX_FINDINGS`. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly WeakLevelViolation[]
   /** The number of cyclic components plus the number of stale reads of the initial state. */
   readonly total: number
 }
@@ -42,17 +42,18 @@ export interface WeakSearchResult {
 export const MAX_FINDINGS = 10
 
 /** Searches the transactions for violations of one weak level. @throws OutOfLimits */
-export const search = (
-  transactions: Transactions,
-  level: Level,
+export const searchWeakLevel = (
+  transactions: TransactionColumns,
+  level: WeakLevel,
   meter: Meter,
 ): WeakSearchResult => {
   const held = meter.bytes
-  const writers = new Writers(transactions)
-  meter.hold(bytesOf(transactions) + writers.bytes)
-  const dependencies = dependenciesOf(transactions, writers, level)
+  const writers = new WriterIndex(transactions)
+  meter.hold(countColumnBytes(transactions) + writers.bytes)
+  const dependencies = findReadDependencies(transactions, writers, level)
   meter.hold(bytesOfDependencies(dependencies))
-  const lists = transactions.names.lists.size === 0 ? undefined : new Lists(dependencies, writers)
+  const lists =
+    transactions.names.lists.size === 0 ? undefined : new ListObservations(dependencies, writers)
   meter.hold(lists?.bytes ?? 0)
   const pairs = listWriteOrder(dependencies, writers)
   pairs.addAll(impliedOrder(dependencies, lists, level, meter))
@@ -68,32 +69,32 @@ export const search = (
  * form a cycle.
  */
 const impliedOrder = (
-  dependencies: Dependencies,
-  lists: Lists | undefined,
-  { view, sessions }: Level,
+  dependencies: ReadDependencies,
+  lists: ListObservations | undefined,
+  { view, sessions }: WeakLevel,
   meter: Meter,
 ): OrderConstraints => {
   switch (view) {
     case 'read-committed':
       return new OrderConstraints()
     case 'monotonic-atomic-view':
-      return monotonicOrder(dependencies, lists, meter)
+      return inferMonotonicAtomicViewOrder(dependencies, lists, meter)
     case 'read-atomic':
-      return atomicOrder(dependencies, lists, sessions, meter)
+      return inferReadAtomicOrder(dependencies, lists, sessions, meter)
     case 'causal': {
-      const past = new CausalPast(dependencies, precedenceOf(dependencies, lists), meter)
+      const past = new CausalPast(dependencies, buildPrecedenceGraph(dependencies, lists), meter)
       return past.visitAll() ? past.implied : new OrderConstraints()
     }
   }
 }
 
 const collectViolations = (
-  dependencies: Dependencies,
+  dependencies: ReadDependencies,
   pairs: OrderConstraints,
 ): Pick<WeakSearchResult, 'findings' | 'total'> => {
-  const staleInitialReads: Finding[] = []
+  const staleInitialReads: WeakLevelViolation[] = []
   for (let at = 0; at < pairs.length; at++)
-    if (pairs.to[at] === INITIAL) staleInitialReads.push([impliedStep(pairs, at)])
+    if (pairs.to[at] === INITIAL) staleInitialReads.push([impliedProofEdge(pairs, at)])
   const { cycles, total } = findCycles(
     dependencies,
     pairs,

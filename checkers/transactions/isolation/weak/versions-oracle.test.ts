@@ -8,7 +8,7 @@ import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import { transactionalHistories } from '../../../testing/isolation-histories.ts'
 import { propertyRuns } from '../../../testing/runs.ts'
-import { rwRegister } from '../../rw-register.ts'
+import { createRwRegisterChecker } from '../../rw-register.ts'
 
 const numRuns = propertyRuns(300)
 
@@ -147,7 +147,7 @@ test('an Adya level that the checker reports as violated is violated under every
   let checkedHistories = 0
   fc.assert(
     fc.property(transactionalHistories('rw-register', 5), (history) => {
-      const { stats = {} } = rwRegister('causal')(history, unlimited)
+      const { stats = {} } = createRwRegisterChecker('causal')(history, unlimited)
       const broken = `${stats.not}, ${stats.alsoNot}`.split(', ')
       const levels = ['monotonic-view', 'consistent-view', 'repeatable-read']
       const wrong = broken.filter((level) => levels.includes(level))

@@ -6,7 +6,7 @@ import { unlimited } from '../../../../checkers/core/checker.ts'
 import { History } from '../../../../checkers/core/history/history.ts'
 import { setChecker } from '../../../../checkers/data-types/set/index.ts'
 import { createHistoryBuilders } from '../../../../checkers/testing/transactions.ts'
-import { listAppend } from '../../../../checkers/transactions/list-append.ts'
+import { createListAppendChecker } from '../../../../checkers/transactions/list-append.ts'
 import { makeVerdictRecord } from '../../../../harness/judge/record.ts'
 import { conclude, concludeWith } from '../../../outcome.ts'
 import { htmlReport } from '../../html.ts'
@@ -197,7 +197,7 @@ test('the report of a valid etcd run has no proof, and groups its errors', async
 
 test('a transaction cycle is drawn as a graph, with a reason for each edge', async () => {
   const history = createHistoryBuilders('list-append').concurrent('ax1ry1', 'ax2ay1', 'rx12ry1')
-  const found = listAppend('serializable')(history, unlimited)
+  const found = createListAppendChecker('serializable')(history, unlimited)
   const { run } = sampleRun('set')
   await open({ run, history, verdict: makeVerdictRecord('x', { 'list-append': found }) })
   expect(await page.locator('.graph .edge-name').allTextContents()).toEqual(['wr', 'ww'])
