@@ -5,7 +5,7 @@ export interface Range {
   readonly last: number
 }
 
-/** @returns undefined if the text is not a range */
+/** Parses a range in CIDR notation, such as `10.0.0.0/24`. Returns undefined for any other text. */
 export const parseCidr = (cidr: string): Range | undefined => {
   const [address = '', length = '32'] = cidr.split('/')
   const value = parseIpv4(address)

@@ -10,9 +10,9 @@ export interface BundleRequest {
   readonly file: string
   /** The entry file's content. */
   readonly text?: string
-  /** Expressions to replace: each maps to its replacement as source text. */
+  /** Compile-time substitutions: maps an expression in the source to the source text that replaces it. */
   readonly define?: Readonly<Record<string, string>>
-  /** Resolves a package that is bundled; undefined leaves that to the bundler. `find` is as for `outside`. */
+  /** Returns the file to bundle for an imported package, or undefined to let the bundler find it. Same arguments as `outside`. */
   readonly inside?: BundleRequest['outside']
   /**
    * Decides whether a package stays outside the bundle: returns its file, or undefined to bundle it.
@@ -30,7 +30,7 @@ export class BundleError extends Error {
   override readonly name = 'BundleError'
 }
 
-/** @throws BundleError */
+/** Bundles the entry file and returns the source text of the bundle. @throws BundleError */
 export const bundle = async (request: BundleRequest): Promise<string> => {
   const { file, text, define, inside, outside } = request
   // Loaded on demand, so that other commands start fast.
@@ -55,7 +55,7 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     const built = await rolldown({
       input: file,
       platform: 'node',
-      // Reference systems import this file indirectly, but never call it inside a container.
+      // The bundler itself is left out. Reference systems import it through this file, but never call it in a container.
       external: ['rolldown'],
       plugins: [given],
       ...(define === undefined ? {} : { transform: { define: { ...define } } }),
@@ -68,22 +68,22 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     })
     const missing = logs.find(({ code }) => code === 'UNRESOLVED_IMPORT')
     if (missing === undefined) return output[0].code
-    throw new BundleError(`${placeOf(missing)}package "${missing.exporter}" is not installed`)
+    throw new BundleError(`${formatLocation(missing)}package "${missing.exporter}" is not installed`)
   } catch (error) {
     const [first] = (error as { readonly errors?: readonly RolldownLog[] }).errors ?? []
     if (first === undefined) throw error
-    throw new BundleError(`${placeOf(first)}${plain(first.message)}`)
+    throw new BundleError(`${formatLocation(first)}${firstPlainLine(first.message)}`)
   }
 }
 
-/** Relative to the working directory, like the paths that the user typed. */
-const placeOf = ({ loc }: RolldownLog): string =>
+/** Formats the location of a bundler message as `file:line:column: `, with the path relative to the working directory. */
+const formatLocation = ({ loc }: RolldownLog): string =>
   loc === undefined
     ? ''
     : `${relativePath(process.cwd(), loc.file ?? '')}:${loc.line}:${loc.column + 1}: `
 
-/** The first line, without colours and the leading error code. */
-const plain = (message: string): string =>
+/** Returns the first line of a bundler message, without colours and without the leading error code. */
+const firstPlainLine = (message: string): string =>
   stripVTControlCharacters(message)
     .replace(/^\[\w+\] /, '')
     .split('\n')[0]!

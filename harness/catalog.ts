@@ -24,7 +24,7 @@ export interface Origin {
   readonly exportName: string
 }
 
-/** A built-in or user-defined plug-in. Only user-defined ones have an origin. */
+/** A plug-in in the catalog. `origin` is set only if the plug-in comes from a user's file. */
 export type Entry<P> = P & { readonly origin?: Origin }
 
 export interface Catalog {
@@ -32,7 +32,7 @@ export interface Catalog {
   /** Clients for user-defined systems, such as those from a compose file. */
   readonly protocols: ReadonlyMap<string, Protocol>
   readonly workloads: ReadonlyMap<string, Entry<Workload>>
-  /** For `--program`, by Maelstrom's names. */
+  /** The workloads for `--program`, keyed by their names in Maelstrom. */
   readonly programWorkloads: ReadonlyMap<string, ProgramWorkload>
   readonly faults: ReadonlyMap<string, Entry<Fault>>
   /** Fault schedules by name. */
@@ -92,7 +92,7 @@ export const loadPlugIns = async <K extends keyof Catalog>(
   return new Map(found.flat())
 }
 
-/** Loads a single plug-in, which avoids loading the drivers of all others; undefined if it does not exist. */
+/** Loads one plug-in by name, without loading the database drivers of the others. Returns undefined if it does not exist. */
 export const loadPlugIn = async <K extends keyof Catalog>(
   kind: K,
   name: string,
@@ -122,7 +122,7 @@ const load = async <T>(path: string): Promise<T | undefined> => {
 }
 
 /**
- * Cached, because a check loads several plug-ins per history, and scanning their folders takes longer than checking a small
+ * Caches the files of the built-in plug-ins. Without the cache, scanning the folders would take longer than checking a small
  * history.
  */
 const ownFiles = new Map<keyof Catalog, ReturnType<typeof scan>>()
@@ -139,7 +139,7 @@ const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => 
   return files.toSorted((a, b) => (a.name + extension < b.name + extension ? -1 : 1))
 }
 
-/** Files in a folder that may be plug-ins; those with a default export are. */
+/** Lists the candidate plug-in files in a folder. A candidate is a plug-in only if it has a default export. */
 const scan = (folder: string): readonly { readonly name: string; readonly path: string }[] => {
   // Another project's folder need not contain every kind of plug-in.
   if (!existsSync(folder)) return []

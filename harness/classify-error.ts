@@ -1,4 +1,4 @@
-/** The one place where a thrown value becomes a reason with a code, and so an exit code. */
+/** Converts thrown values to reasons. The code of a reason determines the exit code of the process. */
 import { FormatError } from '../results/formats/format-error.ts'
 import type { Reason, ReasonCode } from '../results/outcome.ts'
 import { DiskError, StoreError } from '../results/store.ts'
@@ -16,7 +16,7 @@ export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Re
     : { code, message: cleanText(messageOf(error)) }
 }
 
-/** Errors of the file system that only a path from the user can cause. */
+/** File system errors that count as usage errors, because only a path given by the user can cause them. */
 const BAD_PATHS = ['ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'ELOOP']
 
 const findReasonCode = (error: unknown): ReasonCode | undefined => {

@@ -18,7 +18,10 @@ export interface RealClock extends Clock {
   restart(): void
 }
 
-/** Monotonic real time, starting at zero. Without polling, timers are up to 1 ms late, and waiting costs nothing. */
+/**
+ * Creates a monotonic real-time clock that starts at zero. An `exact` clock busy-polls for the last millisecond of a wait. A
+ * clock `without polling` uses no CPU while it waits, but its timers fire up to 1 ms late.
+ */
 export const realClock = (waiting: 'exact' | 'without polling' = 'exact'): RealClock => {
   const round = waiting === 'exact' ? Math.floor : Math.ceil
   const elapsed = (): number => Math.round(performance.now() * 1e6)
@@ -74,7 +77,7 @@ export const wallTime = (): Date => new Date()
 /** Monotonic milliseconds, for measuring durations. */
 export const monotonicMs = (): number => performance.now()
 
-/** The kernel's monotonic clock, which other processes can read too; ns. */
+/** Reads the kernel's monotonic clock, in ns. The result is comparable between processes on the same machine. */
 export const kernelTimeNs = (): number => Number(process.hrtime.bigint())
 
 export const seconds = (s: number): number => s * 1e9

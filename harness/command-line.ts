@@ -45,7 +45,7 @@ const carryOut = async (
   if (force !== undefined) process.env.FORCE_COLOR = force
   addSecretVariables(process.env)
   for (const word of argv) addPasswordsIn(word)
-  // Loaded only now, because chalk reads FORCE_COLOR when it is loaded.
+  // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
   const { guardOutput } = await import('./output-guard.ts')
   guardOutput()
   if (argv[0] === COMPLETE) {
@@ -71,7 +71,7 @@ const carryOut = async (
   const plain = command && parsePlainArguments(command, words)
   if (command && plain) return command.run(plain, signal)
   const { createParser } = await import('./cli/parser.ts')
-  // yargs handles these itself. Any other command line that runs no command has no conclusion.
+  // yargs answers `--help` and `--version` without running a command, so they count as successful from the start.
   const isAnswered = argv.includes('--help') || argv[0] === '--version'
   let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
   const cli = createParser(words, {
@@ -91,13 +91,13 @@ const carryOut = async (
  */
 class Interrupts {
   private readonly controller = new AbortController()
-  private says =
+  private interruptMessage =
     'interrupted: healing faults, checking the history and removing the cluster (press Ctrl-C again to quit now)'
 
   constructor(private readonly giveUp: (code: ExitCode) => void) {}
 
-  listen(says = this.says): AbortSignal {
-    this.says = says
+  listen(says = this.interruptMessage): AbortSignal {
+    this.interruptMessage = says
     process.on('SIGINT', this.interrupt)
     process.on('SIGTERM', this.interrupt)
     process.on('SIGHUP', this.hangUp)
@@ -122,7 +122,7 @@ class Interrupts {
       this.giveUp(exitCodeOf([conclude([INTERRUPTION])]))
       return
     }
-    console.error(`schism: ${this.says}`)
+    console.error(`schism: ${this.interruptMessage}`)
     this.controller.abort(new Interrupted())
   }
 }

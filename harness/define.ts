@@ -15,7 +15,10 @@ import type { Workload } from './plugin/workload.ts'
 
 type DefinitionKind = 'simulation' | 'workload' | 'fault' | 'template' | 'checker'
 
-/** From the global registry, because a user's file may get another copy of this module. */
+/**
+ * The property that marks a plug-in with its kind. It uses `Symbol.for`, because a user's file may load another copy of this
+ * module.
+ */
 const KIND = Symbol.for('schism.definition')
 
 export const asDefinition = <T extends object>(kind: DefinitionKind, plugIn: T): T => ({

@@ -34,7 +34,7 @@ export class MalformedAnswer extends Error {
 const QUOTED_ANSWER = 160
 
 const quoteAnswer = (answer: unknown): string => {
-  // JSON would write null for NaN, and throw for a BigInt.
+  // NaN, infinities and BigInts become strings, because `JSON.stringify` would write null for them or throw.
   const json =
     JSON.stringify(answer, (_, value) =>
       typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
@@ -54,7 +54,7 @@ const quoteAnswer = (answer: unknown): string => {
 export class EnvironmentError extends Error {
   override readonly name = 'EnvironmentError'
 
-  /** @param kind chooses the advice in reports */
+  /** @param kind the category of the failure, which selects the advice that reports give */
   constructor(
     message: string,
     readonly kind: InfrastructureCode = 'infrastructure',
@@ -111,7 +111,8 @@ export const messageOf = (error: unknown): string =>
   (error instanceof Error ? error.message : String(error)).replaceAll(/\s*\n\s*/g, '; ')
 
 /**
- * The message plus the error's code if the message lacks it. The code decides whether an operation may have happened.
+ * Returns an error's message, including its code (such as `ECONNREFUSED`). The code shows whether the operation may have
+ * happened.
  */
 export const codedMessageOf = (error: unknown): string => {
   const message = messageOf(error)

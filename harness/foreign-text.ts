@@ -7,10 +7,16 @@ const SEQUENCES = String.raw`\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b\n]{0,4096}(?
 /** All other control characters of ASCII, except tabs and ends of lines. */
 const CONTROLS = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]|\r(?!\n)`
 
-/** Node's `stripVTControlCharacters` leaves bells, backspaces and some strings, and would damage text read as bytes. */
+/**
+ * Matches terminal escapes and control characters. Node's `stripVTControlCharacters` is not enough: it keeps bells,
+ * backspaces and some control strings, and it damages text that was read as raw bytes.
+ */
 const ESCAPES = new RegExp(String.raw`\x1b(?:${SEQUENCES})|${CONTROLS}`, 'g')
 
-/** Masks twice, because a colour may interrupt a secret, and a broken sequence may swallow its first letter. */
+/**
+ * Masks secrets both before and after it strips the escapes. Stripping can join a secret that a colour code had split. It
+ * can also remove a secret's first letter as part of a broken escape sequence.
+ */
 const clean = (text: string, upperControls: RegExp): string => {
   const masked = maskSecrets(text)
   const stripped = masked.replace(ESCAPES, '').replace(upperControls, '?')
@@ -23,7 +29,7 @@ export const cleanText = (text: string): string => clean(text, /[\x80-\x9f]/g)
 /** Like `cleanText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input. */
 export const cleanBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
 
-/** Deeper data would overflow the stack. */
+/** `mapStrings` leaves more deeply nested data unchanged, to avoid a stack overflow. */
 const MAX_DEPTH = 200
 
 /** Applies `change` to every string in plain data, keys included. Unchanged parts are not copied. */

@@ -121,7 +121,10 @@ const findWrongValue = (declaration: OptionDeclaration): WrongField | undefined 
   return ['drawn', `a list in which each value is ${expected}`]
 }
 
-/** Describes the allowed values. Declarations hold parsed values, which for some types differ from what a user types. */
+/**
+ * Describes the values allowed in a declaration, such as for its default. These are parsed values: a duration is a number,
+ * not `5s`.
+ */
 const describeValues = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'flag') return 'true or false'
   if (declaration.type === 'duration')

@@ -10,7 +10,7 @@ const COLOUR = String.raw`\x1b\[(?:1|2|22|3[1-69])m`
 const COLOUR_OR_CONTROL = new RegExp(String.raw`(${COLOUR})|(?!\t|\r?\n)\p{Cc}`, 'gu')
 
 /** Escapes control characters as JSON does, so that JSON and EDN keep their meaning. */
-const disarm = (text: string): string =>
+const escapeControls = (text: string): string =>
   text.replace(COLOUR_OR_CONTROL, (found, colour: string | undefined) => {
     if (colour !== undefined) return chalk.level > 0 ? colour : ''
     return `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`
@@ -26,7 +26,7 @@ export const guardOutput = (): void => {
     const write = stream.write.bind(stream) as Write
     const guarded: Write = (chunk, ...rest) => {
       const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString()
-      return write(disarm(maskSecrets(text)), ...rest)
+      return write(escapeControls(maskSecrets(text)), ...rest)
     }
     unguarded.set(guarded, write)
     stream.write = guarded

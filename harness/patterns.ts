@@ -7,7 +7,10 @@ const LINEAR = 'l'
 
 let isEnabled = false
 
-/** @throws SyntaxError for an invalid pattern, and for one with lookarounds, backreferences or counts above 16 */
+/**
+ * Compiles a regular expression that matches in linear time.
+ * @throws SyntaxError if the pattern is invalid, or has lookarounds, backreferences or repeat counts above 16
+ */
 export const compilePattern = (pattern: string): RegExp => {
   // Set on demand, because changing a V8 flag makes Node recompile its built-in modules.
   if (!isEnabled) setFlagsFromString('--enable-experimental-regexp-engine')

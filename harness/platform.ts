@@ -42,7 +42,7 @@ export const signalTree = ({ pid }: Child, signal: NodeJS.Signals): void => {
 /** Kills a child and its descendants. The child then emits `exit`. */
 export const killTree = (child: Child): void => {
   signalTree(child, 'SIGKILL')
-  // Windows reuses process IDs quickly.
+  // Kill by process ID only while the child is still running, because Windows reuses IDs quickly.
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
   const { pid } = child
   if (hasSignals || pid === undefined || !isRunning()) return
@@ -115,8 +115,8 @@ export interface Watchdog {
 }
 
 /**
- * Kills children and removes their folder when schism exits, even by SIGKILL. Not needed on Windows, where children die with
- * it.
+ * Starts a watchdog process that kills schism's children and removes their folder when schism exits, even by SIGKILL. Does
+ * nothing on Windows, where children die with their parent.
  */
 export const startWatchdog = (folder: string): Watchdog => {
   if (isWindows) return { watch: () => {}, stop: () => {} }
@@ -176,12 +176,15 @@ export const findOnPath = (command: string): string | undefined => {
   if (command !== basename(command)) return undefined
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
   if (!isWindows) return paths.some(isFile) ? command : undefined
-  // `stat` fails for the aliases of apps from the Microsoft Store.
+  // This uses `access`, because `stat` fails for the aliases of apps from the Microsoft Store.
   const exists = (file: string): boolean => catchMessages(() => accessSync(file)).length === 0
   return paths
     .flatMap((path) => ['', ...WINDOWS_ENDINGS].map((ending) => path + ending))
     .find((file) => isExecutable(file) && exists(file))
 }
 
-/** On Windows, `python3` is usually a stub that opens the Microsoft Store. */
+/**
+ * Returns the command that runs Python. It avoids `python3` on Windows, where that is usually a stub that opens the
+ * Microsoft Store.
+ */
 export const findPython = (): string => (isWindows ? (findOnPath('py') ?? 'python') : 'python3')

@@ -26,22 +26,22 @@ export const succeeds = (work: Promise<unknown>): Promise<boolean> =>
   )
 
 /** How often `runConcurrently` polls the concurrency limit, ms. */
-const WIDTH_MS = 100
+const POLL_MS = 100
 
 /**
- * Runs tasks concurrently, up to `width()` at a time. The limit may change while they run.
+ * Runs tasks concurrently, up to `concurrency()` at a time. The limit may change while they run.
  * @param startNext starts one task; returns undefined if there is none left
  * @throws the first error, after the running tasks have finished
  */
 export const runConcurrently = async (
-  width: () => number,
+  concurrency: () => number,
   startNext: () => Promise<unknown> | undefined,
 ): Promise<void> => {
   const errors: unknown[] = []
   let running = 0
   let isOver = false
   let wake = (): void => {}
-  const timer = setInterval(() => wake(), WIDTH_MS)
+  const timer = setInterval(() => wake(), POLL_MS)
   const runNext = async (): Promise<void> => {
     running++
     try {
@@ -56,7 +56,7 @@ export const runConcurrently = async (
     wake()
   }
   for (;;) {
-    while (!isOver && running < width()) void runNext()
+    while (!isOver && running < concurrency()) void runNext()
     if (isOver && running === 0) break
     await new Promise<void>((resolve) => {
       wake = resolve

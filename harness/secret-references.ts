@@ -67,7 +67,7 @@ export const hideSecrets = (text: string): string => {
   return replacePasswords(hidden, referToSecret)
 }
 
-/** The user has not chosen the names of the variables that schism creates, so messages must explain them. */
+/** Names a variable in a message. A variable that schism created gets an explanation, because the user has never seen its name. */
 export const explainVariable = (name: string): string =>
   name.startsWith(OWN_VARIABLE)
     ? `variable ${name} (for a password that was written in the command or the configuration)`
@@ -91,7 +91,7 @@ export const revealSecrets = (text: string): string =>
     return secret
   })
 
-/** Settings such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password, whatever its name is. */
+/** Matches values that are clearly not secret, such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password. */
 const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/
 
 /** Prepares variables for storage: replaces each value that may be secret with null. */

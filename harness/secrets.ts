@@ -10,17 +10,17 @@ const MASK = '***'
 const SECRET_NAME =
   /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
 /** A name such as `POSTGRES_PASSWORD_FILE` holds the path of a secret, not the secret itself. */
-const PLACE_NAME = /_(FILE|PATH|DIR)$/i
+const PATH_VARIABLE_NAME = /_(FILE|PATH|DIR)$/i
 
 /** Whether the name of a variable or an option says that its value is secret. */
 export const isSecretName = (name: string): boolean =>
-  SECRET_NAME.test(name.replaceAll('-', '_')) && !PLACE_NAME.test(name)
+  SECRET_NAME.test(name.replaceAll('-', '_')) && !PATH_VARIABLE_NAME.test(name)
 
 const SETTING = String.raw`(?:[\w-]*(?:password|passwd|requirepass|masterauth|secret|token|api[-_]?key)|(?:[\w-]*[-_])?(?:pass|pwd))`
 const BEFORE_VALUE = String.raw`(?<![\w-])(?:${SETTING}=|--${SETTING}\s+)`
 
 /** Patterns for passwords in addresses and commands. Group 1 is the text before the password, group 2 the password. */
-const PLACES = [
+const PASSWORD_PATTERNS = [
   // `postgres://app:PASSWORD@host`, `redis://PASSWORD@host`, and `https://TOKEN@host` if it is too long for a user's name.
   /(:\/\/[^\s:/@{]{0,256}:)([^\s@][^\s]{0,1024})(?=@)/g,
   /(rediss?:\/\/)([^\s:/]{1,1024})(?=@)/g,
@@ -33,7 +33,7 @@ const PLACES = [
 
 /** Replaces the passwords in an address or a command. */
 export const replacePasswords = (text: string, replace: (password: string) => string): string =>
-  PLACES.reduce(
+  PASSWORD_PATTERNS.reduce(
     (done, place) =>
       done.replace(place, (_, before: string, password: string) => before + replace(password)),
     text,
@@ -67,7 +67,7 @@ const listSpellings = (text: string): readonly string[] => {
     encodeURIComponent(bytes.toString()),
     decodeUrlPart(text),
     bytes.toString('base64'),
-    // Logs are read byte by byte, because they need not be UTF-8.
+    // The UTF-8 bytes read as Latin-1, which is how the secret looks when logs are cleaned.
     bytes.toString('latin1'),
   ]
 }
@@ -105,7 +105,7 @@ export const addSecretVariables = (variables: Variables): void => {
   }
 }
 
-/** Longer ones come first, because one secret may begin with another. */
+/** Builds a pattern that matches every known secret. Longer secrets come first, because one secret may be a prefix of another. */
 const makePattern = (): RegExp =>
   new RegExp(
     [...spellings]
@@ -122,5 +122,5 @@ export const maskSecrets = (text: string): string => {
   return text.replace(pattern, MASK)
 }
 
-// A browser has no process.
+// `process` is undefined when this module runs in a browser.
 addSecretVariables(globalThis.process?.env ?? {})

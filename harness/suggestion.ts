@@ -1,7 +1,10 @@
 /** Suggests a correction for a misspelled name. */
 import { distance } from 'fastest-levenshtein'
 
-/** "; did you mean …?" for a near miss, else "; known: …". */
+/**
+ * Returns the end of an error message about an unknown name: "; did you mean …?" if a known name is similar, otherwise ";
+ * known: …".
+ */
 export const suggestion = (given: string, known: readonly string[]): string => {
   const near = known
     .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(given, name) }))

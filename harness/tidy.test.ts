@@ -32,7 +32,7 @@ const sources: readonly Source[] = [...folders, 'bench', 'scripts']
   .filter((path) => /\.m?tsx?$/.test(path) && !path.startsWith('results/runs/'))
   .map((path) => {
     const text = readFileSync(join(root, path), 'utf8')
-    // An example in a docstring has imports too.
+    // Strip doc comments, so that the imports in their examples are not counted.
     const code = text.replaceAll(/^ +\* .*$/gm, '')
     const imports = [...code.matchAll(importPattern)].map(([, typeOnly, from, dynamic]) => {
       const target = from ?? dynamic!
@@ -68,7 +68,7 @@ describe('import rules', () => {
   for (const folder of folders) {
     const own = product.filter((source) => source.folder === folder)
 
-    test(`${folder}/ imports only what it may`, () => {
+    test(`${folder}/ imports only from its permitted folders`, () => {
       const wrong = own.flatMap(({ path, imports }) =>
         imports
           .filter(({ from }) => isInternal(from) && !from.startsWith(`${folder}/`))
@@ -81,7 +81,7 @@ describe('import rules', () => {
       expect(wrong).toEqual([])
     })
 
-    test(`${folder}/ uses every permission it has`, () => {
+    test(`${folder}/ has no unused import permissions`, () => {
       const unused = house[folder]!.filter(
         (permission) =>
           !own.some(({ imports }) =>
@@ -167,7 +167,7 @@ describe('the folders inside harness/', () => {
     expect([...folders].toSorted()).toEqual(floors.toSorted())
   })
 
-  test('import from lower ones only', () => {
+  test('import only from lower layers', () => {
     const wrong = own
       .filter(({ path }) => !entrances.includes(path))
       .flatMap(({ path, imports }) =>
@@ -222,7 +222,7 @@ describe('the folders inside checkers/', () => {
     expect([...floors].toSorted()).toEqual([...checkerFloors, 'testing'].toSorted())
   })
 
-  test('import from lower ones only', () => {
+  test('import only from lower layers', () => {
     const wrong = own.flatMap(({ path, imports }) => {
       const allowed = checkerFloors.slice(0, checkerFloors.indexOf(floorOf(path)) + 1)
       return imports
@@ -262,7 +262,7 @@ describe('the folders inside checkers/', () => {
   })
 })
 
-test('no file imports itself through others, type imports included', () => {
+test('there are no import cycles, even among type imports', () => {
   const importsOf = new Map(
     product.map(({ path, imports }) => [path, imports.map(({ from }) => from)] as const),
   )
@@ -330,7 +330,7 @@ describe('access to the outside world', () => {
     )
   })
 
-  // The machine runs on Linux only.
+  // The code in vm/ is exempt, because the virtual machine runs only on Linux.
   test('only the listed files create symbolic links or quote for a shell', () => {
     only(/\bsymlink(Sync)?\(/, ['results/platform.ts', 'harness/vm/cache.ts'])
     only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/replay/shell.ts'])

@@ -34,8 +34,8 @@ export const passToRuns = (error: unknown): boolean => {
 }
 
 /**
- * Uses the stack trace to tell a driver's error from schism's own. `AsyncLocalStorage` would slow down every promise of a
- * run.
+ * Classifies an uncaught error as a driver's failure or a bug in schism, by its stack trace. (Tracking the origin with
+ * `AsyncLocalStorage` would slow down every promise.)
  */
 export const classifyUncaught = (error: unknown): Reason => {
   const place = findThrower(error)
@@ -58,11 +58,11 @@ const isOwn = (place: string): boolean =>
 
 /** Notifies a run of uncaught errors. */
 export interface Uncaught {
-  /** Aborts at the first error, as at Ctrl-C. */
+  /** Aborts at the first uncaught error, which stops the run as Ctrl-C would. */
   readonly signal: AbortSignal
   /** Resolves if the run is still active long after the first error. */
   readonly overdue: Promise<void>
-  /** Returns the reason for the first error, once. */
+  /** Returns the reason for the first uncaught error. Later calls do not return it again. */
   takeReasons(): Promise<readonly Reason[]>
 }
 

@@ -11,7 +11,7 @@ const isOurs = (folder: string): boolean => {
   }
 }
 
-/** Works from source and from compiled code, which lie at different depths. */
+/** The root folder of the package. It is one level up from the source file, and two levels up from the compiled file. */
 const folder = ['..', '../..'].map((path) => join(import.meta.dirname, path)).find(isOurs)
 
 export const version: string =

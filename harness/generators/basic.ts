@@ -25,7 +25,7 @@ export const iterate = <S, C extends Call>(
   next: (state: S) => readonly [C, S] | undefined,
 ): Generator<C> => new Iterate(state, next)
 
-/** Draws numbers from a stream, one after another. */
+/** A mutable wrapper around an immutable random stream: each call returns the next random number. */
 export class Draws {
   constructor(public stream: Stream) {}
 
@@ -59,7 +59,10 @@ export const iterateRandomly = <S, C extends Call>(
     return [call, [draws.stream, after]]
   })
 
-/** A class, like `Limit` and `TimeLimit`: every call creates a new generator, and an instance allocates no closures. */
+/**
+ * Implements `iterate`. Every call creates a new generator, so this is a class: an instance is cheaper than an object of
+ * closures.
+ */
 class Iterate<S, C extends Call> implements Generator<C> {
   constructor(
     private readonly state: S,

@@ -81,7 +81,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
   constructor(
     private readonly ns: number,
     private readonly generator: Generator<C>,
-    /** Undefined until the first step. */
+    /** The time at which the generator ends, in ns. Undefined until the first step. */
     private readonly end: number | undefined,
   ) {}
 
@@ -105,7 +105,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
   }
 }
 
-/** The largest backlog that `stagger` makes up for, in mean intervals. */
+/** When calls fall behind schedule, `stagger` catches up by at most this many mean intervals. */
 const CATCH_UP = 10
 
 /**

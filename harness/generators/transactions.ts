@@ -13,7 +13,7 @@ import type { Options, OptionValues } from '../plugin/options.ts'
 import type { Stream } from '../plugin/random.ts'
 import { type Draws, iterateRandomly } from './basic.ts'
 
-/** A transaction of operations `O`. */
+/** A call that runs one transaction. `O` is the type of its micro-operations. */
 export interface TransactionCall<O> extends Call {
   readonly f: 'txn'
   readonly value: readonly O[]
@@ -81,20 +81,20 @@ export const transactionHabits = (
 })
 
 /** The exponential distribution uses at most this many keys. With more, the rarest would have a probability below 2^-30. */
-const MOST_DRAWN = 30
+const MAX_EXPONENTIAL_KEYS = 30
 
 /** Generates transactions forever. Each operation is a read with probability 1/2. */
 export const transactions = <O>(
   chance: Stream,
-  habits: TransactionSettings,
+  settings: TransactionSettings,
   type: TransactionalType<O>,
 ): Generator<TransactionCall<O>> =>
-  iterateRandomly(chance, start(habits.keys), (draws, state) => {
-    const count = draws.int(...habits.length)
+  iterateRandomly(chance, start(settings.keys), (draws, state) => {
+    const count = draws.int(...settings.length)
     const value: O[] = []
     let now = state
     while (value.length < count) {
-      const [operation, next] = drawOperation(draws, now, habits, type)
+      const [operation, next] = drawOperation(draws, now, settings, type)
       value.push(operation)
       now = next
     }
@@ -124,7 +124,7 @@ const drawOperation = <O>(
   { read, write }: TransactionalType<O>,
 ): readonly [O, State] => {
   const isRead = draws.int(0, 1) === 0
-  const at = choice === 'uniform' ? draws.int(0, live.length - 1) : drawDoubling(draws, live.length)
+  const at = choice === 'uniform' ? draws.int(0, live.length - 1) : pickExponentially(draws, live.length)
   const { key, written } = live[at]!
   if (isRead) return [read(key), { live, fresh }]
   const worn = written + 1 >= writesPerKey
@@ -132,6 +132,6 @@ const drawOperation = <O>(
   return [write(key, written + 1), { live: live.with(at, next), fresh: worn ? fresh + 1 : fresh }]
 }
 
-/** Draws an index below `places`. Each index is twice as likely as the previous one. */
-const drawDoubling = (draws: Draws, places: number): number =>
-  31 - Math.clz32(draws.int(1, 2 ** Math.min(places, MOST_DRAWN) - 1))
+/** Picks a random index below `places`. Each index is twice as likely as the previous one. */
+const pickExponentially = (draws: Draws, places: number): number =>
+  31 - Math.clz32(draws.int(1, 2 ** Math.min(places, MAX_EXPONENTIAL_KEYS) - 1))

@@ -75,11 +75,11 @@ export interface Agreement<C extends Call> {
   /** The settling time: how long the threads may disagree or miss updates, in nanoseconds. */
   readonly withinNs: number
   /**
-   * The promise forbids late updates. A missing one is then a violation anyway, and reads are repeated only while
-   * updates keep arriving, to tell late ones from lost ones.
+   * Whether the consistency model forbids an update to become visible late. If so, a missing update is already a violation.
+   * Reads then repeat only while updates keep arriving, to distinguish late updates from lost updates.
    */
   readonly isLateWrong?: boolean
-  /** One round of reads; default `readByAll`. */
+  /** Creates the generator for one round of reads. Default: `readByAll`. */
   readonly readRound?: (reads: readonly C[]) => Generator<C>
 }
 
@@ -114,7 +114,7 @@ export const untilAgreed = <C extends Call>(agreement: Agreement<C>): Generator<
 
 /** The combined results for one key in one round. */
 interface Answers {
-  /** Undefined once two reads differ. */
+  /** The state that all reads of the key returned. Undefined if two reads differ. */
   readonly state: string | undefined
   /** The largest number of updates missing from any one read. */
   readonly missing: number

@@ -36,7 +36,7 @@ export const measureActivity = (
   situations: readonly string[],
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
-  // A hunt in containers must not count a partition of idle links as tested.
+  // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
   const unnoticed = run.cluster === 'docker' ? readUnnoticedEpisodes(history) : new Map()
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges } = readRunEvents(history)

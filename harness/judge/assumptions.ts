@@ -28,7 +28,7 @@ export const noteAssumptions = async (
   const judgedBy = async (other: CheckerChoice): Promise<Verdict['valid']> => {
     const checkers = Object.values(await selectCheckers({ ...input, choice: other }))
     const verdicts = checkers.map((check) => check(history, { ...limits, isProofUnread: true }))
-    // A vacuous check has no violation either.
+    // A vacuous check (one with too few operations to judge) counts as passed here, because it found no violation.
     return combineValidity(
       verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),
     )
@@ -50,7 +50,10 @@ export const noteAssumptions = async (
   return { ...verdict, notes: [...verdict.notes, ...doubts] }
 }
 
-/** The weaker model that the same operations fit. Undefined if there is none, or if the user chose the model. */
+/**
+ * Returns a weaker model with the same operations as the inferred model. Undefined if there is none, or if the user chose
+ * the model.
+ */
 export const findWeakerModel = (
   asked: CheckerChoice | undefined,
   choice: CheckerChoice | undefined,

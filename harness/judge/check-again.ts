@@ -13,7 +13,7 @@ export interface Rechecked {
 }
 
 export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): Rechecked => {
-  // Keep the run's errors and interrupts, because the history does not record them.
+  // Errors and interrupts are copied from the stored verdict, because they cannot be recomputed from the history.
   const lasting = stored.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
   const verdict = withReasons(fresh, lasting)
   const [now, before] = [fresh.events ?? 0, stored.events ?? 0]

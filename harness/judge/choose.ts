@@ -17,7 +17,7 @@ import { builtInCheckers, builtInModels } from './built-in.ts'
 import type { CheckerChoice } from './input.ts'
 import { hideRealTime, STRONGEST_ISOLATION } from './no-real-time.ts'
 
-/** The options are invalid for every input. */
+/** An error in the command-line options themselves, as opposed to an error in one input file. */
 export class OptionError extends UsageError {}
 
 /**
@@ -38,12 +38,12 @@ export const chooseCheckers = async (
   const chosen =
     plugIn === undefined || choice.consistency !== undefined
       ? undefined
-      : chosenCheck(name, plugIn, choice)
+      : configureChecker(name, plugIn, choice)
   if (chosen !== undefined) {
     if (plugIn?.against === undefined) return { [name]: chosen }
     const isPlain = chosen === plugIn.check
     return {
-      [name]: isPlain ? await withOthers(name, chosen) : unknownIfVacuous(chosen, defaultModel),
+      [name]: isPlain ? await withFallbackLevels(name, chosen) : unknownIfVacuous(chosen, defaultModel),
     }
   }
   const model = own ?? (await loadModel(name))
@@ -55,7 +55,7 @@ export const chooseCheckers = async (
 }
 
 /** Applies the chosen options to a checker. */
-const chosenCheck = (
+const configureChecker = (
   name: string,
   { check, configurable }: CheckerPlugin,
   { options = {}, initial, initials, failedCas }: CheckerChoice,
@@ -140,7 +140,7 @@ export const notAModelError = async (
 const checkerWithoutOption = (name: string, option: string | undefined): OptionError =>
   new OptionError(`--${option}: only works with models, and ${name} is a checker`)
 
-/** The first given option that only works with models. */
+/** Returns the first option in the user's choice that applies only to models, such as `--consistency`. */
 const modelOption = ({
   consistency,
   failedCas,
@@ -168,7 +168,7 @@ export const applyModelSettings = (
   )
 }
 
-/** The initial state, in the format of models and checkers. */
+/** Converts the user's initial values to the format that models and checkers expect. */
 const initialStates = ({
   initial,
   initials,
@@ -189,7 +189,7 @@ const applyOption = <T>(option: string, make: () => T): T => {
   }
 }
 
-/** A checker for each consistency level; `all` means the whole spectrum. */
+/** Creates a checker for each named consistency level. The name `all` selects every level. */
 const levels = async (
   names: readonly string[],
   model: Model,
@@ -224,17 +224,23 @@ const everyLevel = async (model: Model): Promise<Readonly<Record<string, Checker
   return Object.fromEntries(levels)
 }
 
-/** The level's checker for the model, or the reason why there is none; undefined if this is not a level. */
+/**
+ * Creates the checker of a consistency level for a model. Returns an error message if the level does not support the model,
+ * and undefined if `name` is not a level.
+ */
 const against = async (name: string, model: Model): Promise<Checker | string | undefined> => {
   const level = (await loadChecker(name))?.against?.(model)
   if (typeof level === 'string') return `--consistency ${name}: ${level}`
-  return level && withOthers(name, level, model)
+  return level && withFallbackLevels(name, level, model)
 }
 
-/** Lets the checkers of other levels decide a history that this level's checker cannot. Reports vacuous histories as unknown. */
-const withOthers = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
-  // These two levels gain nothing from the others, and most checks use them, so loading the others would only cost
-  // time.
+/**
+ * Wraps the checker of a consistency level. If it cannot decide a history, the checkers of other levels are tried. A history
+ * with too few operations to judge is reported as unknown.
+ */
+const withFallbackLevels = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
+  // `linearizable` and `spectrum` need no help from other levels. They are the common case, so they skip loading those
+  // checkers.
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
   const { atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
   return unknownIfVacuous(atLevel(name, level, model), model)

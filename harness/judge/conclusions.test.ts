@@ -9,18 +9,18 @@ const showing = (...types: readonly string[]) => ({
   anomalies: types.map((type) => ({ type, summary: '', ops: [], checker: 'set' })),
 })
 
-describe('an expected violation', () => {
+describe('a test that expects a violation', () => {
   test.each([
-    ['is a success if one run shows it', [valid, showing('lost')], 'lost', 0],
-    ['may be any', [showing('lost', 'unexpected')], '', 0],
-    ['may be one of several', [showing('stale')], 'lost,stale', 0],
-    ['does not hide another anomaly of the same run', [showing('lost', 'unexpected')], 'lost', 1],
-    ['does not hide an anomaly of another run', [showing('lost'), showing('stale')], 'lost', 1],
-    ['needs no verdict on the other runs', [showing('lost'), without('vacuous')], 'lost', 0],
-    ['does not hide an error of another run', [showing('lost'), without('run-lost')], 'lost', 253],
-    ['does not hide an interrupt', [showing('lost'), without('interrupted')], 'lost', 130],
-    ['is unknown if no run shows it', [valid], 'lost', 2],
-    ['leaves an infrastructure failure as it is', [without('not-ready')], 'lost', 253],
+    ['succeeds if one run shows the anomaly', [valid, showing('lost')], 'lost', 0],
+    ['accepts any anomaly if none is named', [showing('lost', 'unexpected')], '', 0],
+    ['accepts any one of several named anomalies', [showing('stale')], 'lost,stale', 0],
+    ['fails if the run also has another anomaly', [showing('lost', 'unexpected')], 'lost', 1],
+    ['fails if another run has another anomaly', [showing('lost'), showing('stale')], 'lost', 1],
+    ['succeeds even if other runs are unknown', [showing('lost'), without('vacuous')], 'lost', 0],
+    ['still reports an error of another run', [showing('lost'), without('run-lost')], 'lost', 253],
+    ['still reports an interrupt', [showing('lost'), without('interrupted')], 'lost', 130],
+    ['is unknown if no run shows the anomaly', [valid], 'lost', 2],
+    ['still reports an infrastructure failure', [without('not-ready')], 'lost', 253],
   ] as const)('%s', (_, verdicts, expected, code) => {
     expect(exitCodeOf([concludeRuns(verdicts, expected)])).toBe(code)
   })
@@ -31,9 +31,9 @@ describe('a search', () => {
 
   test.each([
     ['without runs is unknown', [], 2],
-    ['without a judged run is unknown', [unknown, unknown], 2],
-    ['in which only half of the runs are judged is unknown', [valid, unknown], 2],
-    ['in which most runs are valid is valid', [valid, valid, unknown], 0],
+    ['is unknown if all its runs are unknown', [unknown, unknown], 2],
+    ['is unknown if half of its runs are unknown', [valid, unknown], 2],
+    ['is valid if most runs are valid and the rest unknown', [valid, valid, unknown], 0],
     ['with one error is an error', [valid, valid, without('run-lost')], 253],
     ['with one violation is a violation', [unknown, without('run-lost'), showing('lost')], 1],
   ] as const)('%s', (_, verdicts, code) => {

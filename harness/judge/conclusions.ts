@@ -11,7 +11,7 @@ import type { VerdictRecord } from '../../results/run.ts'
 
 type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies'>
 
-/** A conclusion, with a line on the expected violation if there is one. */
+/** The result of several runs. If the user expected a violation, `expected` says whether it was found. */
 export interface Summary extends Conclusion {
   readonly expected?: string
 }
@@ -49,7 +49,7 @@ const applyExpectation = (
     return { ...plain, expected: `${wanted}, but there is no verdict` }
   const others = [...new Set(found)].filter((type) => !types.includes(type))
   if (others.length === 0) {
-    // The other runs may be unknown, but an error or an interrupt is never a success.
+    // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still count.
     const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
     return { ...conclude(failures), expected: `${wanted}: found it` }
   }
@@ -60,7 +60,7 @@ const applyExpectation = (
 /** Counts the outcomes of a search, which may have millions of runs. */
 export class Tally {
   readonly counts = Object.fromEntries(outcomes.map((one) => [one, 0])) as Record<Outcome, number>
-  /** The first reason of the first run with each outcome. */
+  /** One example reason per outcome, taken from the first run with that outcome. */
   readonly examples: Partial<Record<Outcome, Reason>> = {}
   private readonly anomalies = new Set<string>()
 

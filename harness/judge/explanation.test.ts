@@ -24,8 +24,8 @@ const stale = [
   ...operation(1, 'read', null, 1),
 ]
 
-describe('a violation', () => {
-  test('of linearizability gets a partial linearization and the strongest satisfied level', async () => {
+describe('explaining violations', () => {
+  test('a linearizability violation gets a partial linearization and the strongest satisfied level', async () => {
     const { witness, placement } = await explain(linearizable(register), stale)
     expect(witness).toMatchObject({
       valid: false,
@@ -34,7 +34,7 @@ describe('a violation', () => {
     expect(placement).toMatchObject({ strongest: 'sequential', weakestBroken: 'linearizable' })
   })
 
-  test('from a checker without a model gets no explanation', async () => {
+  test('a violation from a checker without a model gets no explanation', async () => {
     const verdict = await explain(setChecker, [
       ...operation(0, 'add', 1),
       ...operation(0, 'read', null, []),
@@ -44,7 +44,7 @@ describe('a violation', () => {
     expect(verdict).not.toHaveProperty('placement')
   })
 
-  test('is still reported if its explanation exceeds the limits', async () => {
+  test('a violation is still reported if its explanation exceeds the limits', async () => {
     const verdict = await explain(linearizable(register), stale, { exceeded: () => 'out of time' })
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')

@@ -18,23 +18,23 @@ describe('the model is inferred from the operations and their values', () => {
   test.each([
     ['a register', history(['write', 3], ['read', null, 3]), 'cas-register'],
     ['a register that lost its value', history(['write', 3], ['read', null]), 'cas-register'],
-    ['a register whose reads were completed', history(['write', 3], ['read', 3]), 'cas-register'],
+    ['a register whose read invocations repeat the result', history(['write', 3], ['read', 3]), 'cas-register'],
     ['a corrupt register', history(['write', 3], ['read', null, 77]), 'cas-register'],
     ['a register of maps', history(['write', { a: 1 }], ['read', null, { a: 1 }]), 'cas-register'],
     [
-      'a register that is only compared',
+      'a register with only compare-and-set',
       history(['cas', [0, 1]], ['read', null, 1]),
       'cas-register',
     ],
     [
-      'a register whose writes are answered',
+      'a register whose writes return a result',
       history(['write', 3, 'OK'], ['read', null, 3]),
       'cas-register',
     ],
-    ['reads of all that was written', history(['write', 1], ['read', null, [1]]), 'causal-reverse'],
-    ['reads of rows set together', history(['write', 1], ['read', null, [1, 1]]), 'dirty-read'],
+    ['a store whose reads list all written values', history(['write', 1], ['read', null, [1]]), 'causal-reverse'],
+    ['a table whose rows are all written together', history(['write', 1], ['read', null, [1, 1]]), 'dirty-read'],
     [
-      'transactions by other names',
+      'transactions with other operation names',
       history(['pay', [['append', 1, 2]]], ['peek', [['r', 1, null]], [['r', 1, [2]]]]),
       'list-append',
     ],
@@ -62,7 +62,7 @@ describe('the model is inferred from the operations and their values', () => {
     ['a lock with large tokens', history(['acquire', null, '9007199254740993']), 'lock'],
     ['a lock with tokens in a field', history(['acquire', null, { token: '7' }]), 'lock'],
     ['a lock with a lease', history(['acquire', { ttlMs: 100 }]), 'lock'],
-    ['a lock with names for tokens', history(['acquire', null, { token: 'b' }]), 'lock-safety'],
+    ['a lock with string tokens', history(['acquire', null, { token: 'b' }]), 'lock-safety'],
     ['a priority queue', history(['insert', 5], ['extract-min', null, 5]), 'priority-queue'],
     [
       'a register of maps whose keys became texts',
@@ -71,7 +71,7 @@ describe('the model is inferred from the operations and their values', () => {
     ],
     ['transactions of registers', history(['txn', [['w', 1, 1]]]), 'multi-register'],
     ['transactions of lists', history(['txn', [['append', 1, 1]]]), 'list-append'],
-  ])('%s', (_, recorded, model) => {
+  ])('the history of %s gets the matching model', (_, recorded, model) => {
     expect(inferModel('h', recorded)?.model).toBe(model)
   })
 })
@@ -79,9 +79,9 @@ describe('the model is inferred from the operations and their values', () => {
 describe('inference fails unless both the operation names and the values fit a model', () => {
   test.each([
     ['values with versions', history(['write', [null, 9], [1, 9]], ['read', [null, null], [1, 9]])],
-    ['only the version of a value', history(['write', 'a', 1], ['read', null, 1])],
-    ['texts where numbers were written', history(['write', 3], ['read', null, '3'])],
-    ['reads that ask whether a value is there', history(['write', 1], ['read', 1, true])],
+    ['reads that return only a version', history(['write', 'a', 1], ['read', null, 1])],
+    ['reads that return strings after writes of numbers', history(['write', 3], ['read', null, '3'])],
+    ['reads that test for a value', history(['write', 1], ['read', 1, true])],
     ['reads that name their key', history(['write', ['x', 1]], ['read', 'x', 1])],
     ['rows of several tables', history(['write', 5], ['read', null, [5, ['5_1', null]]])],
     ['inserts of pairs without a key', history(['insert', [null, 1]])],
@@ -92,7 +92,7 @@ describe('inference fails unless both the operation names and the values fit a m
     ['numbers by key', history(['put', 1], ['get', null, 1])],
     ['a causal register', history(['read-init', null, 0], ['write', 1], ['read', null, 1])],
     ['transactions that increment', history(['txn', [['inc', 1, 1]]])],
-  ])('%s', (_, recorded) => {
+  ])('no model is inferred for %s', (_, recorded) => {
     expect(() => inferModel('h', recorded)).toThrow(/^h: cannot infer the model: /)
   })
 

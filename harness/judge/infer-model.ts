@@ -19,7 +19,7 @@ type ModelChoice = CheckerChoice & { readonly model: string }
 interface Signature {
   readonly name: string
   readonly fs: readonly string[]
-  /** Checks the values, if other workloads use the same operation names. */
+  /** Whether the history's values fit this model. Needed if other models use the same operation names. */
   readonly fits?: (history: History) => boolean
   /** The consistency level to use, if the checker of this name does not support all these operations. */
   readonly consistency?: readonly [string]
@@ -167,21 +167,21 @@ const signatures: readonly Signature[] = [
 export const inferModel = (path: string, history: History): ModelChoice | undefined => {
   const fs = clientFs(history)
   if (fs.length === 0) return undefined
-  // Every model has reads, so reads alone are no evidence. Neither are peeks and deletes.
-  const isTelling = fs.some((f) => !['read', 'peek', 'delete'].includes(f))
-  const akin = signatures.filter(({ fs: own }) => isTelling && fs.every((f) => own.includes(f)))
+  // Reads, peeks and deletes occur in many models, so a history needs some other operation to identify its model.
+  const isDistinctive = fs.some((f) => !['read', 'peek', 'delete'].includes(f))
+  const candidates = signatures.filter(({ fs: own }) => isDistinctive && fs.every((f) => own.includes(f)))
   // Transactions are recognized by their values, whatever their operation names.
   const found =
-    akin.find(({ fits }) => fits === undefined || fits(history)) ??
+    candidates.find(({ fits }) => fits === undefined || fits(history)) ??
     signatures.find(({ fs: own, fits }) => own[0] === 'txn' && fits?.(history))
   if (found !== undefined) {
     const { name, consistency } = found
     return { model: name, ...(consistency === undefined ? {} : { consistency }) }
   }
-  const names = [...new Set((akin.length > 0 ? akin : sharing(fs)).map(({ name }) => name))]
+  const names = [...new Set((candidates.length > 0 ? candidates : listSimilarModels(fs)).map(({ name }) => name))]
   const some = names.slice(0, 3).join(', ')
   const why =
-    akin.length > 0
+    candidates.length > 0
       ? `fit ${some}, but the values do not`
       : `fit no model${some === '' ? '' : ` (closest: ${some})`}`
   throw new UsageError(
@@ -190,15 +190,14 @@ export const inferModel = (path: string, history: History): ModelChoice | undefi
 }
 
 /** Models that share some of the operations, best match first. */
-const sharing = (fs: readonly string[]): readonly Signature[] => {
+const listSimilarModels = (fs: readonly string[]): readonly Signature[] => {
   const shared = ({ fs: own }: Signature): number => own.filter((f) => fs.includes(f)).length
   return signatures.filter((one) => shared(one) > 0).toSorted((a, b) => shared(b) - shared(a))
 }
 
 /**
- * A weaker model for the same operations. A history that violates only the inferred model may be correct: most queues
- * guarantee no order, many locks are reentrant or can be released by other clients, and replicated counters may lag
- * behind.
+ * Maps an inferred model to a weaker model with the same operations. A history that violates only the inferred model may be
+ * correct. For example, most queues guarantee no order, many locks are reentrant, and replicated counters may lag.
  */
 export const weakerModels: Readonly<Record<string, ModelChoice>> = {
   queue: { model: 'total-queue' },

@@ -37,7 +37,7 @@ test('a value that was read before any write of it is the initial value', () => 
   expect(opening(['invoke', 0, 'txn', asked], ['ok', 0, 'txn', told])).toBe(7)
 })
 
-test('a value that may have been written, or was read later, is no evidence', () => {
+test('no initial value is inferred from a read that a write may explain or precede', () => {
   expect(opening(['invoke', 0, 'write', 0], ...read(0))).toBeUndefined()
   expect(opening(['invoke', 0, 'write', 4], ['ok', 0, 'write', 4], ...read(0))).toBeUndefined()
   expect(opening(['invoke', 0, 'add', 4], ...read(4))).toBeUndefined()

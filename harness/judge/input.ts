@@ -17,7 +17,10 @@ import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { messageOf, UsageError } from '../errors.ts'
 
-/** An input, and how to check it. Without a choice, a run is checked by the checkers of its workload. */
+/**
+ * A run or history file to check, with the settings of the check. Without `choice`, a run is checked by its workload's
+ * checkers.
+ */
 export interface JudgeInput extends ReadOptions {
   /** A run's folder, a history file, or `-` for standard input. */
   readonly path: string
@@ -30,9 +33,9 @@ export interface JudgeInput extends ReadOptions {
   readonly reasons?: readonly Reason[]
   /** Whether to measure the run's `Activity` too. */
   readonly withActivity?: boolean
-  /** Whether to leave the files of a run as they are. */
+  /** If true, the check does not update the run's verdict and report files. */
   readonly isReadOnly?: boolean
-  /** The verdict, if only its report is needed. */
+  /** An existing verdict. If set, the checkers are skipped and only the report is made. */
   readonly verdict?: VerdictRecord
 }
 
@@ -119,7 +122,7 @@ const readForeignHistory = (
   return read
 }
 
-/** Means standard input on the command line. */
+/** The path that stands for standard input on the command line. */
 const STANDARD_INPUT = '-'
 
 const isFolder = (path: string): boolean => {

@@ -9,7 +9,10 @@ import type { Judged } from './worker.ts'
 
 export type Reported = Judged & { readonly report: ReportText }
 
-/** A bad input gives a verdict, not an exception. @throws on a bug in a checker */
+/**
+ * Checks one run and creates its report. A malformed input results in a verdict, not an exception.
+ * @throws on a bug in a checker
+ */
 export const judgeRun = async (
   input: JudgeInput,
   limits: CheckLimits,
@@ -23,7 +26,10 @@ export const judgeRun = async (
   }
 }
 
-/** Adds a report if the worker was terminated before it made one. The history was lost with the worker. */
+/**
+ * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone, without
+ * the history.
+ */
 export const withReport = async (judged: Judged): Promise<Reported> => {
   if (judged.report !== undefined) return { ...judged, report: judged.report }
   const { reportForeignHistory } = await import('./report.ts')

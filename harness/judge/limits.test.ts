@@ -71,7 +71,7 @@ test.each([
   ['monotonic-writes', monotonicWrites.check, goingBack, harmless('write', 'read')],
   ['bounded-staleness', boundedStaleness({ versions: 1 }), goingBack, harmless('write', 'read')],
 ])(
-  '%s keeps a violation if time runs out on the keys and sessions after it',
+  '%s still reports a violation if it times out on the remaining keys and sessions',
   (_, check, wrong, rest) => {
     const needed = (history: History): number => {
       let polls = 0

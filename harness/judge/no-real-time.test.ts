@@ -36,7 +36,7 @@ test.each([
   ['a read from a later session', ['[x==1]', '[x:=1]'], true],
   ['a session that misses its own write', ['[x:=1] [x==?]', '[y:=1]'], false],
   ['a write skew', ['[x==? y:=1]', '[y==? x:=1]'], false],
-])('%s is judged alike in both orders, never mentioning real time', async (_, sessions, valid) => {
+])('%s gets the same verdict in either session order, with no mention of real time', async (_, sessions, valid) => {
   for (const choice of [{}, { consistency: ['all'] }]) {
     const [one] = await check(sessions.join('\n---\n'), choice)
     const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
@@ -46,7 +46,7 @@ test.each([
   }
 })
 
-test('every allowed level of registers accepts a read of a write that the file lists later', async () => {
+test('without real time, every register level accepts a read whose write comes later in the file', async () => {
   const text = registers([
     ['read 2', 'write 3'],
     ['write 1', 'write 2'],
@@ -78,7 +78,7 @@ test('--initial is rejected if the format defines the initial state', async () =
   expect([exitCode, stderr]).toEqual([254, expect.stringContaining('--initial')])
 })
 
-test('--no-real-time checks the order of sessions alone, and says so', async () => {
+test('--no-real-time checks only the order within each session, and the output says so', async () => {
   writeFileSync(join(folder, 'h.jsonl'), registers([['write 1'], ['read null']]))
   expect((await schism('check', 'h.jsonl')).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('check', 'h.jsonl', '--no-real-time')

@@ -17,7 +17,10 @@ export const STRONGEST_ISOLATION = 'strong-session-serializable'
 const STRONGEST_CONSISTENCY = 'sequential'
 
 export const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
-/** An allowlist, so that a new level or checker is rejected until we know that it ignores real time. */
+/**
+ * The consistency levels that ignore real time. A new level is rejected for histories without real time until it is listed
+ * here.
+ */
 export const CONSISTENCY_LEVELS = [
   'sequential',
   'causal-memory',
@@ -54,7 +57,7 @@ export const chooseWithoutRealTime = async (
   if (model === undefined) return choice
   if (TRANSACTION_CHECKERS.includes(model)) {
     const { consistency = [STRONGEST_ISOLATION] } = choice
-    // An unknown level gets its own error later.
+    // Find a level that needs real time. Unknown level names pass here, and are reported later.
     const wrong = consistency.find(
       (name) =>
         name === 'linearizable' ||

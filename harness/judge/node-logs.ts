@@ -10,10 +10,10 @@ import { listRegular } from '../../results/regular-file.ts'
 import { files } from '../../results/store.ts'
 import { findRun, type JudgeInput } from './input.ts'
 
-/** Only the end of a longer log is read; bytes. */
-const LOOKED_AT = 64 * 2 ** 20
+/** The maximum number of bytes to scan, counted from the end of each log. */
+const MAX_SCANNED_BYTES = 64 * 2 ** 20
 
-/** Notes on a run's logs; empty for a history from another tool. */
+/** Returns notes about suspicious lines in a run's logs. A history from another tool has no logs, and gets no notes. */
 export const findLogNotes = async (
   input: JudgeInput,
   limits: Limits,
@@ -30,7 +30,7 @@ function* linesIn(folder: string): Generator<LogLine> {
   for (const file of listRegular(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
-    for (const [at, line] of readTail(join(folder, file), LOOKED_AT).text.split('\n').entries())
+    for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES).text.split('\n').entries())
       if (line !== '') yield { node, file, number: at + 1, text: withoutTime(line) }
   }
 }

@@ -65,7 +65,7 @@ const judge = (
   return true
 }
 
-test('the checkers that can judge a history also give a verdict after odd edits', () => {
+test('checkers still give a verdict after fields of a history are replaced by unexpected values', () => {
   let judged = 0
   const samples = fc.noBias(fc.constantFrom(...sampleHistories.values()))
   const some = fc.noBias(fc.shuffledSubarray([...checkers], { minLength: checkers.size }))
@@ -111,7 +111,7 @@ const withFields = (name: string, fields: object): History =>
     }),
   )
 
-test.each([null, { n1: null }])('a probe of the nodes %j does not prove a recovery', (nodes) => {
+test.each([null, { n1: null }])('a probe record whose nodes field is %j does not count as a recovery', (nodes) => {
   const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
   expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
 })

@@ -35,7 +35,7 @@ export const chooseOwnCheckers = (
   const own = [...checkers].filter(
     ([, { origin }]) => origin && files.includes(resolve(origin.file)),
   )
-  // With a misspelled data type, a checker would never run.
+  // Reject unknown data types, because a checker with a misspelled data type would silently never run.
   const known: string[] = [workload, ...workloads.values()].map(({ client }) => client)
   for (const [name, { dataType }] of own)
     if (dataType !== undefined && !known.includes(dataType))
@@ -62,7 +62,8 @@ export const withOwnCheckers = (
   plan: (context) => {
     const plan = workload.plan(context)
     const own = names.map((name) => {
-      // Avoid replacing a built-in checker. The names of run-wide checkers begin with `run-`.
+      // A user's checker gets the prefix `own-` if a built-in checker has its name. All names that begin with `run-` are
+      // reserved.
       const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
       return [
         isTaken ? `own-${name}` : name,

@@ -50,12 +50,12 @@ export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
   stateKey?(state: NoInfer<State>): string | number
 }
 
-/** The result recorded for a call that never returned. It is legal only in a state where `step` returns false. */
+/** The result recorded for a call that blocked forever. The model accepts it only in a state where `step` returns false. */
 export const BLOCKED: JsValue = { $js: 'never returned' }
 
 interface Operation {
   readonly recorded: RecordedOperation
-  /** `deposit(5)` */
+  /** The call as text, such as `deposit(5)`. */
   readonly call: string
   /** The text of the result; undefined if the outcome is unknown. */
   readonly result: string | undefined
@@ -73,7 +73,10 @@ export interface AdaptOptions {
   readonly isForFiles?: boolean
 }
 
-/** @throws UsageError if the model is malformed. Its steps throw one if they misbehave. */
+/**
+ * Converts a user's model to the model interface of the checkers.
+ * @throws UsageError if the model is malformed, or later if its `step` misbehaves
+ */
 export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerModel => {
   const stepper = new Stepper(given, options)
   const { model } = stepper
@@ -121,7 +124,7 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
   return adapted as CheckerModel
 }
 
-/** `deposit(5)`, or `write(x, 5)` for a call with a key. */
+/** Formats a call as `deposit(5)`, or as `write(x, 5)` if it has a key. */
 export const formatCall = ({
   f,
   key,
@@ -164,7 +167,7 @@ class Stepper {
     return this.guard(`step of ${op.call} in the state ${shorten(state.key)}`, () => {
       const before = this.model.stateKey ? state.value : copyValue(state.value)
       const step = this.model.step(before, toCall(op))
-      // Copies share their hidden state, so a step can still mutate the original.
+      // Detect a step that mutated the original state. That can happen if the state has parts that cannot be copied.
       if (this.withKey(state.value).key !== state.key)
         throw new Error('it changed a state in place that cannot be copied; return a new state')
       if (step === false) return false
@@ -187,7 +190,10 @@ class Stepper {
     })
   }
 
-  /** The order of entries is part of a state: a model of an LRU cache depends on it. */
+  /**
+   * Pairs a state with the key by which states are compared. The key preserves entry order, which matters for models such as
+   * an LRU cache.
+   */
   withKey(value: unknown): KeyedState {
     const key = this.model.stateKey ? this.model.stateKey(value) : value
     return { value, key: formatValue(key, 'kept') }
@@ -219,7 +225,7 @@ const toCall = ({ recorded: { f, key, value, result }, result: text }: Operation
     value: fromRecordable(value),
     ...(key === undefined ? {} : { key }),
     hasResult,
-    // A result from a file may exist only as text. That is enough unless the model reads it, so decode it lazily.
+    // The result is decoded only if the model reads it, because some results in history files exist only as text.
     get result() {
       return hasResult ? fromRecordable(result) : undefined
     },

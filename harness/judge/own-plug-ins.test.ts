@@ -46,7 +46,7 @@ write(
 describe('a built-in system with plug-ins from files', () => {
   const RUN = 'test raft --cluster sim --workload register --time-limit 1 --rate 20 --seed 1'
 
-  test("gets the file's template and fault, and the checkers of its data type", async () => {
+  test("uses the template and fault from the files, and their checkers for the workload's data type", async () => {
     const { exitCode, stdout } = await schism(`${RUN} --template ./nap.ts --plug-in ./rules.ts`)
     expect(exitCode, stdout).toBe(1)
     const run = readLatest('run.json')
@@ -56,7 +56,7 @@ describe('a built-in system with plug-ins from files', () => {
     expect(needsPermission(run)).toBe(true)
   })
 
-  test('is never checked again without its checker', async () => {
+  test('refuses to recheck a run without the custom checker that the run used', async () => {
     // In another process, because this one has loaded the file.
     const bin = join(import.meta.dirname, '../../bin/schism.mjs')
     const without = await execa('node', [bin, 'check', 'results/runs/latest'], {
@@ -73,7 +73,7 @@ describe('a built-in system with plug-ins from files', () => {
     expect(Object.keys(JSON.parse(stdout).results[0].checkers)).toContain('no-sets')
   })
 
-  test('is never replayed without its checker', async () => {
+  test('refuses to replay a run without the custom checker that the run used', async () => {
     const { exitCode, stderr } = await schism('replay results/runs/latest --plug-in ./nap.ts')
     expect(exitCode).toBe(254)
     expect(stderr).toContain('no-registers, which none of its files exports now')

@@ -151,7 +151,7 @@ export const findOwnWorkload = async (
     throw new UsageError(
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
-  // Checkers that were added after the run apply too.
+  // Use every applicable checker in the user's files, including checkers that were written after the run.
   return withOwnCheckers(
     workload,
     { checkers: listApplicableCheckers(workload, own.checkers) },

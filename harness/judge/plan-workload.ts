@@ -23,7 +23,10 @@ import { findJudgedPromise, findLevel, noteAllowed } from './promise.ts'
 
 type Checkers = Plan['checkers']
 
-/** @throws UsageError for a stored run whose promise the workload cannot judge */
+/**
+ * Plans the workload at the level that checks the claimed consistency model.
+ * @throws UsageError if the workload cannot check that model
+ */
 const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Plan => {
   const level = findLevel(workload, claimed)
   if (level === undefined)
@@ -39,7 +42,10 @@ const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Pl
   })
 }
 
-/** The checkers of a stored run: those of `planWorkload`, with notes on what the promise allows. */
+/**
+ * Returns the checkers for a stored run. Beyond the checkers of `planWorkload`, they add notes about anomalies that the
+ * promised model allows.
+ */
 export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan['checkers'] => {
   const { checkers } = planWorkload(run, workload)
   const promise = findJudgedPromise(run.claim)
@@ -101,8 +107,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
 }
 
 /**
- * Adds the checkers of the run as a whole. A crash and a malformed answer come first, because other anomalies often
- * follow from them, and reports and hunts lead with the first one.
+ * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because these
+ * often cause the other anomalies, and reports headline the first anomaly.
  */
 export const withRunCheckers = (
   { schedule, lenientFaults, cluster }: RunRecord,

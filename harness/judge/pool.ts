@@ -14,7 +14,7 @@ import type { JudgeAnswer, Judged, JudgeStep, JudgeTask } from './worker.ts'
 const GRACE = 1.1
 
 /** The time limit for the steps before and after the checkers (reading the history, reporting), ms. */
-const AROUND_MS = 60_000
+const LOAD_AND_REPORT_MS = 60_000
 
 export class JudgePool {
   private readonly pool: ReturnType<typeof workerPool<JudgeTask, JudgeAnswer>>
@@ -44,7 +44,7 @@ export class JudgePool {
       if ('verdict' in step) verdict = step.verdict
       if (step.kind === 'violation') return
       clearTimeout(timer)
-      const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : AROUND_MS
+      const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : LOAD_AND_REPORT_MS
       timer = setTimeout(() => expired.abort(), ms)
     }
     steps.on('message', hear)
@@ -56,7 +56,7 @@ export class JudgePool {
     } catch (error) {
       const isOutOfMemory = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !expired.signal.aborted) throw error
-      // The verdict may have arrived just before the report exceeded the limits.
+      // Read the worker's remaining messages: it may have sent the verdict before it hit a limit while writing the report.
       for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
         hear(last.message)
       const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)

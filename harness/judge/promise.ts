@@ -6,7 +6,7 @@ import { limitPolls } from '../../checkers/strong-consistency/sequential/decide-
 import type { RunRecord } from '../../results/run.ts'
 import type { Workload } from '../plugin/workload.ts'
 
-/** The level at which a workload judges a promise; undefined if it cannot. */
+/** Returns the consistency level that a workload checks for a promised model. Undefined if the workload cannot check that model. */
 export const findLevel = (
   { promises }: Pick<Workload, 'promises'>,
   promise: string,
@@ -22,7 +22,7 @@ export const findLevel = (
 export const canJudge = (workload: Pick<Workload, 'promises'>, promise: string): boolean =>
   findLevel(workload, promise) !== undefined
 
-/** The promise at which a claim is judged. */
+/** Returns the consistency model to check for a vendor's claim: `withoutLoss` if the claim has one, otherwise `model`. */
 export const findJudgedPromise = ({
   model,
   withoutLoss,
@@ -30,7 +30,7 @@ export const findJudgedPromise = ({
 
 type Checkers = Readonly<Record<string, Checker>>
 
-/** The budget of a check that only produces notes, in polls of its limits: about ten seconds. */
+/** The budget of the extra check that produces notes: it may poll its limits this many times, which takes about ten seconds. */
 const NOTE_POLLS = 1000
 
 /**

@@ -32,7 +32,7 @@ export const judgeHistory = (
   }
   const record = makeVerdictRecord(input, verdicts, stoppedBy)
   const judged = { ...record, events: history.length }
-  // If no operation succeeded, the checkers had nothing to reject.
+  // A history without a successful operation passes trivially, so its verdict becomes unknown.
   const why = record.valid === true ? explainNoSuccess(history) : undefined
   if (why === undefined) return judged
   return withReasons({ ...judged, valid: 'unknown' }, [{ code: 'vacuous', message: why }])

@@ -44,7 +44,7 @@ export const reportVerdict = async (
   let verdict = judged
   let reportPath: string | undefined
   const { isSavedFinding } = await import('../../results/finding.ts')
-  // A finding is under version control, and has no logs from which to make a page.
+  // Saved findings are not updated: they are under version control, and lack the logs that a report page needs.
   if (isStored && !isSavedFinding(folder))
     try {
       writeVerdict(folder, verdict)

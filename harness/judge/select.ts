@@ -16,9 +16,9 @@ import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 import { chooseWithoutRealTime } from './no-real-time.ts'
 
 /**
- * Adds the inferred model to an input, unless it belongs to a run or the user chose a model. Then `selectCheckers`
- * needs no history, also on another thread. Returns the input unchanged if it has no operations. @throws UsageError if
- * the model cannot be inferred
+ * Infers the model from the history and adds it to the input, so that `selectCheckers` does not need the history. Nothing is
+ * inferred for a run, for a history without operations, or if the user chose a model.
+ * @throws UsageError if the model cannot be inferred
  */
 export const withModel = async (input: JudgeInput, history: History): Promise<JudgeInput> => {
   const { choice: asked } = input
@@ -44,7 +44,10 @@ export const withModel = async (input: JudgeInput, history: History): Promise<Ju
   }
 }
 
-/** The checkers for an input from `withModel`, by name; empty for a history without operations. */
+/**
+ * Returns the checkers for an input, by name. The input must come from `withModel`. A history without operations gets no
+ * checkers.
+ */
 export const selectCheckers = async (
   input: JudgeInput,
 ): Promise<Readonly<Record<string, Checker>>> => {
@@ -105,7 +108,7 @@ const loadModelFile = async (file: string) => {
   }
 }
 
-/** Whether the choice needs the transaction checker instead of the model for the same registers. */
+/** Whether the user's settings call for the Elle-style isolation checker instead of the sequential model of the same registers. */
 const needsIsolationChecker = async (
   name: string,
   { model, consistency = [], versionOrder, tolerate }: CheckerChoice,

@@ -91,7 +91,7 @@ const readPrimaries = ({ process, f, value }: HistoryEvent): string | undefined 
   return observation.kind === 'primaries' ? observation.primaries.join() : undefined
 }
 
-/** The first words of a log line, without those that contain digits: times, addresses, ids. */
+/** Classifies a log line by its first twelve words. Words with digits are skipped, because times, addresses and ids vary. */
 const kindOfLine = ({ text }: LogLine): string =>
   `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
 

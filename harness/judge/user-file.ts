@@ -108,7 +108,10 @@ const members = {
   checker: { summary: 'string', check: 'function' },
 }
 
-/** @param place the file, and the export if it is not the default one @throws UsageError */
+/**
+ * Checks that a user's plug-in has the required members. `place` names its file and export in error messages.
+ * @throws UsageError
+ */
 export const checkDefinition = (
   kind: keyof typeof members,
   place: string,

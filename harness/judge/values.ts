@@ -64,15 +64,15 @@ export const resultsAreInputs = (
 /** Whether reads return lists of values that other operations have written. */
 export const readsListInputs = (history: History, put: string): boolean => {
   const isElement = oneOf(valuesOf(history, [put], INVOKE))
-  // A few elements suffice: reads of a large set are long, and their elements are alike.
+  // Only the first few elements of each read are tested, because reads of a large set are long.
   return allResults(
     history,
     ['read'],
-    (read) => Array.isArray(read) && read.slice(0, LOOKED_AT).every(isElement),
+    (read) => Array.isArray(read) && read.slice(0, SAMPLED_ELEMENTS).every(isElement),
   )
 }
 
-const LOOKED_AT = 8
+const SAMPLED_ELEMENTS = 8
 
 /** Whether some read contains the same value twice, as when several rows all hold the last write. */
 export const repeatsValues = (history: History): boolean =>
@@ -117,7 +117,7 @@ export const findLockTokens = (history: History): 'ordered' | 'unordered' | unde
     const recorded = getRecordedOperation(history, position)
     const op = readLockOperation(recorded)
     if (op?.f !== 'acquire') continue
-    // A string alone may also be the name of the lock or of its holder.
+    // A bare string result does not count as a token, because it may be the name of the lock or of its holder.
     if (typeof op.token === 'string') {
       if (typeof recorded.result === 'object') return 'unordered'
     } else if (op.token !== undefined || op.until < Number.POSITIVE_INFINITY) found = 'ordered'

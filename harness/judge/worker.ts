@@ -36,8 +36,8 @@ export interface JudgeTask {
   readonly limits: CheckLimits
   readonly reportMode: ReportMode
   /**
-   * Receives a `JudgeStep` at each step, so that the pool can start the time limit, and keeps the verdict if the report
-   * fails.
+   * The port on which the worker reports its progress. The pool uses it to start the time limit, and to keep the verdict if
+   * reporting fails.
    */
   readonly steps: MessagePort
 }
@@ -59,7 +59,7 @@ export interface Judged {
   readonly hasEnded?: true
 }
 
-/** `wrongOption` is the message of an `OptionError`. */
+/** The worker's reply: a result, or the message of an `OptionError`. */
 export type JudgeAnswer = Judged | { readonly wrongOption: string }
 
 const judgeTask = async (task: JudgeTask): Promise<Judged> => {
@@ -130,7 +130,7 @@ const runCheckers = async (
   return { verdict: explained, replaces }
 }
 
-/** Whatever model the user chooses, a run must not have crashed, and must have reached its end. */
+/** Adds the checks that apply to a run under any model: no node crashed, and the run reached its end. */
 const addRunCheckers = async (
   { path, choice }: JudgeInput,
   chosen: Readonly<Record<string, Checker>>,

@@ -22,7 +22,7 @@ import { replaceFile, syncFolder } from '../../results/platform.ts'
 import type { Storage } from '../plugin/program.ts'
 import { Content, type Write } from './content.ts'
 
-/** Shorter files are not compacted. */
+/** The minimum size of a journal that is compacted, in bytes. */
 const COMPACT_FROM = 1024 * 1024
 /** The file is compacted when it has grown by this factor. */
 const COMPACT_GROWTH = 4
@@ -121,7 +121,7 @@ export class Journal implements Storage {
     if (this.size === bytes.length) return
     const isWhole = bytes.includes('\n', this.size)
     if (isWhole) throw new Error(`${this.path} was changed at or after byte ${this.size}`)
-    // By its path, because Windows cannot shorten a file that is open for appending.
+    // Truncate by path, because Windows cannot truncate through a descriptor that is open for appending.
     truncateSync(this.path, this.size)
     fsyncSync(this.file)
   }
@@ -147,14 +147,14 @@ const encode = (one: Write): string => {
   return `${checksum(text)}${text}\n`
 }
 
-/** Undefined if the line is damaged. */
+/** Parses one line of the journal. Returns undefined if its checksum does not match. */
 const decode = (line: Buffer): Write | undefined => {
   const text = line.subarray(CHECKSUM_LENGTH)
   const isWhole = line.toString('latin1', 0, CHECKSUM_LENGTH) === checksum(text)
   return isWhole ? (JSON.parse(text.toString()) as Write) : undefined
 }
 
-/** Includes the space after the checksum. */
+/** The length of the checksum at the start of each line, including the space after it. */
 const CHECKSUM_LENGTH = 9
 
 const checksum = (text: string | Buffer): string =>
@@ -163,7 +163,7 @@ const checksum = (text: string | Buffer): string =>
     .digest('hex')
     .slice(0, CHECKSUM_LENGTH - 1)} `
 
-/** @returns the number of bytes */
+/** Writes the whole text to a file, and returns the number of bytes written. */
 const writeAll = (file: number, text: string): number => {
   const bytes = Buffer.from(text)
   for (let done = 0; done < bytes.length; ) done += writeSync(file, bytes, done)

@@ -9,16 +9,16 @@ import type { Message } from '../plugin/program.ts'
 import { encode } from './wire.ts'
 
 /** How long to wait for an acknowledgement before closing the connection. */
-const PATIENCE_MS = 500
+const ACK_TIMEOUT_MS = 500
 /** The wait before a reconnection, which doubles each time. */
 const RETRY_MS = { from: 20, to: 320 }
 /** New messages are dropped while more than this many bytes are waiting to be sent. */
-const BACKLOG = 4 * 1024 * 1024
+const MAX_BACKLOG_BYTES = 4 * 1024 * 1024
 
 export class Link {
   private socket: Socket | undefined
   /** The timeout that runs while a message is unacknowledged. */
-  private patience: NodeJS.Timeout | undefined
+  private ackTimer: NodeJS.Timeout | undefined
   private notBefore = 0
   private retryMs = RETRY_MS.from
 
@@ -31,9 +31,9 @@ export class Link {
   send(message: Message): void {
     if (this.socket === undefined && monotonicMs() < this.notBefore) return
     this.socket ??= this.open()
-    if (this.socket.writableLength > BACKLOG) return
+    if (this.socket.writableLength > MAX_BACKLOG_BYTES) return
     this.socket.write(encode(message))
-    this.patience ??= setTimeout(() => this.closeIfSilent(), PATIENCE_MS)
+    this.ackTimer ??= setTimeout(() => this.closeIfSilent(), ACK_TIMEOUT_MS)
   }
 
   close(): void {
@@ -59,15 +59,18 @@ export class Link {
   }
 
   private stopWaiting(): void {
-    clearTimeout(this.patience)
-    this.patience = undefined
+    clearTimeout(this.ackTimer)
+    this.ackTimer = undefined
   }
 
-  /** Lets pending I/O run first: if this node was paused, an acknowledgement may already be waiting in the socket. */
+  /**
+   * Closes the connection if no acknowledgement has arrived. Pending I/O runs first, because an acknowledgement may have
+   * arrived while this node was paused.
+   */
   private closeIfSilent(): void {
-    const { patience, socket } = this
+    const { ackTimer, socket } = this
     setImmediate(() => {
-      if (this.patience === patience) socket?.destroy()
+      if (this.ackTimer === ackTimer) socket?.destroy()
     })
   }
 }

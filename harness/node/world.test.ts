@@ -124,7 +124,7 @@ describe('a node in a process of its own', () => {
     })
     await expect.poll(() => heard).toHaveLength(6)
     expect(heard.slice(0, 3)).toEqual([true, true, 1000])
-    // A busy machine may deliver the message after the time.
+    // The order is not checked, because on a busy machine the timer may fire before the message arrives.
     expect(heard.slice(3).toSorted()).toEqual(['after', 'n1', 'self'])
   })
 

@@ -19,15 +19,15 @@ export interface NodeOptions {
   readonly print: (line: string) => void
 }
 
-/** The largest range of `randomInt`. */
-const CHANCES = 2 ** 48 - 1
+/** The largest range that Node's `randomInt` supports. */
+const RANDOM_RANGE = 2 ** 48 - 1
 
 export class NodeProcess {
   private readonly links: ReadonlyMap<string, Link>
   private readonly journal: Journal
   private readonly server: Server
   private readonly sockets = new Set<Socket>()
-  /** Client → its connection. */
+  /** The connection of each client, by the client's name. */
   private readonly clients = new Map<string, Socket>()
   private readonly timers = new Set<NodeJS.Timeout>()
   private readonly program: Program
@@ -64,7 +64,7 @@ export class NodeProcess {
       after: (ms, callback) => this.after(ms, callback),
       now: () => wallTime().getTime(),
       steady: monotonicMs,
-      random: () => randomInt(CHANCES) / CHANCES,
+      random: () => randomInt(RANDOM_RANGE) / RANDOM_RANGE,
       log: print,
     }
   }

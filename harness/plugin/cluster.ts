@@ -30,7 +30,7 @@ export interface Tunnel {
  */
 export interface Cluster {
   readonly nodes: readonly ClusterNode[]
-  /** As in `System`. Only the `network` and `traffic` capabilities can act on them. */
+  /** The system's helper containers (see `System.helpers`). Only the `network` and `traffic` capabilities can act on them. */
   readonly helpers?: readonly ClusterNode[]
   readonly network?: Network
   readonly traffic?: Traffic
@@ -39,7 +39,7 @@ export interface Cluster {
   readonly disks?: Disks
   readonly resources?: Resources
   readonly membership?: Membership
-  /** As in `System`. */
+  /** How many nodes may lose their disks at a time (see `System.spareDisks`). */
   readonly spareDisks?: number
   readonly versions?: Versions
   readonly logs?: Logs

@@ -16,9 +16,9 @@ export type ImageSource =
   /** Built from these packages on a Debian base image. */
   | {
       readonly packages: readonly string[]
-      /** Absent: bookworm. */
+      /** The Debian release of the base image. Default: bookworm. */
       readonly release?: DebianRelease
-      /** Leaves out the release's security updates, which may have another version. */
+      /** Skips the release's security updates, which could install a different version of a package. */
       readonly withoutSecurity?: true
     }
   /** Built from packages of conda-forge, such as `postgresql=15.17`, in the folder `/opt/conda`. */
@@ -97,11 +97,11 @@ export interface ContainerSettings {
   readonly memoryFolders?: Readonly<Record<string, string>>
   readonly binds?: readonly BindMount[]
   readonly copies?: readonly Copy[]
-  /** Written before its first start. */
+  /** Text files that are written into the container before its first start. */
   readonly texts?: readonly OwnedText[]
   /** Further folders that survive kill and restart. Disk faults do not affect them. */
   readonly volumes?: readonly VolumeMount[]
-  /** The engine restarts it after a failure. Only for containers that are not targets of faults. */
+  /** Makes the engine restart the container after a failure. Only for containers that are not targets of faults. */
   readonly restarts?: true
   /** Health check, run in the container. Exit code 0 means ready. */
   readonly health?: readonly string[]
@@ -155,7 +155,7 @@ export interface NetworkPlan {
   readonly ipv6Subnet?: string
   /** This machine's address in the network; absent: the first one. */
   readonly ipv4Gateway?: string
-  /** Subnets that the user has not yet allowed to shadow addresses on the engine's host. */
+  /** Requested subnets that need the user's consent if they would hide addresses that the Docker host already uses. */
   readonly unconfirmed?: readonly string[]
   /** Fixed addresses by member name. */
   readonly fixed: Readonly<Record<string, FixedAddresses>>

@@ -43,7 +43,7 @@ export interface DataTypes {
   job: JobCall
   delivery: DeliveryCall
   saga: SagaCall
-  /** Whatever a `ProgramWorkload` defines. */
+  /** The calls of Maelstrom workloads. Each `ProgramWorkload` defines their form. */
   program: Call
 }
 export type DataType = keyof DataTypes
@@ -168,7 +168,7 @@ export type LockCall =
 /** Reads are invoked with null. Completes with the same list, including the values read. */
 export interface MultiRegisterCall {
   readonly f: 'txn'
-  /** The group. */
+  /** Identifies the group of registers. Each group is checked separately. */
   readonly key?: Key
   readonly value: readonly RegisterAccess[]
 }
@@ -238,7 +238,7 @@ export type PredicateCall =
 export type BroadcastCall =
   | {
       readonly f: 'broadcast'
-      /** The channel. */
+      /** The channel on which the message is broadcast. */
       readonly key?: Key
       /**
        * Invoked with the message and completes with it. For causal order it also completes with the messages that the
@@ -264,7 +264,7 @@ export type CrdtCall =
    */
   | {
       readonly f: 'read'
-      /** The type and a number: `or-set/2`. */
+      /** Names the object by its CRDT type and a number, such as `or-set/2`. */
       readonly key?: Key
       readonly value: { readonly updates: readonly number[]; readonly state: Json } | null
     }
@@ -326,7 +326,7 @@ export interface WatchValue {
   readonly compacted?: number
 }
 /**
- * One message's changes from one transaction. Without `changes`, it is a progress notice: all changes up to this revision
- * have been reported.
+ * One notification from a watch, with changes from a single transaction. Without `changes`, it is a progress notice: all
+ * changes up to this revision have been reported.
  */
 export type WatchNotice = readonly [revision: number, changes?: readonly WatchedChange[]]

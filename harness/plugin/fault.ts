@@ -9,7 +9,7 @@ import type { Topology } from './topology.ts'
 /** The actual effect of an injection. */
 export interface Injection<D extends Json = Json> {
   readonly targets: readonly string[]
-  /** The plan with roles resolved to nodes. */
+  /** What the fault actually did: its plan, with roles such as `leader` replaced by node names. */
   readonly done: D
 }
 
@@ -22,11 +22,11 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   readonly summary: string
   /** Validates a plan from a file. */
   readonly schema: z.ZodType<P>
-  /** Node names in the plan that the cluster lacks. They are refused before anything starts. */
+  /** Returns the node names in the plan that the cluster lacks. A plan with such names is rejected before the run starts. */
   unknownNodes(plan: P, topology: Topology): readonly string[]
   /**
-   * The reason why this plan must not run on this cluster (such as `wipe` on a majority), in one line; undefined if
-   * it may. Refused before anything starts.
+   * Returns a one-line reason to reject the plan on this cluster, such as a `wipe` of a majority. Undefined if the plan is
+   * allowed. Called before the run starts.
    */
   refuses?(plan: P, topology: Topology): string | undefined
   /**
@@ -45,7 +45,10 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * need no heal between them.
    */
   readonly replaces?: true
-  /** Relative frequency in a hunt's storms; default 1. Faults that cause the most failures in published bug studies weigh more. */
+  /**
+   * How often a hunt picks this fault, relative to others; default 1. Faults that cause more failures in published bug
+   * studies weigh more.
+   */
   readonly weight?: number
   /** Abilities that every plan needs. A machine that lacks one is reported before the cluster starts. */
   readonly needs: readonly Ability[]

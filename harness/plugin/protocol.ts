@@ -11,8 +11,8 @@ import type { System, WallTime } from './system.ts'
 /** A node that the protocol's clients connect to. */
 export interface Target extends ClientContext {
   /**
-   * `endpoint` always returns the port for clients, whatever port is asked for; the same holds for the cluster's
-   * nodes.
+   * The node to connect to. Its `endpoint` method ignores the requested port and returns the client port, as for all nodes
+   * of this cluster.
    */
   readonly node: ClientContext['node']
   /** The container's environment variables, such as user names, database names and passwords. */

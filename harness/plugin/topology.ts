@@ -3,9 +3,9 @@ import type { Dependency, Member } from './members.ts'
 
 export interface Topology {
   readonly members: readonly Member[]
-  /** As in `System`. A plan may name them as the ends of links, but not as targets. */
+  /** The system's helper containers (see `System.helpers`). A plan may name them as the ends of links, but not as targets. */
   readonly helpers?: readonly Member[]
-  /** As in `System`. */
+  /** Which members call which other members (see `System.dependencies`). */
   readonly dependencies?: readonly Dependency[]
   /** Whether the system reports its leader: enables the target `primary`. */
   readonly hasPrimaries: boolean
@@ -13,7 +13,7 @@ export interface Topology {
   readonly hasMembership?: boolean
   /** The upgrade path, and the versions that the nodes start with. Absent if the version cannot change. */
   readonly versions?: { readonly steps: readonly string[]; readonly initial: readonly string[] }
-  /** As in `System`. */
+  /** Whether generated faults follow Maelstrom's rules (see `System.hasMaelstromFaults`). */
   readonly hasMaelstromFaults?: true
   /** How many nodes may lose their disks at a time, as in `System`. */
   readonly spareDisks?: number

@@ -30,8 +30,8 @@ export interface Plan<C extends Call = Call> {
 }
 
 /**
- * The levels that a workload distinguishes, strongest first, each with the promises that are checked at that level. A level
- * is named after one of its promises. A promise belongs to the first level that lists it.
+ * Maps each consistency level that a workload can check, strongest first, to the promised models that are checked at that
+ * level. If several levels list a model, the first one applies.
  * @example { linearizable: atLeast('linearizable'), eventual: ['eventual', 'best-effort'] }
  */
 export type PromiseLevels<L extends string = string> = Readonly<
@@ -45,7 +45,7 @@ export interface PlanContext<O extends Options = Options, L extends string = str
   readonly options: OptionValues<O>
   /** The promise of the run: the system's claim for the data type, or `--promise`. */
   readonly claimed: string
-  /** The level of the workload's `promises` at which to judge it; without `promises`, the promise itself. */
+  /** The key of the workload's `promises` that lists `claimed`. If the workload has no `promises`, this equals `claimed`. */
   readonly level: L
 }
 
@@ -63,9 +63,9 @@ export interface Workload<
   /** The operations (`f`) without side effects. If one is indeterminate, it completes as `fail`, not `info`. */
   readonly safe: readonly C['f'][]
   readonly options: O
-  /** The promises that it can judge; any other is a usage error. Absent: it runs under every promise. */
+  /** The consistency models that the workload can check. Promising any other model is a usage error. Default: all models. */
   readonly promises?: PromiseLevels<L>
-  /** It has no calls of its own: the calls come from a plan (`--plan`). */
+  /** Set if the workload generates no calls, so that they must come from a plan file (`--plan`). */
   readonly needsPlan?: true
   /** The user's file that it was loaded from; schism sets it. */
   readonly file?: string

@@ -1,7 +1,7 @@
 /** Tracks which calls the system has answered, so that the final phase knows what to wait for. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 
-/** A failure without an error is an answer, too: a refused compare-and-set, for example. */
+/** Whether the system answered the operation. A `fail` without an error, such as a refused compare-and-set, counts as an answer. */
 export const isAnswered = ({ type, error }: HistoryEvent): boolean =>
   type === 'ok' || (type === 'fail' && error === undefined)
 
@@ -17,7 +17,7 @@ export class AnswerTracker {
   /** @param safe the operations without side effects */
   constructor(private readonly safe: ReadonlySet<string>) {}
 
-  /** @param event of a client */
+  /** Updates the counts with a client's invocation or completion. */
   handleEvent(event: HistoryEvent): void {
     if (event.type === 'invoke') {
       this.calls++

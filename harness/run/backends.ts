@@ -3,17 +3,20 @@ import { availableParallelism } from 'node:os'
 import type { ClusterName, RunParameters } from '../../results/run-parameters.ts'
 
 export interface Backend {
-  /** For messages, after "can run". */
+  /** Describes the backend in error messages, where it follows the words "can run". */
   readonly label: string
   /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
   readonly isDeterministic: boolean
   /** Whether a run takes milliseconds and needs no files, so that a search can afford thousands. */
   readonly isInMemory: boolean
-  /** The usual duration of a run: an overhead in ms, and its time limit divided by the speed. */
+  /** Estimates the usual duration of a run, as `overheadMs` + time limit / `speed`. */
   readonly cost: { readonly overheadMs: number; readonly speed: number }
-  /** The same formula for the time after which a run counts as stuck. The first run of a real system also builds its images. */
+  /**
+   * A run counts as stuck after `overheadMs` + time limit / `speed`. The overhead must allow for building images in the
+   * first run.
+   */
   readonly deadline: { readonly overheadMs: number; readonly speed: number }
-  /** Time limits of a hunt and of minimizing, ms, and the time with faults in each of its runs, s. */
+  /** The default time limits of a hunt: for the whole search, for minimizing a violation, and for each run. */
   readonly hunt: {
     readonly budgetMs: number
     readonly shrinkMs: number
@@ -21,7 +24,7 @@ export interface Backend {
   }
   /** Defaults that differ from those in `results/run-parameters.ts`. */
   readonly defaults?: Partial<RunParameters>
-  /** The highest rate that a search draws, in operations per second. */
+  /** The highest request rate that a hunt may choose, in operations per second. */
   readonly maxRate?: number
 }
 

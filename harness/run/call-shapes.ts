@@ -28,7 +28,7 @@ const logSteps = steps(step('send', count, integer), z.tuple([z.literal('poll'),
 const update = z.object({ id: integer, value: integer })
 const mutation = z.object({ record: integer, size: count.max(1 << 20), offset: count.optional() })
 
-/** Commands and the calls of Maelstrom workloads have no fixed form. */
+/** The allowed calls of each data type. Commands and Maelstrom workloads are not listed, because their calls have no fixed form. */
 const callShapes: { readonly [Type in DataType]?: CallShapes } = {
   register: { ...readWrite, cas: z.tuple([integer, integer]) },
   'read-write': readWrite,
@@ -81,7 +81,7 @@ const callShapes: { readonly [Type in DataType]?: CallShapes } = {
   saga: { start: z.object({ refusedAt: integer.nullable() }), read: nothing },
 }
 
-/** @param source the plan's file @throws UsageError naming the first call that the data type does not have */
+/** Validates the calls of the plan file `source`. @throws UsageError naming the first call that the data type does not support */
 export const checkCalls = (source: string, calls: readonly Call[], type: DataType): void => {
   const shapes = callShapes[type]
   if (shapes === undefined) return

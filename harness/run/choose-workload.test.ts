@@ -28,8 +28,8 @@ describe.each([...catalog.systems])('%s', (name, system) => {
       )
   })
 
-  // A hunt draws the workload before the options.
-  test('supports the same workloads with all options that a hunt draws', () => {
+  // A hunt chooses the workload first, so the options that it chooses later must not rule that workload out.
+  test('supports the same workloads under every option value that a hunt may choose', () => {
     for (const [option, { drawn = [] }] of Object.entries(system.options))
       for (const value of drawn)
         expect(
@@ -65,7 +65,7 @@ describe('--promise', () => {
   })
 })
 
-test('a register that may lose writes is judged at the level that it promises when no write is lost', () => {
+test('a best-effort register is checked against the withoutLoss model of its claim', () => {
   const history = lines(
     ...['0 invoke write@0 1', '0 ok write@0 1', '0 invoke write@0 2', '0 ok write@0 2'],
     ...['1 invoke cas@0 [1,3]', '1 ok cas@0 [1,3]', '0 invoke read@0', '0 ok read@0 3'],

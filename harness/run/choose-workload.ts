@@ -74,11 +74,11 @@ export const findDefaultWorkload = (
   if (first !== undefined) return first
   const [any] = listWorkloadsWithClient(system, catalog)
   if (any === undefined) throw new UsageError(`no workload supports ${name}`)
-  // `requireWorkload` explains why it cannot run.
+  // No workload can check the promise. Return one anyway, so that `requireWorkload` reports the reason.
   return any
 }
 
-/** @throws UsageError if the system has no client for the workload, or the workload cannot judge the promise */
+/** Returns the named workload. @throws UsageError if the system has no client for it, or if it cannot check the system's promise */
 export const requireWorkload = (
   names: { readonly system: string; readonly workload: string },
   system: System,

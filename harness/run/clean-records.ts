@@ -6,14 +6,17 @@ import { cleanBytes, cleanText, mapStrings } from '../foreign-text.ts'
 import type { EventLog } from '../recorder.ts'
 import { maskSecrets } from '../secrets.ts'
 
-/** Client values keep their control characters, because stripping them could make a wrong answer equal the right one. */
+/**
+ * Masks secrets and strips terminal escapes in an event. The values of client operations keep their control characters,
+ * because stripping them could turn a wrong answer into the right one.
+ */
 const cleanEvent = (event: HistoryEvent): HistoryEvent => {
   const value = mapStrings(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
   const cleaned = value === event.value ? event : { ...event, value }
   return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) }
 }
 
-/** Checkers and reports read the history from this log, so they never see the removed secrets or escapes. */
+/** Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets. */
 export const withCleanEvents = (log: EventLog): EventLog => ({
   append: (event) => log.append(cleanEvent(event)),
   flush: () => log.flush(),
@@ -41,7 +44,10 @@ export const cleanLogs = async (folder: string): Promise<void> => {
   if (failures.length > 0) throw failures[0]
 }
 
-/** Needs no free space, because cleaning only shortens: writing never overtakes reading. */
+/**
+ * Cleans a log file in place, without extra disk space. Cleaning only shortens the text, so the write position never passes
+ * the read position.
+ */
 const cleanInPlace = async (file: FileHandle): Promise<void> => {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
   let read = 0
@@ -54,7 +60,7 @@ const cleanInPlace = async (file: FileHandle): Promise<void> => {
     const text = cleanBytes(held + chunk.toString('latin1', 0, bytesRead))
     const done = isEnd ? text : text.slice(0, -OVERLAP_BYTES)
     held = text.slice(done.length)
-    // Every change shortens the text, so an unchanged log is only read.
+    // Write only if something has changed. Every change shortens the text, so comparing lengths is enough.
     if (written + text.length < read) await writeAll(file, Buffer.from(done, 'latin1'), written)
     written += done.length
   }

@@ -42,7 +42,7 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   const chance = stream(random(run.seed).fork('rate').seed)
   const generator = stagger(seconds(1 / run.rate), chance, plan.generator)
   const rest = await interpreter.run(generator, signal, { until })
-  // A workload that has run out of calls cannot test any further fault.
+  // Keep the clients running for late fault episodes, unless the workload ran out of calls before the time limit.
   const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined
   return late === undefined ? rest : interpreter.run(rest, late)
 }
@@ -50,7 +50,7 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
 const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {
   const { run, clock, interpreter, injector, signal } = context
   const begun = clock.now()
-  // Rounded, so that a call that is repeated comes at exactly the same time.
+  // Times are rounded to whole nanoseconds, so that a replayed call starts at exactly its recorded time.
   const steps = calls.map(({ at, thread, ...call }) => ({
     at: Math.round(seconds(at)),
     thread,

@@ -1,4 +1,7 @@
-/** Ends a run that has lost contact with its cluster, and reports only that, because it causes all the other errors. */
+/**
+ * Ends a run that has lost contact with its cluster. Only the lost contact is reported, because the other errors follow from
+ * it.
+ */
 import { type Clock, milliseconds, sleep } from '../clock.ts'
 import type { Contact, Outage } from '../cluster/cluster.ts'
 

@@ -27,7 +27,10 @@ export interface EndingContext {
   readonly recorder: Recorder
   readonly answers: AnswerTracker
   readonly stall: StallDetector
-  /** Absent if the system promises progress, because that checker judges each node. */
+  /**
+   * Tracks nodes and operation types that may be dead. Undefined if the system promises progress: the progress checker
+   * covers that.
+   */
   readonly suspects: Suspects | undefined
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
@@ -54,7 +57,7 @@ const RESTARTS = 2
 const REPEAT_MS = 1000
 
 /** How long a system that never answered is probed, ms. */
-const BRIEF_MS = 1000
+const SHORT_PROBE_MS = 1000
 
 export class Ending {
   /** When the system was ready after the last heal; ns. */
@@ -63,7 +66,10 @@ export class Ending {
 
   constructor(private readonly context: EndingContext) {}
 
-  /** @param keys the keys that clients used; absent: the run has failed, so the final reads and the `end` marker are skipped */
+  /**
+   * Heals all faults, waits for recovery and does the final reads.
+   * @param keys the keys that clients used. Omit it for a failed run, to skip the final reads and the `end` marker.
+   */
   async run(keys?: readonly Key[]): Promise<void> {
     const { cluster, recorder, environment, signal } = this.context
     recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
@@ -84,11 +90,11 @@ export class Ending {
     }
   }
 
-  /** @returns whether the system is ready */
+  /** Heals all faults and waits for the system to recover. @returns whether it became ready */
   private async recover(): Promise<boolean> {
     const { recorder, environment, signal } = this.context
     const begun = environment.clock.now()
-    // A node may have crashed after its heal, on damage that it found late.
+    // Heal again, because a node may have crashed after the first heal, when it came across damaged data.
     await this.context.heal()
     const reason = await this.awaitReady()
     if (signal.aborted) return false
@@ -126,10 +132,10 @@ export class Ending {
     }
   }
 
-  /** Whether waiting for the system is worth the time: one that never answered gets no verdict anyway. */
-  private get isPatient(): boolean {
+  /** Whether to wait the full recovery timeout. A system that never answered gets no verdict anyway, so it is not waited for. */
+  private get shouldWaitForRecovery(): boolean {
     const { calls, episodes } = this.context.run.schedule
-    // The faults of a scripted run may have hit all of its few calls.
+    // A scripted run with faults is an exception: it has few calls, and the faults may have made all of them fail.
     return this.context.answers.answers > 0 || (calls !== undefined && episodes.length > 0)
   }
 
@@ -147,30 +153,30 @@ export class Ending {
     while (!signal.aborted) {
       await interpreter.run(final, signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
-      if (!this.isPatient || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
+      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
       await sleep(clock, milliseconds(REPEAT_MS), signal)
     }
   }
 
-  /** @returns whether the system serves */
+  /** Sends more calls to find out whether the system still serves requests. @returns whether it does */
   private async probeService(): Promise<boolean> {
     const { run, answers, timeoutMs, environment } = this.context
     // The history already shows that the system makes no progress.
     if (this.stalled.aborted) return false
     const isScripted = run.schedule.calls !== undefined
     const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten
-    const deadline = this.isPatient
+    const deadline = this.shouldWaitForRecovery
       ? this.silentSince + milliseconds(timeoutMs)
-      : environment.clock.now() + milliseconds(BRIEF_MS)
+      : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
     return this.probe(needsWrite ? 'write' : 'answer', deadline)
   }
 
-  /** Finds the nodes that do not serve in a system that is not ready. @returns false */
+  /** Records which nodes do not answer, after the system has failed its readiness check. Always returns false. */
   private async probeEachNode(): Promise<false> {
     const { run, environment } = this.context
     // If the system promises progress, failing its own readiness check is evidence enough.
     if (run.progress !== undefined) return false
-    const enoughMs = MIN_FAILED_ATTEMPTS * run.operationTimeoutMs + BRIEF_MS
+    const enoughMs = MIN_FAILED_ATTEMPTS * run.operationTimeoutMs + SHORT_PROBE_MS
     await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs))
     return false
   }
@@ -179,7 +185,7 @@ export class Ending {
     return Math.max(this.readyAt, this.context.answers.lastAnswerAt)
   }
 
-  /** @returns whether the probe got the answer that it waited for */
+  /** Runs a probe and records its result. @returns whether the probe reached its goal */
   private async probe(goal: ProbeRequest['goal'], deadline: number): Promise<boolean> {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
@@ -190,7 +196,7 @@ export class Ending {
     return result.error === undefined
   }
 
-  /** A thread may have died in a process that still runs. */
+  /** Records uncaught errors from the nodes' logs, because a thread can die while its process keeps running. */
   private async recordLoggedErrors(): Promise<void> {
     const { cluster, recorder } = this.context
     const found = await Promise.all(

@@ -162,7 +162,7 @@ describe('planned faults', () => {
   const judgePlan = (episodes: Schedule['episodes'], more: Setup = {}) =>
     judge({ schedule: { episodes }, ...more })
 
-  test('must all fire, unless the run is lenient', async () => {
+  test('must all be injected, unless the run has lenientFaults set', async () => {
     const episodes = [
       { ...kill, at: 1 },
       { ...kill, when: { on: 'log', pattern: 'never printed' } } as const,
@@ -171,7 +171,7 @@ describe('planned faults', () => {
     expect((await judgePlan(episodes, { lenientFaults: true })).objections).toEqual([])
   })
 
-  test('that are late keep the clients going beyond the time limit', async () => {
+  test('keep the clients running past the time limit if they start late', async () => {
     const { objections, history } = await judge({
       template: 'flapping-leader:after=3,times=3',
       timeLimitS: 6,

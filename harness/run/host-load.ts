@@ -35,12 +35,15 @@ export const measureHostLoad = (clock: Clock): (() => HostLoad) => {
   }
 }
 
-/** The nodes may run on another machine, which can starve while this one is idle. */
+/**
+ * Adds the load of the Docker host to a measurement. That may be another machine, which can be overloaded while this one is
+ * idle.
+ */
 export const addLoadOfNodes = async (
   own: HostLoad,
   cluster: Pick<RunningCluster, 'readLoad'>,
 ): Promise<HostLoad> => {
-  // The loss of the Docker engine is reported elsewhere.
+  // Errors are ignored here, because other code reports an unreachable Docker engine.
   const load = (await cluster.readLoad?.().catch(() => 0)) ?? 0
   return { ...own, loadPerCore: Math.max(own.loadPerCore, roundToHundredths(load)) }
 }

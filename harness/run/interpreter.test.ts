@@ -27,7 +27,7 @@ describe('completion types', () => {
     expect([...history].map(({ type }) => type)).toEqual(['invoke', 'ok'])
   })
 
-  test('a definite error is a fail, and the process continues', async () => {
+  test('a DefiniteError completes the operation as fail, and the process continues', async () => {
     expect(await outcomes(new DefiniteError('refused'), 'write')).toEqual([
       '0 invoke',
       '0 fail',
@@ -36,7 +36,7 @@ describe('completion types', () => {
     ])
   })
 
-  test('anything else thrown is an info, and the process never invokes again', async () => {
+  test('any other error completes the operation as info, and the process never invokes again', async () => {
     expect(await outcomes(new Error('connection lost'), 'write')).toEqual([
       '0 invoke',
       '0 info',
@@ -45,7 +45,7 @@ describe('completion types', () => {
     ])
   })
 
-  test('an indeterminate call without side effects is a fail', async () => {
+  test('an indeterminate call without side effects completes as fail', async () => {
     expect(await outcomes(new Error('connection lost'), 'read')).toEqual([
       '0 invoke',
       '0 fail',
@@ -54,7 +54,7 @@ describe('completion types', () => {
     ])
   })
 
-  test('a refusal is a fail with the observed value and no error', async () => {
+  test('a refusal completes as fail, with the observed value and no error', async () => {
     const history = await simulate({
       generator: once({ f: 'cas', value: [1, 2] }),
       invoke: () => ({ afterMs: 1, throws: new Refused([1, 2, 7]) }),
@@ -78,7 +78,7 @@ describe('completion types', () => {
 })
 
 describe('clients', () => {
-  test('an info or a failure closes the client, an ok or a refusal keeps it', async () => {
+  test('a client is closed after an error, and reused after a success or a refusal', async () => {
     const clients: number[] = []
     await simulate({
       threads: 1,

@@ -209,7 +209,7 @@ export class Interpreter<C extends Call> {
 
   private invoke(call: C, thread: Thread<C>, time: number): HistoryEvent<C> {
     const { free } = this
-    // Usually the first one, which has waited longest.
+    // Remove the thread from the free list. It is usually first in the list, because it has been idle longest.
     if (free[0] === thread.number) free.shift()
     else free.splice(free.indexOf(thread.number), 1)
     thread.call = call
@@ -251,7 +251,10 @@ export class Interpreter<C extends Call> {
     this.wake()
   }
 
-  /** An answer that arrives after the thread got another client belongs to an operation that had timed out. */
+  /**
+   * Creates the callbacks for a thread's new client. They ignore answers that arrive after the client was replaced, because
+   * those operations have timed out.
+   */
   private connect(thread: Thread<C>, client: Client<C>): Connection<C> {
     for (const f of client.safe ?? []) this.rules.safe.add(f)
     const connection: Connection<C> = {
@@ -281,7 +284,7 @@ export class Interpreter<C extends Call> {
     this.completedThreads.push(thread)
     if (this.isWaking) return
     const open = this.threadNumbers.length - this.free.length - this.completedThreads.length
-    // No other operation is pending, so none can complete at the same time.
+    // Wake the main loop at once. No other operation is pending, so there are no completions to batch.
     if (open === 0) {
       this.wake()
       return
@@ -297,7 +300,10 @@ export class Interpreter<C extends Call> {
     this.wake()
   }
 
-  /** One timer per thread. When it fires, it checks the deadline of the call that is pending then. */
+  /**
+   * Starts the timeout timer of a thread. Calls share this timer: when it fires, it checks the deadline of the thread's
+   * current call.
+   */
   private startTimeout(thread: Thread<C>): void {
     const { clock, timeoutMs } = this.options
     thread.cancelTimeout = clock.after(thread.deadline - clock.now(), () => {

@@ -18,7 +18,7 @@ test.each([
   ['rw-register', 'txn', step(null), step(3), step([3])],
   ['list-append', 'txn', step(null), step([3]), step(3)],
   ['list-append', 'txn', step(null), step(null), []],
-] as const)('%s: a %s of %j may return %j, and not %j', (type, f, value, right, wrong) => {
+] as const)('for the data type %s, a %s invoked with %j may return %j, but %j is malformed', (type, f, value, right, wrong) => {
   const judge = (answer: unknown) =>
     outcomeOfAnswer({ safe, checkShape: shapeChecks[type] }, { f, value }, 'ok', answer)
   expect(judge(right)).toEqual({ type: 'ok', value: right })

@@ -18,7 +18,7 @@ interface Rules {
   readonly checkShape?: ShapeCheck | undefined
 }
 
-/** @param type `fail` for a refusal that returned the current value */
+/** Classifies a value that the system returned, after checking its form. `type` is `fail` if the value came with a refusal. */
 export const outcomeOfAnswer = (
   rules: Rules,
   call: Call,
@@ -45,13 +45,16 @@ export const indeterminateOutcome = ({ safe }: Rules, call: Call, error: string)
   error,
 })
 
-/** Causes may form a cycle. */
-const MOST_CAUSES = 8
+/** How far to follow an error's chain of causes. The limit is needed because the chain may be cyclic. */
+const MAX_CAUSE_DEPTH = 8
 
-/** A client may wrap the error, for example to say that the transaction around the read was rolled back. */
+/**
+ * Finds a `MalformedAnswer` in an error or its causes. A client may wrap it, for example to report that the transaction was
+ * rolled back.
+ */
 const findMalformedAnswer = (error: unknown): MalformedAnswer | undefined => {
   let cause = error
-  for (let depth = 0; depth < MOST_CAUSES && cause instanceof Error; depth++) {
+  for (let depth = 0; depth < MAX_CAUSE_DEPTH && cause instanceof Error; depth++) {
     if (cause instanceof MalformedAnswer) return cause
     cause = cause.cause
   }

@@ -33,8 +33,8 @@ import { hideOptions } from './secret-options.ts'
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
 
-/** Only programs may use a lower rate: Maelstrom's tutorial runs without clients to watch elections. */
-const LEAST_RATE = 0.1
+/** The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without clients. */
+const MIN_RATE = 0.1
 
 const host = {
   schism: version,
@@ -48,8 +48,8 @@ const host = {
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const parsed = parameterValues.safeParse(asked)
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
-  if (parsed.data.rate < LEAST_RATE && asked.cluster !== 'programs')
-    throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${LEAST_RATE}`)
+  if (parsed.data.rate < MIN_RATE && asked.cluster !== 'programs')
+    throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${MIN_RATE}`)
   const system = requirePlugIn('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
   const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request
@@ -68,7 +68,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(
       `workload ${workloadName}: has no calls of its own: name a file with --plan`,
     )
-  // A default may come from the environment, too.
+  // Secrets are hidden after the defaults are filled in, because a default may come from an environment variable.
   const complete = completeOptions(mergeOptions(system, workload), request.options)
   const { options } = hideOptions(
     { ...request, workload: workloadName, options: complete },
@@ -78,7 +78,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? []
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
-  // A user's workload may put other values into a data type.
+  // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
   if (request.planFile !== undefined && workload.origin === undefined)
     checkCalls(request.planFile, schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
@@ -114,7 +114,10 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   }
 }
 
-/** The number of nodes. @param place begins the message @throws UsageError if the system does not allow it */
+/**
+ * Returns the requested or default number of nodes. `place` prefixes the error message.
+ * @throws UsageError if the system does not allow that size
+ */
 export const chooseSize = (
   request: Pick<RunRequest, 'system' | 'nodes'>,
   { sizes }: System,
@@ -130,7 +133,7 @@ export const chooseSize = (
 const formatSizes = (sizes: readonly number[]): string =>
   sizes.length > 9 && sizes.at(-1) === sizes.length ? `1 to ${sizes.length}` : sizes.join(', ')
 
-/** A command needs `--cluster` only if the system could also run elsewhere by default. */
+/** Drops `cluster` from a request if the system would use that cluster anyway, so that the printed command omits `--cluster`. */
 const withoutObviousCluster = (request: RunRequest, { program }: System): RunRequest => {
   const { cluster, ...rest } = request
   return cluster === 'vm' || program !== undefined ? request : rest
@@ -191,7 +194,7 @@ const makeSchedule = (
   })
 }
 
-/** Unique on this machine, sorted by time, and readable. */
+/** Creates a readable run id that is unique on this machine and sorts by time. */
 const makeRunId = (system: string, workload: string, seed: number): string => {
   const time = wallTime()
     .toISOString()

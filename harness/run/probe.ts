@@ -17,7 +17,7 @@ import type { Suspects } from './suspects.ts'
 
 export interface ProbeRequest {
   readonly interpreter: Interpreter<Call>
-  /** Tried in order, each when the previous one has run out of calls. */
+  /** The sources of calls. The probe moves to the next generator when one runs out of calls. */
   readonly generators: readonly Generator[]
   /** When the probe succeeds: on any answer, on a successful write, or on an answer from every node that has clients. */
   readonly goal: 'answer' | 'write' | 'each-node'
@@ -41,7 +41,10 @@ const INTERVAL_NS = milliseconds(10)
 /** How long after the deadline the probe waits for a slow workload to make its attempts. */
 const OVERTIME_NS = seconds(60)
 
-/** If this many calls have not used a node or an operation type, the workload no longer uses it. */
+/**
+ * After this many calls, the probe assumes that the workload no longer uses a node or operation type that none of the calls
+ * used.
+ */
 const ENOUGH_CALLS = 100
 
 export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
@@ -96,7 +99,10 @@ class Tally {
     return this.hasReachedGoal() && this.countSuspects() === 0
   }
 
-  /** A single failure may be bad luck, so the probe goes beyond its deadline to try each suspect several times. */
+  /**
+   * Whether each suspected node and operation type has been tried several times. One failure may be bad luck, so the probe
+   * continues past its deadline until then.
+   */
   private hasTriedEnough(): boolean {
     return (
       !this.hasReachedGoal() || this.countSuspects(MIN_FAILED_ATTEMPTS) === this.countSuspects()

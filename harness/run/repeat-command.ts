@@ -1,4 +1,7 @@
-/** The command that repeats a run whose schedule follows from its seed or from a file. `schism replay` repeats all others. */
+/**
+ * Formats the `schism test` command that repeats a run, if its schedule comes from its seed or from a file. Other runs need
+ * `schism replay`.
+ */
 import { formatVariables, quote } from '../../results/command-line.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'

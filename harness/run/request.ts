@@ -41,11 +41,14 @@ export interface RequestInput {
   readonly seed?: number
   readonly options: RunSpec['options']
   readonly planFile?: string | undefined
-  /** Called with each difference between now and the time when the finding was saved, one line each. */
+  /** Called with one line for each change since the finding was saved, such as a removed option. */
   readonly warn: (line: string) => void
 }
 
-/** @throws UsageError if the plan is for another system, or if there is more than one schedule */
+/**
+ * Merges the user's parameters with those of a replayed finding.
+ * @throws UsageError if the plan is for another system, or if there is more than one schedule
+ */
 export const makeRequest = (input: RequestInput): RunRequest => {
   const { system, cluster, parameters, options, planFile, warn, seed } = input
   const { spec, catalog } = system
@@ -78,7 +81,10 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   }
 }
 
-/** Which of the three ways to make a schedule the user chose, if any. @throws UsageError for more than one */
+/**
+ * Names the source of the schedule that the user chose: a plan, a template or a list of faults.
+ * @throws UsageError for more than one
+ */
 export const nameSchedule = (
   plan: string | undefined,
   { template, faults }: Partial<RunParameters>,
@@ -88,7 +94,10 @@ export const nameSchedule = (
   throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
 }
 
-/** A finding's run without the files that it names. The caller must decide whether to trust its code: see `trust.ts`. */
+/**
+ * Converts a finding to a run request, without the user's files that the finding names. The caller must still decide whether
+ * to trust the remaining code: see `trust.ts`.
+ */
 export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
   const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan)
   return { ...spec, options: selectKnownOptions(plan, catalog) }
@@ -103,7 +112,7 @@ export const readFinding = (file: string, rules?: FileRules): FindingPlan | unde
   return result.data
 }
 
-/** Differences between now and the time when the finding was saved, one line each. */
+/** Lists what has changed since the finding was saved, such as added or removed options. Returns one line per change. */
 export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
   const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name))

@@ -36,7 +36,7 @@ import type { RunProgress } from './progress.ts'
 import { revealOptions } from './secret-options.ts'
 import { TestRun } from './test-run.ts'
 
-/** Executes the phases of a run, here or elsewhere. */
+/** The phases of a run. They are executed either in this process or by a `RemoteEnvironment`. */
 export type RunPhases = Pick<
   TestRun,
   'run' | 'executeAndHeal' | 'warn' | 'close' | 'executedSchedule' | 'saveLogs' | 'removeCluster'
@@ -99,10 +99,11 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   const testRun = createTestRun(folder, options, revealed, uncaught)
   const reasons: Reason[] = []
   const handleProblem = (reason: Reason): void => {
-    // An uncaught error stops the run as Ctrl-C does, but has a reason of its own.
+    // An uncaught error aborts the run like Ctrl-C. Do not report an interrupt then, because the error is reported
+    // separately.
     if (reason.code === 'interrupted' && uncaught.signal.aborted) return
     reasons.push(reason)
-    // The problem may be that the history cannot be written.
+    // Errors from `warn` are ignored: it writes to the history, and an unwritable history may be the very problem.
     catchMessages(() => testRun.warn(reason.message))
   }
   const attempt = async (step: string, work: () => unknown): Promise<void> => {
@@ -170,7 +171,10 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
 const withClockOrigin = ({ run, environment: { origin } }: RunOptions): RunRecord =>
   origin === undefined ? run : { ...run, clockOrigin: origin.toISOString() }
 
-/** @param revealed the run with the secrets of its options, which must not be stored */
+/**
+ * Creates the object that executes the run's phases. `revealed` is the run with its secrets in plain text, and must not be
+ * stored.
+ */
 const createTestRun = (
   folder: string,
   options: RunOptions,

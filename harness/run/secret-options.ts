@@ -8,7 +8,7 @@ import { hideSecrets, referToSecret, revealSecrets } from '../secret-references.
 import { isSecretName } from '../secrets.ts'
 
 type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
-  /** Its name or its file. */
+  /** The name of the workload, or the path of its file. */
   readonly workload?: string | undefined
 }
 
@@ -32,7 +32,8 @@ const mapTextOptions = <T extends WithOptions>(
   const options = Object.entries(run.options).map(([name, text]) => {
     const option = own[name]
     if (option?.type !== 'text') return [name, text]
-    // A replay must not need a variable for a default that is written in the user's file.
+    // A default value does not count as secret. It is in the user's file already, and hiding it would make replays need a
+    // variable.
     return [name, change(text, isSecretName(name) && text !== option.default)]
   })
   return { ...run, options: Object.fromEntries(options) }

@@ -5,7 +5,7 @@
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { DataType } from '../plugin/data-types.ts'
 
-/** @returns what was expected instead of this answer; undefined if it has the right form */
+/** Checks the form of an answer. Returns a description of the expected form if the answer is malformed, otherwise undefined. */
 export type ShapeCheck = (call: Call, answer: unknown) => string | undefined
 
 interface Shape {
@@ -41,13 +41,13 @@ const answersTo =
   (call, answer) =>
     call.f !== f || fits(answer) ? undefined : expected
 
-/** A failed compare-and-set may return the value that it saw. */
+/** Checks the value that a read returned, or that a failed compare-and-set observed. */
 const register: ShapeCheck = ({ f }, answer) => {
   const seen = f === 'read' ? answer : f === 'cas' && Array.isArray(answer) ? answer[2] : null
   return isIntegerOrNull(seen ?? null) ? undefined : integerOrNull.expected
 }
 
-/** The answer repeats the steps of the transaction, and each read has a value of this shape. */
+/** Checks the answer to a transaction: it must repeat the micro-operations of the call, and each read must have the given shape. */
 const transactionOf =
   ({ expected, fits }: Shape): ShapeCheck =>
   (call, answer) => {

@@ -26,7 +26,7 @@ export interface Reaction<C extends Call> {
   readonly throws?: Error
 }
 
-/** The history of a simulated run, checked for being well-formed. */
+/** Runs a generator on virtual time and returns the history, after checking that it is well-formed. */
 export const simulate = async <C extends Call>(options: Simulation<C>): Promise<History<C>> => {
   const clock = new Scheduler()
   const events: HistoryEvent<C>[] = []

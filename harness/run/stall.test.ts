@@ -14,7 +14,7 @@ const isStalled = (...outcomes: readonly HistoryEvent['type'][]): boolean => {
   return signal.aborted
 }
 
-test('a stall is a series of failures that lasts longer than promised', () => {
+test('a stall is detected only when operations keep failing for longer than the promised time', () => {
   expect(isStalled('info', 'info', 'info', 'info')).toBe(false)
   expect(isStalled('info', 'info', 'info', 'info', 'info')).toBe(true)
   expect(isStalled('info', 'info', 'ok', 'info', 'info', 'info')).toBe(false)

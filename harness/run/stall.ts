@@ -21,7 +21,7 @@ export class StallDetector {
       this.since = undefined
       this.failures = 0
     } else if (type === 'invoke') this.since ??= time
-    // Each client may have had one older operation in flight, so that many extra failures are needed.
+    // The threshold is raised by one failure per client, because each client may have had an older operation in flight.
     else if (
       ++this.failures >= MIN_FAILED_ATTEMPTS + concurrency &&
       time - (this.since ?? time) > milliseconds(progress.withinMs)
@@ -29,7 +29,7 @@ export class StallDetector {
       this.listener()
   }
 
-  /** Aborts at the next failure that shows a stall. */
+  /** Returns a signal that aborts at the next failed operation that shows a stall. */
   watch(): AbortSignal {
     const stalled = new AbortController()
     this.listener = () => stalled.abort()

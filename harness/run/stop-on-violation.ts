@@ -17,7 +17,10 @@ export interface StopContext {
   readonly stop: (anomaly: string) => void
 }
 
-/** @returns a function that ends the checks, and returns the violation that they found, if any. It never rejects. */
+/**
+ * Starts checking the growing history. Returns a function that stops the checks and resolves with the violation found, if
+ * any. It never rejects.
+ */
 export const watchForViolation = (
   context: StopContext,
 ): (() => Promise<VerdictRecord | undefined>) => {

@@ -15,14 +15,14 @@ export class Suspects {
 
   constructor(private readonly timeoutNs: number) {}
 
-  /** @param event of a client */
+  /** Updates the suspected nodes and operation types with a client's invocation or completion. */
   handleEvent(event: HistoryEvent): void {
     const { type, process, time, node, f } = event
     if (type === 'invoke') {
       this.invokedAt.set(process, time)
       return
     }
-    // The recorded time of an invocation may be a little later than the start of its timeout.
+    // 90 % of the timeout counts as timed out, because the invocation may be recorded a little after its timer starts.
     const isLate = time - this.invokedAt.get(process)! >= 0.9 * this.timeoutNs
     this.invokedAt.delete(process)
     if (isAnswered(event)) {

@@ -45,7 +45,7 @@ describe.each(['set', 'register'])('%s', (workload) => {
   })
 })
 
-test('times start with the clients, not with the start of the cluster', async () => {
+test('times in the history count from the start of the clients, not of the cluster', async () => {
   const catalog = await loadCatalog()
   const asked = { system: 'raft', cluster: 'sim', faults: [], options: {}, seed: 1 } as const
   const run = planRun({ ...asked, timeLimitS: 1 }, catalog)

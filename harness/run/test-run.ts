@@ -53,7 +53,7 @@ export const READY_MS = 60_000
 const TIDY_UP_MS = 10_000
 
 export class TestRun {
-  /** Includes facts about the cluster once it is up. */
+  /** The run's record. Facts about the cluster are added once the cluster is up. */
   run: RunRecord
   private readonly clock: Clock
   private readonly system: System
@@ -178,7 +178,8 @@ export class TestRun {
     try {
       await this.runMainPhase(cluster)
     } catch (error) {
-      // A dead cluster has no leader to isolate. Report that as a finding, not just as a fault without effect.
+      // A fault may have failed because the cluster is dead, for example if there is no leader to isolate. Run the final
+      // phase to find out, so that a dead cluster is reported as a violation.
       const mustExamine = error instanceof FaultWithoutEffect || (await this.mayBeDueToExit(error))
       if (mustExamine && !this.signal.aborted) await this.createEnding(cluster).run()
       await this.blameOrThrow(error)
@@ -192,7 +193,10 @@ export class TestRun {
     return (await this.countExits().catch(() => 0)) > 0
   }
 
-  /** Healing fails if a node crashes at every start. That is for the checkers to judge, and is not an infrastructure failure. */
+  /**
+   * Rethrows the error, unless a node's exit may have caused it. For example, healing fails if a node crashes at every
+   * start. That is the system's failure, and the checkers report it.
+   */
   private async blameOrThrow(error: unknown): Promise<void> {
     if (!(await this.mayBeDueToExit(error))) throw error
     if (this.hasBlamedExit) return
@@ -219,7 +223,7 @@ export class TestRun {
     this.contact.begin(this.cluster.contact)
     await this.cluster.awaitReady(system.readyMs ?? READY_MS, this.signal)
     options.printLine(`cluster ready in ${((clock.now() - begun) / 1e9).toFixed(1)} s`)
-    // Histories start here, so that their times do not depend on how long images took to build.
+    // Reset the clock to zero, so that times in the history do not depend on how long the images took to build.
     const origin = environment.restart?.()
     this.run = {
       ...run,
@@ -276,7 +280,7 @@ export class TestRun {
 
   private createEnding(cluster: RunningCluster): Ending {
     const { run, plan, recorder, answers, stall, safe, signal, rest } = this
-    // Long after the promised time, a longer wait would not change the verdict.
+    // If the system promises progress, wait three times as long as promised. A longer wait would not change the verdict.
     const usualMs = run.progress ? 3 * run.progress.withinMs : (this.system.readyMs ?? READY_MS)
     return new Ending({
       run,
@@ -298,7 +302,10 @@ export class TestRun {
     })
   }
 
-  /** If some nodes had no client, each node gets one now. */
+  /**
+   * Returns an interpreter with a client on every serving node. It creates a new one if the main phase left some nodes
+   * without a client.
+   */
   private reachEachNode(cluster: RunningCluster): Interpreter<Call> {
     const { placement, concurrency } = this.run
     const serving = listServing(cluster).length
@@ -308,11 +315,13 @@ export class TestRun {
   }
 
   private recordMisbehaviour(observation: Observation): void {
-    // When Docker shuts down it stops the nodes, which is not the system's fault.
+    // Ignore exits after contact with Docker is lost. Docker stops the nodes when it shuts down, which is not the system's
+    // fault.
     if (this.contact.lost.aborted) return
     this.recorder.recordObservation(observation)
     if (observation.kind === 'exit') this.exits++
-    // The verdict is settled. A restarted program would lack its state, and add anomalies that hide the cause.
+    // This failure is already a violation, so the run ends. A restarted program would have lost its state, and would add
+    // misleading anomalies.
     if (observation.kind !== 'exit' || observation.isNeverIntended) this.nodeFailure.abort()
   }
 
@@ -329,7 +338,7 @@ export class TestRun {
     const { run, workload, clock, recorder, plan } = this
     const serving = listServing(cluster)
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
-    // The workload and the client use the same data type, which this code does not know.
+    // The cast is safe because the client is looked up by the workload's data type.
     const open = this.system.clients[workload.client] as OpenClient
     const options = readOwnOptions(this.system, run.options)
     const timeoutMs = run.operationTimeoutMs
@@ -344,7 +353,7 @@ export class TestRun {
       },
       nodeOf: (thread) => nodeOf(thread).name,
       safe: this.safe,
-      // A user's workload may put other values into a data type.
+      // Answers are validated only for built-in workloads. A user's workload may use other values with the same data type.
       checkShape: workload.origin === undefined ? shapeChecks[workload.client] : undefined,
       onMalformed: ({ index: operation, f, node = '' }, message) =>
         recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),

@@ -27,18 +27,21 @@ export type CodeSpec = Partial<
 /** Executable code that does not ship with schism. */
 export interface Code {
   readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option'
-  /** The arguments that name it on the command line. */
+  /** The command-line arguments that select this code. */
   readonly argv: readonly string[]
-  /** The calls that it sends to the nodes verbatim, each as JSON. */
+  /** The calls that the workload sends to the nodes verbatim, each as JSON. */
   readonly statements?: readonly string[]
 }
 
-/** Whether `code` runs nothing that `whole` does not run. A minimized finding has only some of the statements of its plan. */
+/** Whether `code` has the same arguments as `whole` and a subset of its statements, as a minimized finding does. */
 export const isPartOf = (code: Code, whole: Code): boolean =>
   isDeepStrictEqual(code.argv, whole.argv) &&
   (code.statements ?? []).every((statement) => whole.statements?.includes(statement))
 
-/** This workload sends a plan's calls to the nodes verbatim, and a statement can start a program there. */
+/**
+ * The `commands` workload counts as code: it sends a plan's statements to the nodes verbatim, and a statement can start a
+ * program.
+ */
 const COMMANDS: WorkloadName = 'commands'
 
 export const listCode = (spec: CodeSpec): readonly Code[] => {
@@ -106,8 +109,11 @@ export const privilegeWarning = (all: readonly Code[]): string => {
 const memoryFolder = (): string =>
   resolve(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'schism/trusted')
 
-/** The creation time distinguishes the project's folder from a later folder at the same path. */
-const markerOf = (what: unknown): string => {
+/**
+ * Returns the path of the file that records the user's consent to `what`. The hash includes the working directory and its
+ * creation time, so a new folder at the same path does not inherit the consent.
+ */
+const consentFilePath = (what: unknown): string => {
   const text = JSON.stringify([process.cwd(), statSync('.').birthtimeMs, what])
   return join(memoryFolder(), createHash('sha256').update(text).digest('hex'))
 }
@@ -128,15 +134,18 @@ export const rememberCode = (specs: readonly CodeSpec[]): void => {
       ...(variables === undefined ? [] : [variablesOf(spec)]),
     ]
   })
-  for (const marker of new Set(all.map(markerOf)))
+  for (const marker of new Set(all.map(consentFilePath)))
     catchMessages(() => {
       mkdirSync(memoryFolder(), { recursive: true, mode: 0o700 })
       writeFileSync(marker, '')
     })
 }
 
-/** Whether the variables of a run are the user's own. They can choose the image and the command of a compose service. */
-export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(markerOf(variablesOf(spec)))
+/**
+ * Whether the user has run with these variables before. They need consent, because they can select the image and command of
+ * a compose service.
+ */
+export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(consentFilePath(variablesOf(spec)))
 
 /**
  * @param place the file or folder that names the code
@@ -150,7 +159,7 @@ export const requireTrust = (
   named: Readonly<Partial<Record<Code['kind'], unknown>>>,
   command?: string,
 ): void => {
-  const isTrusted = (code: Code) => named[code.kind] !== undefined || existsSync(markerOf(code))
+  const isTrusted = (code: Code) => named[code.kind] !== undefined || existsSync(consentFilePath(code))
   if (all.every(isTrusted)) return
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`

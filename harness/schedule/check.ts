@@ -139,7 +139,7 @@ const checkTimes = (
   }
 }
 
-/** Healing a fault undoes all its effects, so two episodes of the same fault cannot overlap. */
+/** Rejects overlapping episodes of the same fault, because healing one episode would also end the other. */
 const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): void => {
   const refuse = (place: number, message: string): never => {
     throw new UsageError(
@@ -190,7 +190,7 @@ export interface Issue {
   readonly message: string
 }
 
-/** A union reports the issues of every branch. The branch that parsed furthest was probably meant. */
+/** Picks the most helpful validation issue. For a union, it uses the branch that parsed furthest, which the user probably meant. */
 export const findBestIssue = (issues: readonly z.core.$ZodIssue[]): Issue => {
   const [issue] = issues
   if (issue === undefined) return { path: [], message: 'not valid' }

@@ -101,15 +101,15 @@ describe('a generated schedule', () => {
 })
 
 test.each([
-  ['a clock ahead while links are cut', 'clock', ['n1'], 'cut', ['n1'], true],
-  ['two faults of the links', 'slow', ['n1'], 'cut', ['n2'], false],
-  ['a killed node with another clock', 'kill', ['n1'], 'clock', ['n1'], false],
-  ['a killed node beside another one’s clock', 'kill', ['n1'], 'clock', ['n2'], true],
-  ['a kill and a pause', 'kill', ['n1'], 'pause', ['n2'], false],
-  ['a killed node and whoever leads', 'kill', ['n1'], 'clock', 'primary', false],
-  ['a fault that says nothing of what it acts on', 'lonely', ['n1'], 'clock', ['n2'], false],
+  ['a clock skew may overlap with a partition', 'clock', ['n1'], 'cut', ['n1'], true],
+  ['two network faults may not overlap', 'slow', ['n1'], 'cut', ['n2'], false],
+  ['a kill may not overlap with a clock skew on the same node', 'kill', ['n1'], 'clock', ['n1'], false],
+  ['a kill may overlap with a clock skew on another node', 'kill', ['n1'], 'clock', ['n2'], true],
+  ['a kill may not overlap with a pause', 'kill', ['n1'], 'pause', ['n2'], false],
+  ['a kill may not overlap with a clock skew on the leader', 'kill', ['n1'], 'clock', 'primary', false],
+  ['a fault that does not declare `acts` may not overlap with another', 'lonely', ['n1'], 'clock', ['n2'], false],
 ] as const)(
-  'mayOverlap gives the expected answer in both orders for %s',
+  '%s, whichever comes first',
   (_, a, targetsOfA, b, targetsOfB, expected) => {
     const first = { fault: a, plan: { targets: [...targetsOfA] } }
     const second = {

@@ -45,7 +45,10 @@ export const generateSchedule = (request: ScheduleRequest): Schedule => {
   return (alternates ? alternate : takeTurns)({ ...request, faults })
 }
 
-/** Maelstrom never cuts a client from its node, so a single node has no link that a fault may affect. */
+/**
+ * Whether a fault has anything to act on. With Maelstrom's faults, clients are never cut off, so a single node has no links
+ * to break.
+ */
 const hasTargets = ({ acts }: Fault, { members, hasMaelstromFaults }: Topology): boolean =>
   !(hasMaelstromFaults && members.length === 1 && acts === 'links')
 
@@ -127,7 +130,10 @@ const createPlanner = ({ faults, topology, random }: ScheduleRequest) => {
 /** After this many refused plans in a row, the fault counts as impossible on this cluster. */
 const MAX_DRAWS = 20
 
-/** Draws plans until the cluster accepts one; otherwise returns the last refusal. */
+/**
+ * Generates random plans until the fault accepts one for this cluster. After `MAX_DRAWS` tries, returns the last reason for
+ * refusal.
+ */
 const drawPlan = (
   fault: Fault,
   topology: Topology,
@@ -146,7 +152,7 @@ const drawPlan = (
 export const hasPossiblePlan = (fault: Fault, topology: Topology): boolean =>
   hasTargets(fault, topology) && 'plan' in drawPlan(fault, topology, stream(0), 0)
 
-/** A second episode within the time of the first; empty if no fault fits. */
+/** Generates an episode of another fault that runs during `first`. Returns an empty list if no fault may overlap with it. */
 const overlappingEpisode = (
   first: PlannedEpisode & { readonly at: number },
   { faults }: ScheduleRequest,
@@ -179,7 +185,8 @@ export const mayOverlap = (
   if (first.acts !== 'node' && second.acts !== 'node') return true
   const hit = namedTargets(a.plan)
   const others = namedTargets(b.plan)
-  // The node behind a role is unknown before the run; it may be the node that is down.
+  // If a plan targets a role such as `leader`, the node is unknown before the run. It may be the stopped node, so forbid the
+  // overlap.
   if (hit === undefined || others === undefined) return false
   return !hit.some((name) => others.includes(name))
 }

@@ -81,7 +81,7 @@ describe('timed episodes', () => {
     expect(message).toBeUndefined()
   })
 
-  test('draw their targets from the seed and their index', async () => {
+  test('choose targets that depend only on the seed and the episode index', async () => {
     const targetsOf = async () => {
       const { executed } = await runSchedule(
         [1, 4, 7, 10].map((at) => episode('kill', { at, plan: { targets: 'one' } })),
@@ -93,7 +93,7 @@ describe('timed episodes', () => {
     expect(new Set(first).size).toBeGreaterThan(1)
   })
 
-  test('draw the same targets whatever the episodes before them drew', async () => {
+  test('choose the same targets regardless of the random choices of earlier episodes', async () => {
     const second = async (before: PlannedEpisode): Promise<unknown> => {
       const one = episode('cut', { at: 4, plan: { targets: 'one' } })
       return (await runSchedule([before, one])).executed.map(
@@ -187,7 +187,7 @@ describe('a fault that fails', () => {
     expect(executed.map((one) => 'evidence' in one && one.evidence.held)).toEqual([false, true])
   })
 
-  test('without a target has nothing to heal, and the warning gives the reason', async () => {
+  test('to find a target needs no heal, and the warning gives the reason', async () => {
     const { warnings, message } = await runSchedule([episode('kill', { at: 1 })], {
       faults: { kill: { refuses: 'nobody leads' } },
       lenientFaults: true,
@@ -196,7 +196,7 @@ describe('a fault that fails', () => {
   })
 
   // Found by a hunt: a disk error crashed a node just after healing another fault had restarted it.
-  test('to heal gets extra time while another active fault may be the cause', async () => {
+  test('to heal is given more time while another active fault may be blocking the heal', async () => {
     const killWhileCut = (heals: (nowS: number) => boolean) =>
       runSchedule([episode('cut', { at: 1, for: 20 }), episode('kill', { at: 2 })], {
         faults: { kill: { heals } },
@@ -207,7 +207,7 @@ describe('a fault that fails', () => {
     )
   })
 
-  test('by hanging in its injection or heal times out', async () => {
+  test('to return from inject or heal times out', async () => {
     const inject = await runSchedule([episode('kill', { at: 1 })], {
       faults: { kill: { injectS: 'hang' } },
     })

@@ -34,7 +34,7 @@ class Deferred {
 export const STOPPED = 'the run was stopped at a violation'
 
 export class Injector {
-  /** The last episode of each fault that waits for its turn. */
+  /** One queue per fault, so that its episodes run one at a time. Each promise resolves when the last queued episode ends. */
   private readonly queues = new Map<string, Promise<void>>()
   private readonly performer: EpisodeRunner
   /** Resolved when an episode ends: healed, replaced or skipped. */
@@ -43,7 +43,7 @@ export class Injector {
   private readonly triggered = new Set<number>()
   private readonly start: number
 
-  /** Schedule times are relative to this call. */
+  /** All times in the schedule count from the moment when the injector is created. */
   constructor(private readonly options: InjectorOptions) {
     this.start = options.clock.now()
     this.performer = new EpisodeRunner(options)
@@ -57,7 +57,7 @@ export class Injector {
   async run(signal: AbortSignal): Promise<void> {
     const failing = new AbortController()
     const either = AbortSignal.any([signal, failing.signal])
-    // Every waiting episode listens to it.
+    // Every waiting episode adds a listener to this signal, so Node's listener limit is lifted.
     setMaxListeners(0, either)
     const results = await Promise.allSettled(
       this.groupReplacements().map((chain) =>
@@ -68,7 +68,7 @@ export class Injector {
       ),
     )
     const failed = results.find((result) => result.status === 'rejected')
-    // A warning for each remaining episode would bury the one error, such as the loss of the Docker engine.
+    // After an infrastructure failure, skipped episodes get no warnings. The warnings would bury the real error.
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
     for (const number of this.options.schedule.episodes.keys()) {
       if (this.performer.isOver(number)) continue
@@ -100,7 +100,10 @@ export class Injector {
     return AbortSignal.any([signal, ended.signal])
   }
 
-  /** Whether an episode has begun or waits only for time and other episodes, and not for the tested system. */
+  /**
+   * Whether an episode has begun or is certain to begin. An episode that waits for an event in the tested system is not
+   * certain.
+   */
   private willBegin(number: number): boolean {
     if (this.performer.hasBegun(number)) return true
     if (this.performer.isOver(number)) return false
@@ -168,7 +171,8 @@ export class Injector {
         break
       }
       await this.waitForEnd(active, signal)
-      // The extra query would shift the exact timing that findings and simulated hunts depend on.
+      // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt needs
+      // exact timing.
       const { lenientFaults, isInexact, schedule } = this.options
       if ((isInexact || !lenientFaults) && schedule.calls === undefined)
         await performer.recordRemark(active)

@@ -19,7 +19,7 @@ const generate = (seed: number, nodes: number, intervalS: number) => {
   return checkSchedule('generated', schedule, context).episodes
 }
 
-test("partitions begin at once, are as long as Maelstrom's, and last to the end as often", () => {
+test("partitions start at once, and match Maelstrom's in length and in how often they last to the end", () => {
   const runs = Array.from({ length: 1000 }, (_, seed) => generate(seed, 5, 10))
   const share = (has: (at: number, length: number) => boolean): number =>
     runs.filter((episodes) => episodes.some((one) => has(one.at!, one.for))).length / runs.length
@@ -28,7 +28,7 @@ test("partitions begin at once, are as long as Maelstrom's, and last to the end 
   expect(share((at, length) => at + length > 19.999)).toBeCloseTo(0.37, 1)
 })
 
-test('an interval that is long for the run is not shortened', () => {
+test('a requested fault interval is used even if it is long compared with the run', () => {
   expect(generate(1, 5, 15)).not.toEqual(generate(1, 5, 10))
 })
 

@@ -22,7 +22,10 @@ export interface NodeFault<
   /** Validates a plan. Absent: a plan has `targets` and nothing else. */
   readonly schema?: z.ZodType<P>
   refuses?(plan: NoInfer<P>, topology: Topology): string | undefined
-  /** As in `Fault`. Absent: the leader first, then one node, a minority or all. */
+  /**
+   * Generates a plan (see `Fault.plan`). By default, the first plan targets the leader, and later plans one node, a minority
+   * or all nodes.
+   */
   plan?(topology: Topology, random: Random, nth: number): NoInfer<P>
   /** Leaves out targets that must not be hit at this moment. @throws Error if none is left */
   readonly choose?: (

@@ -33,7 +33,7 @@ const findRefusal = (text: string): string | undefined => {
 const withPlan = (plan: string): string =>
   `{"episodes":[{"at":1,"for":1,"fault":"kill","plan":${plan}}]}`
 
-test('a schedule of any fault with odd edits is accepted, or refused with the name of the file', () => {
+test('a randomly corrupted schedule is either accepted or refused with an error that names the file', () => {
   const plain = [...faults].filter(
     ([, { needs }]) => !needs.some((need) => /version|member/i.test(need)),
   )

@@ -65,7 +65,7 @@ export class EpisodeRunner {
   private readonly begun = new Set<number>()
   private readonly start: number
 
-  /** Times in the executed schedule are relative to this call. */
+  /** All times in the executed schedule count from the moment when this object is created. */
   constructor(private readonly options: PerformerOptions) {
     this.start = options.clock.now()
   }
@@ -209,7 +209,7 @@ export class EpisodeRunner {
     this.results.set(number, { episode: number, fault, planned, skipped: reason })
   }
 
-  /** `fault kill #2 (NAME)`, numbered from 1. */
+  /** Names an episode for messages, as in `fault kill #2 (NAME)`. Episodes are numbered from 1. */
   formatName(number: number): string {
     const { fault, name } = this.episode(number)
     return `fault ${fault} #${number + 1}${name === undefined ? '' : ` (${name})`}`
@@ -273,7 +273,10 @@ export class EpisodeRunner {
   }
 }
 
-/** Fills in the parts of the plan that were decided at injection, if the result is again a valid plan. */
+/**
+ * Adds the choices made at injection, such as the target nodes, to a plan. Returns the original plan if the result would be
+ * invalid.
+ */
 const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Json => {
   if (!isObject(plan)) return plan
   const known = { ...(targets.length > 0 ? { targets } : {}), ...(isObject(done) ? done : {}) }

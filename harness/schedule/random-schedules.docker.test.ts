@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { randomSchedules } from './testing/random-schedules.ts'
 
-/** Chosen for their variety: links, nodes, a clock and a disk, some at the same time. */
+/** The three schedules from this seed on cover link, node, clock and disk faults, some of them overlapping. */
 const FIRST_SEED = 2
 
 it('after three random schedules etcd accepts writes, no fault lingers, and every episode has evidence', async () => {

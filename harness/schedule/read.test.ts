@@ -115,8 +115,8 @@ describe('a schedule from a file', () => {
   })
 
   test.each([
-    ['no JSON', '{', /plan\.json: not JSON/],
-    ['nothing of a schedule', '7', /plan\.json: expected object, found number/],
+    ['text that is not JSON', '{', /plan\.json: not JSON/],
+    ['a number instead of a schedule', '7', /plan\.json: expected object, found number/],
     [
       'no plan',
       { episodes: [{ at: 1, for: 1, fault: 'kill' }] },
@@ -129,8 +129,8 @@ describe('a schedule from a file', () => {
       /episodes\.0\.at: .*number/,
     ],
     ['a time before the start', { episodes: [episode({ at: -1 })] }, /episodes\.0\.at: .*>=0/],
-    ['no length', { episodes: [episode({ for: 0 })] }, /episodes\.0\.for: .*>0/],
-    ['a field nobody knows', { episodes: [episode({ untill: 3 })] }, /episodes\.0: .*untill/],
+    ['an episode of length zero', { episodes: [episode({ for: 0 })] }, /episodes\.0\.for: .*>0/],
+    ['an unknown field', { episodes: [episode({ untill: 3 })] }, /episodes\.0: .*untill/],
     [
       'both a time and a trigger',
       { episodes: [episode({ when: { after: { ok: 3 } } })] },
@@ -151,9 +151,9 @@ describe('a schedule from a file', () => {
       { episodes: [episode({ plan: { shape: 'ring' } })] },
       /episodes\.0\.plan\.targets: expected primary, /,
     ],
-    ['a plan that is none', { episodes: [episode({ plan: 3 })] }, /episodes\.0\.plan: /],
+    ['a plan that is not an object', { episodes: [episode({ plan: 3 })] }, /episodes\.0\.plan: /],
     [
-      'a node that is not there',
+      'an unknown node',
       { episodes: [episode({ plan: { targets: ['n9'] } })] },
       /unknown node or role "n9"; nodes: n1, .*; roles: server; other targets: primary, /,
     ],
@@ -163,32 +163,32 @@ describe('a schedule from a file', () => {
       /unknown node or role "sentinel"; .*roles: server;/,
     ],
     [
-      'a role that it does not know, with a pick',
+      'an unknown role with a pick',
       { episodes: [episode({ plan: { targets: { role: 'arbiter' } } })] },
       /unknown node or role "arbiter"/,
     ],
     [
-      'a pick that is none',
+      'an invalid pick',
       { episodes: [episode({ plan: { targets: { role: 'server', pick: 'two' } } })] },
       /plan\.targets\.pick: .*"one"/,
     ],
     [
-      'what the fault itself refuses',
+      'a plan that its fault refuses',
       { episodes: [episode({ fault: 'pause', plan: { targets: 'majority' } })] },
       /episodes\.0\.plan: too many/,
     ],
     [
-      'the same fault twice at a time',
+      'overlapping episodes of one fault',
       { episodes: [episode(), episode({ at: 7 })] },
       /episodes\.1\.at: 7 s is before the previous kill ends/,
     ],
     [
-      'an end after the run',
+      'an episode that ends after the run',
       { episodes: [episode({ at: 58 })] },
       /ends at 63 s: after the time limit of 60 s/,
     ],
     [
-      'a trigger that is none',
+      'an unknown trigger',
       { episodes: [waiting({ on: 'full-moon' })] },
       /when\.on: expected one of leader-change, log, installed, healed/,
     ],
@@ -203,7 +203,7 @@ describe('a schedule from a file', () => {
       /when\.pattern: .*string/,
     ],
     [
-      'a pattern that is none',
+      'an invalid pattern',
       { episodes: [waiting({ on: 'log', pattern: '(' })] },
       /when\.pattern: Invalid regular expression/,
     ],
@@ -213,7 +213,7 @@ describe('a schedule from a file', () => {
       /when: unknown node or role "n8"/,
     ],
     [
-      'an episode that is not there',
+      'a trigger on an unknown episode',
       { episodes: [waiting({ on: 'healed', episode: 'b' })] },
       /when\.episode: unknown episode "b"\. Expected an index from 0 to 0 or a name: none/,
     ],
@@ -223,22 +223,22 @@ describe('a schedule from a file', () => {
       /episodes\.0\.when: depends on itself/,
     ],
     [
-      'a wait beyond the run',
+      'a trigger delay beyond the end of the run',
       { episodes: [waiting({ after: { ok: 1 }, within: 90 })] },
       /when\.within: 90 s is after the time limit/,
     ],
     [
-      'a chain that cannot end in time',
+      'dependent episodes that cannot end in time',
       { episodes: [episode({ for: 50 }), waiting({ on: 'healed', episode: 0 }, { for: 9 })] },
       /episodes\.1: ends at 64 s at the earliest: after the time limit/,
     ],
     [
-      'one that starts while its own fault is active',
+      'a triggered episode that starts while the same fault is active',
       { episodes: [episode(), waiting({ on: 'installed', episode: 0 })] },
       /episodes\.1\.when: starts while the kill that it waits for is still active/,
     ],
     [
-      'the same name twice',
+      'two episodes with the same name',
       { episodes: [episode({ name: 'a' }), episode({ at: 20, name: 'a' })] },
       /episodes\.1\.name: episodes\.0 already has the name "a"/,
     ],
@@ -247,8 +247,8 @@ describe('a schedule from a file', () => {
       { quiet: [{ at: 8, for: 2 }], episodes: [episode()] },
       /episodes\.0\.at: active from 5 to 10 s, which overlaps the quiet window from 8 to 10 s/,
     ],
-    ['an executed schedule that is none', { executed: [3] }, /plan\.json: /],
-  ])('is rejected in one line that says where and why: %s', (_, content, message) => {
+    ['a malformed executed schedule', { executed: [3] }, /plan\.json: /],
+  ])('is rejected with a one-line error if it has %s', (_, content, message) => {
     expect(() => read(content)).toThrow(message)
     expect(() => read(content)).toThrow(/^[^\n]+$/)
   })

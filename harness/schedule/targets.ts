@@ -27,7 +27,10 @@ type TargetWord = keyof typeof targetKeywords
 
 const picks = ['one', 'minority', 'majority', 'all'] as const
 
-/** A keyword, a role or service (all its nodes, or as many as `pick` says), or a list of nodes, roles and services. */
+/**
+ * The schema of a fault's targets: a keyword, a role or service, or a list of nodes, roles and services. `pick` selects only
+ * some nodes of a role.
+ */
 export const targets = z.union(
   [
     z.string().min(1),
@@ -113,7 +116,7 @@ export const resolveTargets = async (
   }
 }
 
-/** The number of nodes to choose out of a total. */
+/** For each value of `pick`: how many nodes to choose, given the total number. */
 const countTargets: Readonly<Record<(typeof picks)[number], (nodes: number) => number>> = {
   all: (nodes) => nodes,
   one: () => 1,
@@ -197,18 +200,18 @@ export const unknownTargets = (
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
 
 /** Error for an unknown target, in one line that lists the known ones. */
-export const describeUnknownTarget = (stranger: string, topology: Topology): string => {
+export const describeUnknownTarget = (unknownName: string, topology: Topology): string => {
   const { members, helpers = [] } = topology
-  const helper = helpers.find((one) => one.name === stranger || belongsTo(one, stranger))
+  const helper = helpers.find((one) => one.name === unknownName || belongsTo(one, unknownName))
   if (helper !== undefined) {
     const advice = helper.service ? `add ${helper.service} to --service` : 'make it a member'
-    return `${JSON.stringify(stranger)} takes no faults, and can only be the end of a link: ${advice}`
+    return `${JSON.stringify(unknownName)} takes no faults, and can only be the end of a link: ${advice}`
   }
-  if (needsLeader(stranger))
-    return `this system does not report its leader, so \`${stranger}\` cannot be a target`
+  if (needsLeader(unknownName))
+    return `this system does not report its leader, so \`${unknownName}\` cannot be a target`
   const words = Object.keys(targetKeywords).join(', ')
   return (
-    `unknown node or role ${JSON.stringify(stranger)}; ` +
+    `unknown node or role ${JSON.stringify(unknownName)}; ` +
     `nodes: ${namesOf(members)}; roles: ${rolesOf(members)}; other targets: ${words}` +
     (helpers.length === 0 ? '' : `; other ends of links: ${namesOf(helpers)}`)
   )

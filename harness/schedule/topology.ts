@@ -4,7 +4,7 @@ import { readVersions } from '../cluster/versions.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 
-/** @param version as the user wrote it @throws UsageError for an unknown version */
+/** Describes a system's cluster of this size. `version` is the value of `--version`. @throws UsageError for an unknown version */
 export const topologyOf = (system: System, nodes: number, version?: string): Topology => {
   const { spareDisks, upgrades, helpers, dependencies } = system
   const members = system.members(nodes)

@@ -56,10 +56,10 @@ export class Triggers {
     if (signal.aborted) return false
     return new Promise((resolve) => {
       let forget = (): void => {}
-      const end = (came: boolean): void => {
+      const end = (onFired: boolean): void => {
         forget()
         signal.removeEventListener('abort', missed)
-        resolve(came)
+        resolve(onFired)
       }
       const missed = (): void => end(false)
       signal.addEventListener('abort', missed)
@@ -67,18 +67,18 @@ export class Triggers {
     })
   }
 
-  /** @returns a function that cancels the wait */
-  private addWait(trigger: Trigger, nodes: readonly ClusterNode[], came: () => void): () => void {
-    if ('after' in trigger) return this.waitForOks(this.oks + trigger.after.ok, came)
+  /** Registers a callback for a trigger. @returns a function that cancels the wait */
+  private addWait(trigger: Trigger, nodes: readonly ClusterNode[], onFired: () => void): () => void {
+    if ('after' in trigger) return this.waitForOks(this.oks + trigger.after.ok, onFired)
     switch (trigger.on) {
       case 'leader-change': {
-        const heard = nth(trigger.nth, came)
+        const heard = nth(trigger.nth, onFired)
         return this.add({ leaderChange: heard })
       }
       case 'log': {
         const { pattern, node, role } = trigger
         const expression = compilePattern(pattern)
-        const heard = nth(trigger.nth, came)
+        const heard = nth(trigger.nth, onFired)
         const names = nodes
           .filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role))
           .map(({ name }) => name)
@@ -93,12 +93,12 @@ export class Triggers {
         const wanted = findAwaitedEpisode(trigger, this.episodes)
         const { on } = trigger
         if (wanted !== undefined && this.done[on].has(wanted)) {
-          queueMicrotask(came)
+          queueMicrotask(onFired)
           return () => {}
         }
         return this.add({
           episode: (phase, number) => {
-            if (phase === on && number === wanted) came()
+            if (phase === on && number === wanted) onFired()
           },
         })
       }
@@ -110,11 +110,11 @@ export class Triggers {
     return () => this.waits.delete(wait)
   }
 
-  private waitForOks(wanted: number, came: () => void): () => void {
-    this.okWaits.set(wanted, [...(this.okWaits.get(wanted) ?? []), came])
+  private waitForOks(wanted: number, onFired: () => void): () => void {
+    this.okWaits.set(wanted, [...(this.okWaits.get(wanted) ?? []), onFired])
     this.nextOk = Math.min(this.nextOk, wanted)
     return () => {
-      const left = this.okWaits.get(wanted)?.filter((other) => other !== came) ?? []
+      const left = this.okWaits.get(wanted)?.filter((other) => other !== onFired) ?? []
       if (left.length > 0) this.okWaits.set(wanted, left)
       else this.okWaits.delete(wanted)
       this.nextOk = Math.min(Number.POSITIVE_INFINITY, ...this.okWaits.keys())
@@ -123,7 +123,7 @@ export class Triggers {
 
   private notifyOkWaits(): void {
     const due = [...this.okWaits].filter(([wanted]) => wanted <= this.oks)
-    for (const [, callbacks] of due) for (const came of callbacks) came()
+    for (const [, callbacks] of due) for (const onFired of callbacks) onFired()
   }
 
   /** The first observation shows the initial leader. After that, any leader that is new since the last report is a change. */
@@ -143,11 +143,11 @@ export class Triggers {
   }
 }
 
-/** Calls back once, at the nth call. */
-const nth = (wanted: number | undefined, came: () => void): (() => void) => {
+/** Returns a function that counts its calls, and runs the callback on call number `wanted` (default 1). */
+const nth = (wanted: number | undefined, onFired: () => void): (() => void) => {
   let seen = 0
   return () => {
-    if (++seen === (wanted ?? 1)) came()
+    if (++seen === (wanted ?? 1)) onFired()
   }
 }
 

@@ -13,8 +13,8 @@ import type { CheckLimits } from '../limits.ts'
 import { JudgePool } from '../pool.ts'
 import type { Judged } from '../worker.ts'
 
-/** The fraction of the time spent checking. A pause after each check fills the rest. */
-const SHARE = 1 / 5
+/** The fraction of wall time that checks may use. The pause after each check is sized to keep to this fraction. */
+const CHECK_TIME_FRACTION = 1 / 5
 
 /** How often the size of the file is read, ms. */
 const POLL_MS = 250
@@ -59,13 +59,13 @@ const checkRepeatedly = async (
   const begun = monotonicMs()
   let last = { size: -1, at: begun, pauseMs: 0, hasEnded: false }
   while (!signal.aborted) {
-    // A failed run has a verdict, but no end marker.
+    // A run that failed never writes the history's end marker, so its verdict file also counts as the end.
     if (folder !== undefined && existsSync(join(folder, files.verdict))) return 'ended'
     const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0
     const now = monotonicMs()
     if (size === last.size && last.hasEnded && now >= last.at + AFTER_END_MS) return 'ended'
     if (size !== last.size && now >= last.at + last.pauseMs) {
-      const timeoutMs = Math.min(limits.timeoutMs, Math.max(FIRST_LIMIT_MS, (now - begun) * SHARE))
+      const timeoutMs = Math.min(limits.timeoutMs, Math.max(FIRST_LIMIT_MS, (now - begun) * CHECK_TIME_FRACTION))
       const judged = await pool.judge({ ...input, isGrowing: true }, Math.ceil(timeoutMs))
       const { verdict, hasEnded = false } = judged
       if (verdict.valid === false || errorsOf(verdict).length > 0) return judged
@@ -73,7 +73,7 @@ const checkRepeatedly = async (
       const at = monotonicMs()
       // After a timeout, retry even if the file has not grown: a longer limit may be enough.
       const isLate = hasReason(verdict, 'out-of-time') && timeoutMs < limits.timeoutMs
-      last = { size: isLate ? -1 : size, at, pauseMs: (at - now) * (1 / SHARE - 1), hasEnded }
+      last = { size: isLate ? -1 : size, at, pauseMs: (at - now) * (1 / CHECK_TIME_FRACTION - 1), hasEnded }
     }
     await sleep(realClock(), milliseconds(POLL_MS), signal)
   }

@@ -21,7 +21,7 @@ export interface PrefixResult {
   readonly hasEnded?: true
 }
 
-/** @param history ends with `RUN_IN_PROGRESS_EVENT` */
+/** Checks the events so far for a violation that no later event can undo. `history` must end with `RUN_IN_PROGRESS_EVENT`. */
 export const judgePrefix = async (
   input: JudgeInput,
   history: History,
@@ -55,9 +55,9 @@ const selectSettling = async (asked: JudgeInput, history: History) => {
   try {
     const { choice } = await withModel(asked, history)
     const model = choice?.model
-    // If a value is written twice later on, the model turns out to be `dirty-read`.
+    // `causal-reverse` is only a guess so far: if a value is later written twice, the inferred model becomes `dirty-read`.
     if (isInferred && model === 'causal-reverse') return 'the model is not certain yet: use --model'
-    // As in the ordinary check, operations that fit two models must violate both.
+    // If the operations fit two models, use the weaker one, as the final check does. A violation then holds for both.
     const weaker = isInferred && model !== undefined ? weakerModels[model] : undefined
     const used = weaker ?? choice
     const all = await selectCheckers({ ...asked, ...defined({ choice: used }) })

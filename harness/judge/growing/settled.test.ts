@@ -91,9 +91,9 @@ const isViolation = (checkers: Record<string, Checker>, history: History): boole
   Object.values(checkers).some((check) => check(history, unlimited).valid === false)
 
 test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
-  ['a late element', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
+  ['a set element that becomes visible late', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
   [
-    'a late sum',
+    'a counter increment that becomes visible late',
     finalCounter,
     [operation(0, 'add', 1), read(1, 0)],
     [...operation(0, 'add', 1), ...read(1, 2)],
@@ -120,7 +120,7 @@ test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
 
 test.each<[string, CheckerChoice, EventInput[][]]>([
   ['a stale read', { model: 'register' }, [write(0, 1), write(0, 2), read(1, 1)]],
-  ['a session that goes back', sequential, goesBack],
+  ['a session that reads an older value after a newer one', sequential, goesBack],
   ['an element that nobody added', { model: 'set' }, [operation(0, 'add', 1), read(1, [1, 2])]],
   [
     'a write skew',
@@ -152,7 +152,7 @@ test.each<[string, CheckerChoice, EventInput[][]]>([
       ),
     ],
   ],
-])('%s stops a run at the event that completes it', async (_, choice, operations) => {
+])('%s stops a run as soon as the violating operation completes', async (_, choice, operations) => {
   const history = History.from(operations.flat())
   const stops = findStops(history, await selectCheckers({ path: '-', choice }))
   expect(Number.parseInt(stops[0] ?? '', 10)).toBe(history.length)

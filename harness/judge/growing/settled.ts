@@ -88,10 +88,10 @@ export interface Context extends InitialValues {
   readonly model?: string
 }
 
-/** At these levels, and by default, no read may see a write that begins later. */
+/** Isolation levels that respect real time: a write that begins after a read ends cannot explain that read. */
 const withRealTime = ['strict-serializable', 'strong-snapshot-isolation']
 
-/** A workload may add a word to the name of a checker that it uses twice: `broadcast fifo`. */
+/** Finds a checker's rule by the first word of its name, because workloads may add a suffix, as in `broadcast fifo`. */
 const findRule = (name: string, { model }: Context): Rule | undefined => {
   if (model !== 'list-append' && model !== 'rw-register') return rules.get(name.split(' ')[0]!)
   return name === model || withRealTime.includes(name) ? 'all' : rules.get(model)

@@ -49,7 +49,10 @@ export const knowsAllWriters = (
 
 const nameValue = (key: unknown, value: unknown): string => JSON.stringify([key, value])
 
-/** Undefined if a value was written twice, or if the objects are neither registers nor lists. */
+/**
+ * Collects all written values. Returns undefined if a value was written twice, or if the objects are neither registers nor
+ * lists.
+ */
 const findWrittenValues = (history: History): ReadonlySet<string> | undefined => {
   const written = new Set<string>()
   for (const event of history) {

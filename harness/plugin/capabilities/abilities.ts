@@ -46,7 +46,7 @@ interface AbilitiesByCapability {
 /** A field of `Cluster` through which faults act. Some kinds of cluster lack it. */
 export type Capability = keyof AbilitiesByCapability
 
-/** The capabilities of every cluster that has these abilities: `CapabilityFor<'volume'>` is `'disks'`. */
+/** Maps abilities to the `Cluster` fields that provide them. For example, `CapabilityFor<'volume'>` is `'disks'`. */
 export type CapabilityFor<A extends Ability> = {
   [C in Capability]: [A & AbilitiesByCapability[C]] extends [never] ? never : C
 }[Capability]

@@ -13,7 +13,7 @@ export type Skew =
 export interface ClockScope {
   /** Also skews the monotonic clocks, which a wrong wall clock normally leaves alone. They never fall below zero. */
   readonly monotonic?: true
-  /** Only processes with this name. The kernel keeps its first 15 characters. */
+  /** Restricts the skew to processes with this name. The kernel stores only the first 15 characters of a process name. */
   readonly process?: string
 }
 
@@ -46,8 +46,8 @@ export interface Clocks {
   /** Removes one kind of skew from all nodes. Idempotent. */
   clear(kind: Skew['kind']): Promise<void>
   /**
-   * Compares the clock that each node's processes read with the host's clock, from the code that they execute to get
-   * the time. A stopped node has no readings.
+   * Measures how far the clock of each process on these nodes is from the host's clock. It inspects the code that the
+   * process calls to get the time. A stopped node has no readings.
    */
   read(nodes: readonly string[]): Promise<Readonly<Record<string, readonly ClockReading[]>>>
   /** The clock as the tested system reports it; undefined if it cannot report one or does not answer. */

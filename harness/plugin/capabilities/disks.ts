@@ -32,7 +32,10 @@ export interface PowerLoss {
   readonly node: string
   /** Whether a file written just before the failure, without a sync, is gone. */
   readonly lostUnsynced: boolean
-  /** Whether a synced file survives a second failure right afterwards. */
+  /**
+   * Whether a file synced after the failure survives a second power failure. This shows that the fault drops only unsynced
+   * data.
+   */
   readonly keptSynced: boolean
   /** Number of files that are missing, shorter or older than before. */
   readonly filesBack: number

@@ -11,8 +11,8 @@ export interface MemberList {
 }
 
 /**
- * The member list that a majority of its own members report, or else the most common one. A single node is not enough,
- * because a leader may report a change before it commits.
+ * The cluster's current membership: the list on which a majority of the listed members agree, or else the most common list.
+ * One node's list is not enough, because a leader may report a change before it commits.
  */
 export interface Members extends MemberList {
   /** The member list of each node that answers. */

@@ -25,7 +25,7 @@ export interface FileUse {
   readonly limit: number
 }
 
-/** Readings of a node that is gone are undefined. */
+/** Limits and measures the resources of nodes. The measuring methods return undefined for a node that is down. */
 export interface Resources {
   /** CPU cores per node; at least 0.001. */
   limitCpu(limits: Readonly<Record<string, number>>): Promise<void>

@@ -1,6 +1,6 @@
 /** Traffic shaping on network links: loss, delay, duplication, reordering, corruption, rate limits and resets. */
 
-/** Name of a link's end that stands for all clients on the host. */
+/** The name that stands for all clients when it is used as one end of a link. */
 export const CLIENTS = 'clients'
 
 /** A directed link. Each end is a node's name or `clients`, and at least one is a node. */

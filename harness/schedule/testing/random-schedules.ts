@@ -98,7 +98,7 @@ const start = async (
   for (;;) {
     const needs: Record<string, readonly Ability[]> = {}
     for (const [name, fault] of faults) {
-      // Covers every plan that the seed may produce.
+      // Sample twenty plans, to find all abilities that the fault may need.
       const plans = Array.from({ length: 20 }, (_, nth) => fault.plan(topology, random(nth), nth))
       const episodes = plans.map((plan) => ({ at: 0, for: 1, fault: name, plan }))
       Object.assign(needs, listNeeds({ episodes }, faults))
@@ -124,7 +124,7 @@ const start = async (
   }
 }
 
-/** One to three faults; a fault that damages files is alone. */
+/** Picks one to three faults at random. A fault that damages files is never combined with others. */
 const choose = (faults: ReadonlyMap<string, Fault>, draw: Random): ReadonlyMap<string, Fault> => {
   const [first = '', ...others] = draw.shuffle([...faults.keys()])
   const more = others.filter((name) => !damaging.includes(name)).slice(0, draw.int(0, 2))
@@ -199,7 +199,7 @@ class Heals {
   }
 }
 
-/** Recovery time after each heal; a problem if it exceeds the limit. */
+/** Measures the time from each heal to the next successful write. Adds to `problems` if that exceeds the limit. */
 const recoveries = async (
   heals: Heals,
   writers: Writers,
@@ -256,7 +256,7 @@ const restore = async (
   )
 }
 
-/** Leftovers may disappear within moments: a terminated process may still be exiting. */
+/** Lists the effects that faults left behind. It looks up to five times, because a terminated process may still be exiting. */
 const leftovers = async (place: Place, clean: Traces): Promise<readonly string[]> => {
   let left: readonly string[] = []
   for (let look = 0; look < 5; look++) {

@@ -54,7 +54,7 @@ export const differences = (before: Traces, after: Traces): readonly string[] =>
     return [...more, ...fewer].map((line) => `${what}: ${line}`)
   })
 
-/** Kernels report "no limit" as a value of a terabyte or more. */
+/** Splits output into lines. Values of a terabyte or more become `none`, because that is how kernels report "no limit". */
 const linesOf = (text: string): readonly string[] =>
   text
     .split('\n')
@@ -108,13 +108,13 @@ const limitsOfContainer = async (engine: Engine, name: string): Promise<readonly
 }
 
 /** A clock with a larger offset was not restored; ms. */
-const RIGHT_MS = 50
+const MAX_CLOCK_OFFSET_MS = 50
 
 const wrongClocks = async (cluster: RunningCluster): Promise<readonly string[]> => {
   const readings = (await cluster.clocks?.read(cluster.nodes.map(({ name }) => name))) ?? {}
   return Object.entries(readings).flatMap(([node, all]) =>
     all
-      .filter(({ offsetMs }) => Math.abs(offsetMs) > RIGHT_MS)
+      .filter(({ offsetMs }) => Math.abs(offsetMs) > MAX_CLOCK_OFFSET_MS)
       .map(({ process, offsetMs }) => `${node}: ${process} ${Math.round(offsetMs)} ms`),
   )
 }

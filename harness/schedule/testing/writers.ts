@@ -26,7 +26,7 @@ export class Writers {
     this.working = Promise.all(serving.map(({ name }) => this.write(name)))
   }
 
-  /** Time from a moment until the first write that started after it was acknowledged; ms. */
+  /** The time in ms from `moment` to the first acknowledgement of a write that began after `moment`. */
   firstAfter(moment: number): number | undefined {
     const [first] = this.acknowledged
       .filter(({ from }) => from >= moment)
