@@ -17,7 +17,7 @@ import { messageOf } from '../harness/errors.ts'
 import type { Fault } from '../harness/plugin/fault.ts'
 import type { Topology } from '../harness/plugin/topology.ts'
 import { random } from '../harness/random.ts'
-import { topologyOf } from '../harness/schedule/topology.ts'
+import { buildTopology } from '../harness/schedule/topology.ts'
 import { neverAbortedSignal, withCluster } from './cluster.ts'
 import { formatTable, median } from './measure.ts'
 
@@ -30,7 +30,7 @@ const main = async (): Promise<void> => {
   const requested = process.argv.slice(2).filter((argument) => faults.has(argument))
   const names = requested.length > 0 ? requested : [...faults.keys()]
   const system = systems.get('etcd')!
-  const topology = topologyOf(system, NODES)
+  const topology = buildTopology(system, NODES)
   const needs = Object.fromEntries(
     names.map((name) => [name, listNeeds(faults.get(name)!, topology)]),
   )

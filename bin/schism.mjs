@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 let uncaught
 
 process.on('uncaughtException', (error) => {
-  const isHandled = uncaught?.passToRuns(error)
+  const isHandled = uncaught?.abortRunsWithError(error)
   if (process.argv.includes('--verbose') && error instanceof Error) console.error(error.stack)
   if (isHandled) return
   console.error(

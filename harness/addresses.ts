@@ -1,12 +1,12 @@
 /** Ranges of IPv4 addresses (`a.b.c.d/len`) as numbers. */
 
-export interface Range {
+export interface AddressRange {
   readonly first: number
   readonly last: number
 }
 
 /** Parses a range in CIDR notation, such as `10.0.0.0/24`. Returns undefined for any other text. */
-export const parseCidr = (cidr: string): Range | undefined => {
+export const parseCidr = (cidr: string): AddressRange | undefined => {
   const [address = '', length = '32'] = cidr.split('/')
   const value = parseIpv4(address)
   if (value === undefined || !/^\d+$/.test(length) || Number(length) > 32) return undefined
@@ -24,4 +24,5 @@ export const parseIpv4 = (address: string): number | undefined => {
 export const formatIpv4 = (value: number): string =>
   [24, 16, 8, 0].map((bits) => Math.floor(value / 2 ** bits) % 256).join('.')
 
-export const overlap = (a: Range, b: Range): boolean => a.first <= b.last && b.first <= a.last
+export const rangesOverlap = (a: AddressRange, b: AddressRange): boolean =>
+  a.first <= b.last && b.first <= a.last

@@ -68,7 +68,9 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     })
     const missing = logs.find(({ code }) => code === 'UNRESOLVED_IMPORT')
     if (missing === undefined) return output[0].code
-    throw new BundleError(`${formatLocation(missing)}package "${missing.exporter}" is not installed`)
+    throw new BundleError(
+      `${formatLocation(missing)}package "${missing.exporter}" is not installed`,
+    )
   } catch (error) {
     const [first] = (error as { readonly errors?: readonly RolldownLog[] }).errors ?? []
     if (first === undefined) throw error

@@ -18,26 +18,26 @@ import type { ProgramWorkload, Workload } from './plugin/workload.ts'
 import { suggestion } from './suggestion.ts'
 
 /** Where a user's plug-in comes from. */
-export interface Origin {
+export interface PlugInOrigin {
   /** The path as the user wrote it. */
   readonly file: string
   readonly exportName: string
 }
 
 /** A plug-in in the catalog. `origin` is set only if the plug-in comes from a user's file. */
-export type Entry<P> = P & { readonly origin?: Origin }
+export type CatalogEntry<P> = P & { readonly origin?: PlugInOrigin }
 
 export interface Catalog {
   readonly systems: ReadonlyMap<string, System>
   /** Clients for user-defined systems, such as those from a compose file. */
   readonly protocols: ReadonlyMap<string, Protocol>
-  readonly workloads: ReadonlyMap<string, Entry<Workload>>
+  readonly workloads: ReadonlyMap<string, CatalogEntry<Workload>>
   /** The workloads for `--program`, keyed by their names in Maelstrom. */
   readonly programWorkloads: ReadonlyMap<string, ProgramWorkload>
-  readonly faults: ReadonlyMap<string, Entry<Fault>>
+  readonly faults: ReadonlyMap<string, CatalogEntry<Fault>>
   /** Fault schedules by name. */
-  readonly templates: ReadonlyMap<string, Entry<Template>>
-  readonly checkers: ReadonlyMap<string, Entry<CheckerPlugin>>
+  readonly templates: ReadonlyMap<string, CatalogEntry<Template>>
+  readonly checkers: ReadonlyMap<string, CatalogEntry<CheckerPlugin>>
   /** Sequential models for the `linearizable` checker. */
   readonly models: ReadonlyMap<string, Model>
 }

@@ -150,7 +150,7 @@ export const defineTemplate = <const O extends Options>(template: Template<O>): 
   asDefinition('template', template as unknown as Template)
 
 /** The default value of each option. */
-export const defaultsOf = <O extends Options>(options: O): OptionValues<O> =>
+export const collectDefaults = <O extends Options>(options: O): OptionValues<O> =>
   Object.fromEntries(
     Object.entries(options).map(([name, option]) => [name, option.default]),
   ) as OptionValues<O>

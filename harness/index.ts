@@ -68,16 +68,16 @@ export {
 /** @internal */
 export { monotonicMs } from './clock.ts'
 /** @internal */
-export { programSpec } from './node/spec.ts'
+export { programContainerSpec } from './node/spec.ts'
 /** @internal */
 export { compilePattern, findPatternProblem } from './patterns.ts'
 /** @internal */
-export { isNotStarted, killTree, ownTree } from './platform.ts'
+export { isNotStarted, killTree, processGroupOptions } from './platform.ts'
 /** @internal */
 export {
   expandNames,
-  listEnds,
+  listEndpoints,
   maxTargetCount,
   minorityOf,
-  unknownEnds,
+  unknownEndpoints,
 } from './schedule/targets.ts'

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { loadCatalog } from './catalog.ts'
 import { programOptions } from './cluster/processes/options.ts'
 import { UsageError } from './errors.ts'
-import { loadNamed } from './judge/own-plug-ins.ts'
+import { loadNamedFiles } from './judge/own-plug-ins.ts'
 import { planWorkload } from './judge/plan-workload.ts'
 import { selectCheckers } from './judge/select.ts'
 import { findDeclarationProblem, mergeOptions } from './options.ts'
@@ -127,7 +127,7 @@ describe("a user's file", () => {
     const file = join(folder, 'mine.mjs')
     const fields = JSON.stringify({ summary: 'mine', client: 'set', safe: [], options })
     writeFileSync(file, `export default { ...${fields}, plan() {} }`)
-    await expect(loadNamed({ ownFiles: { workloadFiles: [file] } })).rejects.toThrow(
+    await expect(loadNamedFiles({ ownFiles: { workloadFiles: [file] } })).rejects.toThrow(
       `${file}: options.${problem}`,
     )
   })

@@ -30,7 +30,7 @@ export const whyVmUnsupported = (): string | undefined =>
     : `needs Linux on x86-64, found ${process.platform} on ${process.arch}`
 
 /** Options of `spawn` for a child that `killTree` ends. On Windows, `detached` would open a console window. */
-export const ownTree = { detached: !isWindows, windowsHide: true } as const
+export const processGroupOptions = { detached: !isWindows, windowsHide: true } as const
 
 type Child = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>
 
@@ -95,8 +95,8 @@ export const spawnProgram = (
 ): ChildProcessWithoutNullStreams =>
   // Only a shell can start a batch file, such as `npx.cmd`.
   isWindows && /\.(cmd|bat)$/i.test(argv[0]!)
-    ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...ownTree, env, shell: true })
-    : spawn(argv[0]!, argv.slice(1), { ...ownTree, env })
+    ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...processGroupOptions, env, shell: true })
+    : spawn(argv[0]!, argv.slice(1), { ...processGroupOptions, env })
 
 /** Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked too. */
 export const isNotStarted = (exitCode: number | null | undefined, errors = ''): boolean =>

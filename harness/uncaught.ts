@@ -24,7 +24,7 @@ export const hasAbortedRun = (): boolean => hasAborted
  * Aborts the active runs. The handler of `uncaughtException` calls this first.
  * @returns false if the error cannot be attributed to a run, in which case the process must exit
  */
-export const passToRuns = (error: unknown): boolean => {
+export const abortRunsWithError = (error: unknown): boolean => {
   const reason = classifyUncaught(error)
   // The driver that aborted a run may throw again, and the report of that run must still be written.
   if (watches.size === 0) return hasAborted && reason.code !== 'bug'
@@ -57,7 +57,7 @@ const isOwn = (place: string): boolean =>
   )
 
 /** Notifies a run of uncaught errors. */
-export interface Uncaught {
+export interface UncaughtErrors {
   /** Aborts at the first uncaught error, which stops the run as Ctrl-C would. */
   readonly signal: AbortSignal
   /** Resolves if the run is still active long after the first error. */
@@ -67,7 +67,9 @@ export interface Uncaught {
 }
 
 /** Passes uncaught errors to `run` while it is active. `run` must add the result of `takeReasons` to its verdict. */
-export const withUncaught = async <T>(run: (uncaught: Uncaught) => Promise<T>): Promise<T> => {
+export const withUncaughtErrors = async <T>(
+  run: (uncaught: UncaughtErrors) => Promise<T>,
+): Promise<T> => {
   const watch = new UncaughtWatch()
   watches.add(watch)
   try {
@@ -78,7 +80,7 @@ export const withUncaught = async <T>(run: (uncaught: Uncaught) => Promise<T>): 
   }
 }
 
-class UncaughtWatch implements Uncaught {
+class UncaughtWatch implements UncaughtErrors {
   private readonly controller = new AbortController()
   private readonly reasons: Reason[] = []
   timer: NodeJS.Timeout | undefined

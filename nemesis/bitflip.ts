@@ -4,7 +4,7 @@
  * makes it read the files again.
  */
 import { z } from 'zod'
-import { type DataFile, type DataPlace, type Random, random } from '../harness/index.ts'
+import { type ByteRange, type DataFile, type Random, random } from '../harness/index.ts'
 import {
   damagePlanFields,
   defineDamageFault,
@@ -41,7 +41,7 @@ export default defineDamageFault({
   },
 })
 
-const pickRandomByte = (files: readonly DataFile[], rng: Random): DataPlace => {
+const pickRandomByte = (files: readonly DataFile[], rng: Random): ByteRange => {
   let at = rng.int(0, files.reduce((sum, { bytes }) => sum + bytes, 0) - 1)
   for (const { path, bytes } of files) {
     if (at < bytes) return { path, at, bytes: 1 }

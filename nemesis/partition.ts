@@ -18,13 +18,13 @@ import {
   expandNames,
   type Grudge,
   type Link,
-  listEnds,
+  listEndpoints,
   type Member,
   type Random,
   resolveTargets,
   type Topology,
   targets,
-  unknownEnds,
+  unknownEndpoints,
   unknownTargets,
 } from '../harness/index.ts'
 import { listNodeNames } from './shared/nodes.ts'
@@ -76,10 +76,10 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
   unknownNodes: (plan, topology) =>
     'targets' in plan
       ? unknownTargets(plan.targets, topology)
-      : unknownEnds(listNames(plan), topology),
+      : unknownEndpoints(listNames(plan), topology),
   refuses: (plan, topology) => {
     if (plan.shape === 'link' && plan.from === plan.to) return 'no link leads from a node to itself'
-    return listEnds(topology).length === 1 && plan.shape !== 'clients'
+    return listEndpoints(topology).length === 1 && plan.shape !== 'clients'
       ? 'a single node only has links with clients: set "shape": "clients"'
       : undefined
   },
@@ -91,7 +91,7 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
   evidence: 'a probe packet over every directed link, counted by the receiving kernel',
   plan,
   async inject(cluster, plan) {
-    const ends = listEnds(cluster)
+    const ends = listEndpoints(cluster)
     const all = ends.map(({ name }) => name)
     const resolved = await resolvePlan(cluster, plan)
     const grudge = computeGrudge(resolved, all, ends)
@@ -210,7 +210,7 @@ const cutDependency = (topology: Topology, random: Random, nth: number): Partiti
     targets: [random.pick(callers.length > 0 ? callers : called)],
   }
   if (nth === 0) return isolate
-  const caller = random.pick(expandNames([from], listEnds(topology)))
+  const caller = random.pick(expandNames([from], listEndpoints(topology)))
   return random.pick<PartitionPlan>([
     isolate,
     { shape: 'link', from: caller, to, way: 'both' },

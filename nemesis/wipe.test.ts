@@ -102,7 +102,7 @@ describe('injecting a wipe', () => {
         : {
             membership: {
               view: async () => ({ views }),
-              inTurn: (change: () => unknown) => change(),
+              runExclusively: (change: () => unknown) => change(),
             },
           }),
     }

@@ -61,7 +61,7 @@ export default defineNodeFault({
       await processes.wipe(targets)
       recentlyWiped.set(processes, new Set([...(recentlyWiped.get(processes) ?? []), ...targets]))
     }
-    await (membership === undefined ? killAndWipe() : membership.inTurn(killAndWipe))
+    await (membership === undefined ? killAndWipe() : membership.runExclusively(killAndWipe))
   },
   async observe(cluster, { targets }) {
     const gone = await countNodesInState(cluster, targets, 'gone')

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describeDefault, describeValidValues } from '../checkers/core/options.ts'
 import type { Catalog } from '../harness/catalog.ts'
-import { defaultsOf } from '../harness/define.ts'
+import { collectDefaults } from '../harness/define.ts'
 import type { Claim, System } from '../harness/plugin/system.ts'
 import {
   type ContainersRecord,
@@ -100,7 +100,7 @@ const describeSystem = ({ summary }: System): string =>
   summary.replace(/; optional seeded bugs$/, '')
 
 const listClaims = (system: System): readonly Claim[] =>
-  Object.values(system.claims(defaultsOf(system.options)))
+  Object.values(system.claims(collectDefaults(system.options)))
 
 const summarize = (systems: SeededBugs): string => {
   const all = [...systems].flatMap(([name, bugs]) =>

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { dockerCluster } from '../harness/cluster/docker/docker.ts'
-import { defaultsOf } from '../harness/define.ts'
+import { collectDefaults } from '../harness/define.ts'
 import type { Client, ClusterNode, RegisterCall } from '../harness/index.ts'
 import consul from './consul/index.ts'
 import etcd from './etcd/index.ts'
@@ -14,7 +14,7 @@ describe.each([
   ['etcd', etcd, 'serializable'],
   ['consul', consul, 'stale'],
 ])('an isolated leader of %s', (systemName, system, relaxedReads) => {
-  const options = defaultsOf(system.options)
+  const options = collectDefaults(system.options)
   let cluster: RunningCluster
   let leader: ClusterNode
   let other: ClusterNode

@@ -8,8 +8,8 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { createListAppendChecker } from '../checkers/transactions/list-append.ts'
 import {
   stream,
-  transactionHabits,
   transactionOptions,
+  transactionSettings,
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
@@ -25,7 +25,7 @@ export default defineWorkload({
     return {
       generator: transactions<ListAppendOperation>(
         stream(random.fork('list-append').seed),
-        transactionHabits(options),
+        transactionSettings(options),
         {
           read: (key) => ['r', key, null],
           write: (key, element) => ['append', key, element],

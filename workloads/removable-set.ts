@@ -11,7 +11,7 @@ import {
   milliseconds,
   type Stream,
   stream,
-  unordered,
+  unorderedKey,
   untilAgreed,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
@@ -54,7 +54,7 @@ export default defineWorkload({
         settleNs,
         untilAgreed({
           reads: [read],
-          seen: (elements) => unordered(elements as readonly number[]),
+          seen: (elements) => unorderedKey(elements as readonly number[]),
           countMissing: (value) => {
             const elements = value as readonly number[]
             return (

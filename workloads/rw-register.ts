@@ -9,8 +9,8 @@ import { versionOrderSources } from '../checkers/transactions/isolation/register
 import { createRwRegisterChecker } from '../checkers/transactions/rw-register.ts'
 import {
   stream,
-  transactionHabits,
   transactionOptions,
+  transactionSettings,
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterOperation } from '../harness/index.ts'
@@ -37,7 +37,7 @@ export default defineWorkload({
     return {
       generator: transactions<RwRegisterOperation>(
         stream(random.fork('rw-register').seed),
-        transactionHabits(options),
+        transactionSettings(options),
         {
           read: (key) => ['r', key, null],
           write: (key, value) => ['w', key, value],

@@ -16,13 +16,13 @@ import { reproduces } from '../executor/reproduction.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { type Chooser, Search, type SearchOptions } from '../hunt/search.ts'
 import { listTraits, SeedChooser } from '../hunt/seed-chooser.ts'
-import type { Summary } from '../judge/conclusions.ts'
+import type { CombinedConclusion } from '../judge/conclusions.ts'
 import type { Effort, Finding } from '../minimize/finding.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { oneAtATime } from '../promises.ts'
 import { planRun } from '../run/plan.ts'
-import { specifyFinding } from '../run/request.ts'
-import { listCode, listTextOptions, requireTrust } from '../run/trust.ts'
+import { findingToRequest } from '../run/request.ts'
+import { listExternalCode, listTextOptions, requireTrust } from '../run/trust.ts'
 import { Findings } from './findings.ts'
 import { addPoint, countRuns, describeProgress, measureRate } from './record.ts'
 
@@ -94,7 +94,7 @@ export class Campaign {
   }
 
   /** The session is not valid while an open finding has been neither reproduced nor closed. */
-  conclude(more: readonly Reason[]): Summary {
+  conclude(more: readonly Reason[]): CombinedConclusion {
     const unseen = this.findings.open.filter((finding) => !this.findings.isSeen(finding))
     const open = unseen.map(
       ({ id, says }): Reason => ({ code: 'too-few-verdicts', message: `${id} is open: ${says}` }),
@@ -180,7 +180,7 @@ export class Campaign {
         promise: ___,
         machine,
         ...spec
-      } = specifyFinding(finding.plan, catalog)
+      } = findingToRequest(finding.plan, catalog)
       const drawn = Object.entries(spec.options).filter(
         ([name]) => !finding.givenOptions.includes(name),
       )
@@ -195,7 +195,7 @@ export class Campaign {
       }
       // The record is untrusted input: it may come from the cache of a CI job, for example.
       const { workload, schedule } = spec
-      const code = listCode(defined({ workload, schedule }))
+      const code = listExternalCode(defined({ workload, schedule }))
       requireTrust(CAMPAIGN_FILE, [...code, ...listTextOptions(request, catalog, hunt.options)], {})
       return planRun(request, catalog)
     } catch (error) {

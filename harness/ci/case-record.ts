@@ -5,7 +5,7 @@ import { defined } from '../../results/defined.ts'
 import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../results/outcome.ts'
 import { relativePath } from '../../results/platform.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
-import { concludeRuns, type Summary } from '../judge/conclusions.ts'
+import { type CombinedConclusion, concludeRuns } from '../judge/conclusions.ts'
 import type { Case } from './case.ts'
 
 /** The fields of a case that follow from its conclusion. */
@@ -17,7 +17,10 @@ export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
 })
 
 /** Concludes a case from its run. A finding in a correct build passes if its run is valid, because the bug is then fixed. */
-export const concludeCase = ({ run, finding }: Case, { verdict }: RunResult): Summary => {
+export const concludeCase = (
+  { run, finding }: Case,
+  { verdict }: RunResult,
+): CombinedConclusion => {
   const summary = concludeRuns([verdict], run.expect)
   const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
   return isGone ? { ...summary, expected: 'no longer reproduces' } : summary

@@ -12,10 +12,16 @@ import { UsageError } from '../errors.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 import { isSeeded } from '../minimize/finding.ts'
-import { mapFiles, specifyFiles } from '../run/own-files.ts'
+import { listFilesToLoad, mapFiles } from '../run/own-files.ts'
 import { planRun } from '../run/plan.ts'
-import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
-import { formatCode, isPartOf, listCode, listTextOptions, privilegeWarning } from '../run/trust.ts'
+import { findingToRequest, listChangesSinceFinding, readFinding } from '../run/request.ts'
+import {
+  formatCode,
+  isSubsetOfCode,
+  listExternalCode,
+  listTextOptions,
+  privilegeWarning,
+} from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withErrorPrefix } from './case.ts'
 import type { Entry } from './config.ts'
@@ -90,7 +96,7 @@ const moveFiles = (entry: Entry, resolvePath: CaseContext['resolvePath']): Entry
 
 const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: Entry): OwnFiles => {
   const naming = [{ faults: faults.flat() }, ...template.map((one) => ({ template: one }))]
-  const named = naming.flatMap((parameters) => specifyFiles(parameters).plugIns ?? [])
+  const named = naming.flatMap((parameters) => listFilesToLoad(parameters).plugIns ?? [])
   return {
     workloadFiles: workload?.filter(looksLikeFile),
     plugIns: [...new Set([...plugIns, ...named])],
@@ -127,11 +133,12 @@ const makeFindingCase = async (
     findEntrySystem(plan, own) ??
     (await resolveSystem(requireName(plan), { catalog: context.catalog, folder }))
   const { catalog, spec } = system
-  for (const difference of findDifferences(plan, catalog)) context.warn(`${folder}: ${difference}`)
+  for (const difference of listChangesSinceFinding(plan, catalog))
+    context.warn(`${folder}: ${difference}`)
   const { anomaly, others = [] } = plan.violates
   const isSimulated = (plan.cluster ?? 'sim') === 'sim'
   const request = {
-    ...specifyFinding(plan, catalog),
+    ...findingToRequest(plan, catalog),
     ...spec,
     planFile,
     cluster: await chooseCaseCluster(system, plan.machine && 'vm', isSimulated, context),
@@ -161,9 +168,9 @@ const requireName = ({ system, userSystem }: SystemSpec): string => {
 
 /** Rejects a finding that would run code that the configuration does not name: an image, node commands, or an option. */
 const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Catalog): void => {
-  const list = (spec: RunRecord) => [...listCode(spec), ...listTextOptions(spec, catalog)]
+  const list = (spec: RunRecord) => [...listExternalCode(spec), ...listTextOptions(spec, catalog)]
   const named = entries.flatMap((one) => (one.run.system === run.system ? list(one.run) : []))
-  const missing = list(run).filter((code) => !named.some((one) => isPartOf(code, one)))
+  const missing = list(run).filter((code) => !named.some((one) => isSubsetOfCode(code, one)))
   if (missing.length === 0) return
   const what = missing.some(({ statements }) => statements) ? 'its plan' : 'it'
   throw new UsageError(

@@ -9,7 +9,7 @@ import { withReport } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { withReasons } from '../judge/record.ts'
-import type { Judged } from '../judge/worker.ts'
+import type { JudgeResult } from '../judge/worker.ts'
 import { Progress } from '../run/progress.ts'
 
 export interface FollowOptions {
@@ -30,16 +30,16 @@ const PROGRESS_MS = 10_000
 export const followHistory = async (
   inputs: readonly JudgeInput[],
   options: FollowOptions,
-): Promise<Judged> => {
+): Promise<JudgeResult> => {
   const input = chooseInput(inputs)
   const { limits, output, budgetMs } = options
   const reportMode: ReportMode = output === 'json' ? 'verdict' : 'report'
   const progress = new Progress(output === 'report' ? 'loud' : 'quiet')
   const budget = budgetMs === undefined ? [] : [AbortSignal.timeout(budgetMs)]
   const signal = AbortSignal.any([options.signal, ...budget])
-  let known: Judged | undefined
+  let known: JudgeResult | undefined
   let printedAt = Number.NEGATIVE_INFINITY
-  const onCheck = (judged: Judged): void => {
+  const onCheck = (judged: JudgeResult): void => {
     known = judged
     if (judged.hasEnded || monotonicMs() < printedAt + PROGRESS_MS) return
     printedAt = monotonicMs()
@@ -65,7 +65,7 @@ export const followHistory = async (
   }
 }
 
-const sayWhatIsKnown = async (known: Judged, code: Reason['code']): Promise<Judged> => {
+const sayWhatIsKnown = async (known: JudgeResult, code: Reason['code']): Promise<JudgeResult> => {
   const budget = code === 'not-run' ? 'the time limit (--budget) is over; ' : ''
   const message = budget + known.verdict.reasons[0]!.message
   const verdict = withReasons({ ...known.verdict, reasons: [] }, [{ code, message }])

@@ -14,7 +14,7 @@ import { Slots } from '../executor/slots.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'
 import { JudgePool } from '../judge/pool.ts'
-import type { Judged } from '../judge/worker.ts'
+import type { JudgeResult } from '../judge/worker.ts'
 import { delayMoreThreads } from './check-threads.ts'
 import { type Arguments, defineCommand, printJson, splitLists, warn } from './command.ts'
 import { findHistory, historyArgument } from './history-argument.ts'
@@ -131,7 +131,7 @@ async function checkHistories(
   const slots = new Slots(threads)
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
-  const check = async (input: JudgeInput, nth: number): Promise<Judged> => {
+  const check = async (input: JudgeInput, nth: number): Promise<JudgeResult> => {
     // The first inputs have the whole budget, and later ones what is left of it.
     const leftMs = nth < threads ? (args.budget ?? Infinity) : Math.ceil(end - monotonicMs())
     if (leftMs > 0) return pool.judge(input, Math.min(limits.timeoutMs, leftMs))
@@ -150,7 +150,7 @@ async function checkHistories(
 
 /** Prints the verdicts in the order of their inputs, each as soon as possible. */
 const printVerdicts = async (
-  all: readonly Promise<Judged>[],
+  all: readonly Promise<JudgeResult>[],
   how: 'json' | 'report' | 'headline',
 ): Promise<readonly Conclusion[]> => {
   // The first failure ends the command. Later ones must not raise an unhandled rejection.
@@ -175,7 +175,7 @@ const readOwnFiles = async (args: CheckArguments): Promise<JudgeInput['ownFiles'
   const { workload, 'plug-in': plugIns } = args
   if (workload === undefined && plugIns.length === 0) return undefined
   const ownFiles = { workloadFiles: workload === undefined ? [] : [workload], plugIns }
-  await (await import('../judge/own-plug-ins.ts')).loadNamed({ ownFiles })
+  await (await import('../judge/own-plug-ins.ts')).loadNamedFiles({ ownFiles })
   return ownFiles
 }
 

@@ -3,7 +3,7 @@ import type { RunRecord } from '../../results/run.ts'
 import { recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'
 import type { RunResult } from '../executor/executor.ts'
-import type { Summary } from '../judge/conclusions.ts'
+import type { CombinedConclusion } from '../judge/conclusions.ts'
 import { type Batch, executeBatch } from '../library/commands/batch.ts'
 import type { CommandContext } from '../library/commands/execution.ts'
 import { ranges } from '../library/commands/ranges.ts'
@@ -21,7 +21,7 @@ export const runAndReport = async (
   args: Arguments<typeof repetitionOptions>,
   batch: Batch,
   context: CommandContext,
-): Promise<Summary> => {
+): Promise<CombinedConclusion> => {
   const junit = args.junit === undefined ? undefined : new JUnitFile(args.junit)
   const { summary, results, worst, repeated, text, problems, json } = await executeBatch(
     batch,
@@ -36,7 +36,7 @@ export const runAndReport = async (
 }
 
 /** With `--expect`, one run that shows the violation makes all of them pass. */
-const recordRun = (result: RunResult, first: RunRecord, summary: Summary) => {
+const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclusion) => {
   const run = result.run ?? first
   const faults = run.faults.join(',') || 'none'
   const one = {

@@ -56,7 +56,7 @@ export const clusterMembership = (parts: MembershipParts): Membership => {
   const { own, spare, outside } = parts
   const changes = new Changes(parts)
   // Several faults may heal together.
-  const inTurn = oneAtATime()
+  const runExclusively = oneAtATime()
   const restoreOne = async (name: string, { members }: MemberList): Promise<void> => {
     if (members.includes(name)) {
       if (!outside.has(name)) return
@@ -66,13 +66,13 @@ export const clusterMembership = (parts: MembershipParts): Membership => {
   }
   return {
     view: () => changes.view(),
-    add: (name) => inTurn(() => changes.add(name)),
+    add: (name) => runExclusively(() => changes.add(name)),
     remove: (name, check) =>
-      inTurn(async () => {
+      runExclusively(async () => {
         check?.(await changes.view())
         await changes.remove(name)
       }),
-    inTurn,
+    runExclusively,
     ask: (via, change, name) => changes.request(via, change, name),
     outside: async () => {
       const { members, pending } = await changes.view()
@@ -80,7 +80,7 @@ export const clusterMembership = (parts: MembershipParts): Membership => {
       return [...own, ...spare].map(({ name }) => name).filter((name) => !known.has(name))
     },
     restore: () =>
-      inTurn(async () => {
+      runExclusively(async () => {
         const before = await changes.settled()
         for (const { name } of own) await restoreOne(name, before)
         const known = [...before.members, ...before.pending]

@@ -3,7 +3,7 @@
  * only one network, so if there are several, schism takes the network in which the most services have a fixed address.
  */
 import { defined } from '../../results/defined.ts'
-import { overlap, parseCidr } from '../addresses.ts'
+import { parseCidr, rangesOverlap } from '../addresses.ts'
 import type { FixedAddresses, NetworkPlan } from '../plugin/container.ts'
 import type { ComposeProject } from './read.ts'
 
@@ -96,7 +96,7 @@ const subnetsOf = (
       `subnet ${ipv4.subnet}: expected one such as 172.28.0.0/16`,
     )
   for (const { service, ipv4: address } of given)
-    if (!overlap(range!, parseCidr(address)!))
+    if (!rangesOverlap(range!, parseCidr(address)!))
       throw file.wrong(
         ['services', service, 'networks', network, 'ipv4_address'],
         `${address} is not in ${ipv4!.subnet}`,

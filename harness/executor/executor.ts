@@ -15,7 +15,7 @@ import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
 import { backends } from '../run/backends.ts'
 import type { RunProgress } from '../run/progress.ts'
-import type { OnViolation } from '../run/run.ts'
+import type { ViolationPolicy } from '../run/run.ts'
 import type { Requests } from '../vm/job.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 
@@ -59,7 +59,7 @@ export interface Job {
   /** In the virtual machine: switches to a different timing perturbation from this moment on. */
   readonly branch?: NonNullable<Requests['branch']>
   /** Only for the local executor. */
-  readonly onViolation?: OnViolation
+  readonly onViolation?: ViolationPolicy
 }
 
 export interface RunResult {

@@ -21,7 +21,7 @@ import { planRun } from '../run/plan.ts'
 import { Progress } from '../run/progress.ts'
 import { runInStore } from '../run/run.ts'
 import { runInMemory } from '../run/simulate.ts'
-import { withUncaught } from '../uncaught.ts'
+import { withUncaughtErrors } from '../uncaught.ts'
 import { createEnvironment, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
 import {
   type ExecutorOptions,
@@ -127,7 +127,7 @@ const simulate = async (
   { catalog }: ResolvedSystem,
   limits: CheckLimits,
 ): Promise<Untimed> => {
-  const simulated = await withUncaught(async (uncaught) => {
+  const simulated = await withUncaughtErrors(async (uncaught) => {
     const ended = await runInMemory(run, catalog, limits)
     return { ...ended, verdict: withReasons(ended.verdict, await uncaught.takeReasons()) }
   })

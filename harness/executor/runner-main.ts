@@ -9,7 +9,7 @@ import { guardOutput } from '../output-guard.ts'
 import { killOwnTree } from '../platform.ts'
 import { oneAtATime, succeeds } from '../promises.ts'
 import type { RunProgress } from '../run/progress.ts'
-import { hasAbortedRun, passToRuns } from '../uncaught.ts'
+import { abortRunsWithError, hasAbortedRun } from '../uncaught.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
 
@@ -74,7 +74,7 @@ process.on('message', (message: ToRunner) => {
 process.on('disconnect', close)
 process.on('SIGTERM', close)
 process.on('uncaughtException', (error) => {
-  if (passToRuns(error)) return
+  if (abortRunsWithError(error)) return
   if (current === undefined) return end()
   void send({ result: failedResult(current.job, classifyError(error)), isLast: true }).then(end)
 })

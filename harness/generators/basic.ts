@@ -148,11 +148,11 @@ export const wrapStep = <C extends Call>(
   step.kind === 'done'
     ? whenDone()
     : step.kind === 'call'
-      ? callStep(step, step.at, around(step.next))
+      ? copyCallStep(step, step.at, around(step.next))
       : { ...step, next: around(step.next) }
 
 /** Copies a call step with a new time and next generator. An object spread would dominate the cost of a step. */
-export const callStep = <C extends Call>(
+export const copyCallStep = <C extends Call>(
   { call, thread }: Step<C> & { readonly kind: 'call' },
   at: number,
   next: Generator<C>,
@@ -162,7 +162,7 @@ export const callStep = <C extends Call>(
  * Returns the step that should happen first. A call beats a pending step, which beats `done`. Between two calls or two
  * pending steps, the earlier time wins. Ties go to `a`.
  */
-export const sooner = <C extends Call>(a: Step<C>, b: Step<C>): Step<C> => {
+export const pickEarlierStep = <C extends Call>(a: Step<C>, b: Step<C>): Step<C> => {
   if (a.kind === 'done') return b
   if (b.kind === 'done') return a
   if (a.kind === 'call') return b.kind === 'call' && b.at < a.at ? b : a

@@ -11,14 +11,14 @@ export { type ScriptedCall, script } from './script.ts'
 export { eachThread, phases, reserve, synchronize } from './threads.ts'
 export {
   type TransactionCall,
-  transactionHabits,
   transactionOptions,
+  transactionSettings,
   transactions,
 } from './transactions.ts'
 export {
   readByAll,
   readKeys,
-  unordered,
+  unorderedKey,
   untilAgreed,
   untilOk,
   untilSettled,

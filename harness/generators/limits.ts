@@ -2,7 +2,7 @@
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
-import { callStep, done, wrapStep } from './basic.ts'
+import { copyCallStep, done, wrapStep } from './basic.ts'
 
 /**
  * Delays `generator` by `ns` nanoseconds, counted from the first step.
@@ -53,7 +53,7 @@ class Limit<C extends Call> implements Generator<C> {
 
   step(context: Context): Step<C> {
     const step = this.generator.step(context)
-    if (step.kind === 'call') return callStep(step, step.at, limit(this.count - 1, step.next))
+    if (step.kind === 'call') return copyCallStep(step, step.at, limit(this.count - 1, step.next))
     return wrapStep(step, (next) => limit(this.count, next))
   }
 
@@ -92,7 +92,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
     if (step.kind === 'done') return step
     if (step.kind === 'call')
       return step.at < end
-        ? callStep(step, step.at, new TimeLimit(ns, step.next, end))
+        ? copyCallStep(step, step.at, new TimeLimit(ns, step.next, end))
         : { kind: 'pending', until: end, next: new TimeLimit(ns, generator, end) }
     const next =
       step.next === generator && end === this.end ? this : new TimeLimit(ns, step.next, end)
@@ -134,7 +134,7 @@ export const stagger = <C extends Call>(
     const at = Math.max(step.at, nextAt ?? step.at)
     const [interval, rest] = stream.int(0, Math.round(2 * ns))
     const due = Math.max((nextAt ?? at) + interval, context.time - CATCH_UP * ns)
-    return callStep(step, at, stagger(ns, rest, step.next, due))
+    return copyCallStep(step, at, stagger(ns, rest, step.next, due))
   },
   update(context, event) {
     const updated = generator.update(context, event)

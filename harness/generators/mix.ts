@@ -2,7 +2,7 @@
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
-import { sooner, wrapStep } from './basic.ts'
+import { pickEarlierStep, wrapStep } from './basic.ts'
 
 /**
  * Picks a generator uniformly at random for every call; list a generator twice to double its weight. Finished generators are
@@ -46,7 +46,7 @@ const stepMix = <C extends Call>(
       continue
     }
     const next = mix(rest, generators.with(place, step.next))
-    best = sooner(
+    best = pickEarlierStep(
       best,
       wrapStep(step, () => next),
     )

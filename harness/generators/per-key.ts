@@ -6,7 +6,7 @@
 import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { sequence } from './basic.ts'
-import { share, synchronize } from './threads.ts'
+import { runOnThreadGroups, synchronize } from './threads.ts'
 
 /**
  * Runs the generator `make(key)` for each key, and adds the key to its calls. With G groups of threads, group g works on
@@ -28,7 +28,7 @@ export const perKey = <C extends Call & { readonly key?: Key }>(
 ): Generator<C> => ({
   step(context): Step<C> {
     const groups = grouped(context.threads, threadsPerKey)
-    return share(
+    return runOnThreadGroups(
       groups.map((threads, group) => ({
         threads,
         generator: keysFrom(group, groups.length, make),

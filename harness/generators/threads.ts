@@ -1,7 +1,7 @@
 /** Generators that coordinate threads: barriers, phases, reserved thread ranges and per-thread copies. */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
-import { done, sooner, wrapStep } from './basic.ts'
+import { done, pickEarlierStep, wrapStep } from './basic.ts'
 
 /** A barrier: starts `generator` once all threads are free, so that no earlier call is still in flight. */
 export const synchronize = <C extends Call>(generator: Generator<C>): Generator<C> => ({
@@ -75,9 +75,10 @@ export const reserve = <C extends Call>(
       from += count
       return { threads, generator }
     })
-    return share([...shares, { threads: context.threads.slice(from), generator: otherwise }]).step(
-      context,
-    )
+    return runOnThreadGroups([
+      ...shares,
+      { threads: context.threads.slice(from), generator: otherwise },
+    ]).step(context)
   },
   update() {
     return this
@@ -97,14 +98,16 @@ export const reserve = <C extends Call>(
  */
 export const eachThread = <C extends Call>(generator: Generator<C>): Generator<C> => ({
   step: (context) =>
-    share(context.threads.map((thread) => ({ threads: [thread], generator }))).step(context),
+    runOnThreadGroups(context.threads.map((thread) => ({ threads: [thread], generator }))).step(
+      context,
+    ),
   update() {
     return this
   },
 })
 
 /** Runs several generators concurrently, each on its own threads. Ends when all of them are done. */
-export const share = <C extends Call>(
+export const runOnThreadGroups = <C extends Call>(
   shares: readonly Share<C>[],
   owners: ReadonlyMap<number, number> = new Map(
     shares.flatMap(({ threads }, place) => threads.map((thread) => [thread, place])),
@@ -117,7 +120,7 @@ export const share = <C extends Call>(
     const { threads, generator } = shares[place]!
     const updated = generator.update(part(shares, owners, place, context), event)
     if (updated === generator) return this
-    return share(shares.with(place, { threads, generator: updated }), owners)
+    return runOnThreadGroups(shares.with(place, { threads, generator: updated }), owners)
   },
 })
 
@@ -133,9 +136,9 @@ const stepShared = <C extends Call>(
     asked.add(place)
     const { threads, generator } = shares[place]!
     const step = wrapStep(generator.step(part(shares, owners, place, context)), (next) =>
-      share(shares.with(place, { threads, generator: next }), owners),
+      runOnThreadGroups(shares.with(place, { threads, generator: next }), owners),
     )
-    best = sooner(best, step)
+    best = pickEarlierStep(best, step)
     return step.kind === 'call' && step.at <= context.time
   }
   for (const thread of context.free) {

@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest'
 import type { History } from '../../checkers/core/history/history.ts'
 import { stream } from '../random.ts'
 import { simulate } from '../run/simulate-calls.ts'
-import { limit, type TransactionCall, transactionHabits, transactions } from './index.ts'
+import { limit, type TransactionCall, transactionSettings, transactions } from './index.ts'
 
 type Operation = readonly [f: 'r' | 'w', key: number, value: number | null]
 
-const run = async (options: Partial<Parameters<typeof transactionHabits>[0]>, count = 2000) => {
-  const habits = transactionHabits({
+const run = async (options: Partial<Parameters<typeof transactionSettings>[0]>, count = 2000) => {
+  const habits = transactionSettings({
     keys: 4,
     'key-choice': 'exponential',
     'txn-length': 4,

@@ -71,7 +71,7 @@ export const transactionOptions = {
 } as const satisfies Options
 
 /** Converts the values of `transactionOptions` to the generator's settings. */
-export const transactionHabits = (
+export const transactionSettings = (
   options: OptionValues<typeof transactionOptions>,
 ): TransactionSettings => ({
   keys: options.keys,
@@ -124,7 +124,8 @@ const drawOperation = <O>(
   { read, write }: TransactionalType<O>,
 ): readonly [O, State] => {
   const isRead = draws.int(0, 1) === 0
-  const at = choice === 'uniform' ? draws.int(0, live.length - 1) : pickExponentially(draws, live.length)
+  const at =
+    choice === 'uniform' ? draws.int(0, live.length - 1) : pickExponentially(draws, live.length)
   const { key, written } = live[at]!
   if (isRead) return [read(key), { live, fresh }]
   const worn = written + 1 >= writesPerKey

@@ -84,7 +84,7 @@ export interface Agreement<C extends Call> {
 }
 
 /** Returns a string that identifies the numbers regardless of their order. */
-export const unordered = (numbers: readonly number[]): string =>
+export const unorderedKey = (numbers: readonly number[]): string =>
   Float64Array.from(numbers).sort().join()
 
 /**

@@ -3,7 +3,7 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
 import type { ClusterRequest, Support } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { defaultsOf } from '../define.ts'
+import { collectDefaults } from '../define.ts'
 import { EnvironmentError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import type { Member } from '../plugin/members.ts'
@@ -61,6 +61,6 @@ const hasData = (system: System): boolean => {
   const toPeer = (member: Member) => ({ ...member, address: '192.0.2.1' })
   const own = system.members(system.sizes.default).map(toPeer)
   const peers = [...own, ...(system.helpers ?? []).map(toPeer)]
-  const options = defaultsOf(system.options)
+  const options = collectDefaults(system.options)
   return own.every((peer) => system.spec(peer, peers, options).dataFolder !== undefined)
 }

@@ -6,7 +6,7 @@ import type { Fault } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { minorityOf, retarget } from '../schedule/targets.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 
 export interface AimRequest {
   /** The chosen faults by name. A storm uses some of them; a template has its own. */
@@ -75,7 +75,7 @@ class Aim {
 
   /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
   addPlanned(fault: string, from: number, lengthS: number, plan: Json): void {
-    const [at, length] = [round(from), round(lengthS)]
+    const [at, length] = [roundSeconds(from), roundSeconds(lengthS)]
     const isActive = this.episodes.some(
       (one) => one.fault === fault && one.at! < at + length && at < one.at! + one.for,
     )

@@ -4,7 +4,7 @@ import { pluralize } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import type { Activity } from '../judge/activity.ts'
-import { faultsIn, messageKindOf } from '../judge/situations.ts'
+import { parseActiveFaults, parseMessageKind } from '../judge/situations.ts'
 import { describeOutcomes } from './search.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
@@ -68,7 +68,7 @@ export const describeCounts = ({ runs, tookMs }: Coverage): string => {
 export const describeCoverage = ({ runs, situations, lastNew }: Coverage): readonly string[] => {
   const faults = sumCounts(runs.map((run) => run.faults))
   const pairs = sumCounts(runs.map((run) => run.together))
-  const kinds = new Set([...situations].map(messageKindOf))
+  const kinds = new Set([...situations].map(parseMessageKind))
   const operations = runs.reduce((sum, run) => sum + run.operations, 0)
   const reported = runs.flatMap(({ leaderChanges }) => leaderChanges ?? [])
   const changes = reported.length === 0 ? 'unknown' : reported.reduce((sum, n) => sum + n, 0)
@@ -107,8 +107,9 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
 export const coverageDocument = ({ runs, situations, lastNew }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
-    messages[messageKindOf(situation)] ??= new Set()
-    for (const fault of faultsIn(situation)) messages[messageKindOf(situation)]!.add(fault)
+    messages[parseMessageKind(situation)] ??= new Set()
+    for (const fault of parseActiveFaults(situation))
+      messages[parseMessageKind(situation)]!.add(fault)
   }
   return {
     situations: situations.size,

@@ -20,8 +20,8 @@ import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
-import { hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
-import { topologyOf } from '../schedule/topology.ts'
+import { hasPossiblePlan, listRequiredAbilities } from '../schedule/generate.ts'
+import { buildTopology } from '../schedule/topology.ts'
 import { drawProgramSchedule, findProgramFaultS } from './program-schedules.ts'
 import {
   drawSchedule,
@@ -119,7 +119,7 @@ const drawFaults = (
   if (hunt.timeLimitS <= 0)
     throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
   const system = requirePlugIn('system', catalog.systems, hunt.system)
-  const topology = topologyOf(system, nodes, hunt.systemVersion)
+  const topology = buildTopology(system, nodes, hunt.systemVersion)
   const chance = random(seed).fork('hunt')
   // Do not rename the label: existing seeds would then give different runs.
   const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
@@ -187,7 +187,7 @@ const fitContainers = (
 ): Schedule => {
   const { episodes } = schedule
   const isPossible = (episode: PlannedEpisode): boolean =>
-    Object.values(listNeeds({ episodes: [episode] }, faults))
+    Object.values(listRequiredAbilities({ episodes: [episode] }, faults))
       .flat()
       .every((need) => abilities.includes(need))
   const possible = episodes.every(isPossible)

@@ -3,7 +3,7 @@
  * during a fault) probably has a rare combination of workload, nodes and faults, so some of the following runs reuse that
  * combination.
  */
-import { faultsIn, messageKindOf } from '../judge/situations.ts'
+import { parseActiveFaults, parseMessageKind } from '../judge/situations.ts'
 import { random } from '../random.ts'
 import type { Hunt } from './draw.ts'
 
@@ -30,7 +30,8 @@ export class FocusChooser {
   learn(focus: Focus, situations: readonly string[]): void {
     const before = this.seen.size
     for (const situation of situations)
-      for (const fault of faultsIn(situation)) this.seen.add(`${fault} ${messageKindOf(situation)}`)
+      for (const fault of parseActiveFaults(situation))
+        this.seen.add(`${fault} ${parseMessageKind(situation)}`)
     if (++this.runs > FIRST_RUNS && this.seen.size > before) this.promising.push(focus)
   }
 }

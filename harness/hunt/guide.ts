@@ -11,7 +11,7 @@ import type { Random } from '../plugin/random.ts'
 import { random } from '../random.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun } from '../run/plan.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 import { drawRun, type Hunt } from './draw.ts'
 import { withoutConflicts } from './schedules.ts'
 
@@ -97,7 +97,7 @@ const mixEpisodes = (
   if (!own.every(isTimed)) return [...own, ...added]
   const moved = own.map((episode) => {
     const shift = SHIFT_S * (2 * chance.float() - 1)
-    return { ...episode, at: round(Math.max(0, episode.at! + shift)) }
+    return { ...episode, at: roundSeconds(Math.max(0, episode.at! + shift)) }
   })
   if (moved.length > FEW) moved.splice(chance.int(0, moved.length - 1), 1)
   return [...added, ...moved]

@@ -1,6 +1,6 @@
 /** A hunt is a search that remembers every run, and by default stops at the first violation. */
 import type { Reason } from '../../results/outcome.ts'
-import type { Summary } from '../judge/conclusions.ts'
+import type { CombinedConclusion } from '../judge/conclusions.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { Coverage } from './coverage.ts'
 import { type Chooser, Search, type SearchOptions } from './search.ts'
@@ -16,7 +16,7 @@ export interface HuntOptions extends SearchOptions {
 
 export interface HuntResult {
   readonly coverage: Coverage
-  readonly summary: Summary
+  readonly summary: CombinedConclusion
   /** If several runs have a violation, this is the one with the lowest seed. */
   readonly violation: Violation | undefined
 }

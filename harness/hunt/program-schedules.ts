@@ -4,7 +4,7 @@
  */
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import { generateSchedule, hasPossiblePlan, type ScheduleRequest } from '../schedule/generate.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 
 type Span = { readonly from: number; readonly to: number }
 
@@ -36,15 +36,15 @@ const drawSeries = ({ faults, topology, timeLimitS, random }: ScheduleRequest): 
   const [name, fault] = [...faults][0]!
   const draw = (span: Span): number => {
     const { from, to } = scale(span, timeLimitS)
-    return round(from + random.float() * (to - from))
+    return roundSeconds(from + random.float() * (to - from))
   }
   const episodes: PlannedEpisode[] = []
   for (let at = draw(PAUSE_S); at + findProgramFaultS(timeLimitS).from <= timeLimitS; ) {
-    const length = Math.min(draw(FAULT_S), round(timeLimitS - at))
+    const length = Math.min(draw(FAULT_S), roundSeconds(timeLimitS - at))
     // The first plan of a fault is its most severe one.
     const plan = fault.plan(topology, random.fork(`plan ${episodes.length}`), 0)
     episodes.push({ at, for: length, fault: name, plan })
-    at = round(at + length + draw(PAUSE_S))
+    at = roundSeconds(at + length + draw(PAUSE_S))
   }
   return { episodes }
 }

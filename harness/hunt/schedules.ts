@@ -19,7 +19,7 @@ import type { Random } from '../plugin/random.ts'
 import type { Template, TemplateContext } from '../plugin/template.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../schedule/generate.ts'
-import { earliestStarts, round } from '../schedule/times.ts'
+import { earliestStarts, roundSeconds } from '../schedule/times.ts'
 import {
   type AimRequest,
   drawFlickers,
@@ -120,7 +120,7 @@ const drawStorm = (request: DrawRequest): Schedule => {
   const episodes = [...groups].flatMap(([group, names]) => {
     const chance = random.fork(group)
     const counts = new Map<string, number>()
-    const draw = (): number => round(from * (to / from) ** chance.float())
+    const draw = (): number => roundSeconds(from * (to / from) ** chance.float())
     const some: PlannedEpisode[] = []
     for (let at = draw(), length = draw(); at + length <= timeLimitS; length = draw()) {
       const fault = chance.pick(names)
@@ -128,7 +128,7 @@ const drawStorm = (request: DrawRequest): Schedule => {
       counts.set(fault, nth + 1)
       const plan = faults.get(fault)!.plan(topology, chance.fork(`${fault}/${nth}`), nth)
       some.push({ at, for: length, fault, plan })
-      at = round(at + length + draw())
+      at = roundSeconds(at + length + draw())
     }
     return some
   })
@@ -164,7 +164,8 @@ const drawParameter = (parameter: Option, scale: number, random: Random): Option
   if (parameter.type === 'flag') return random.int(0, 1) === 1
   if (parameter.type !== 'integer' && parameter.type !== 'number') return parameter.default
   const value = parameter.default * scale * 3 ** (2 * random.float() - 1)
-  const rounded = parameter.type === 'integer' ? Math.max(1, Math.round(value)) : round(value)
+  const rounded =
+    parameter.type === 'integer' ? Math.max(1, Math.round(value)) : roundSeconds(value)
   return Math.min(parameter.max, Math.max(parameter.min, rounded))
 }
 

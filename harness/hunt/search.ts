@@ -14,7 +14,7 @@ import {
   type RunResult,
   searchJob,
 } from '../executor/executor.ts'
-import { type Summary, Tally } from '../judge/conclusions.ts'
+import { type CombinedConclusion, OutcomeTally } from '../judge/conclusions.ts'
 import { runConcurrently } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 
@@ -54,7 +54,7 @@ const RUNS_FOR_ALL_FAULTS = 50
 
 export class Search {
   /** The outcomes of all runs, the other work's included. */
-  readonly tally = new Tally()
+  readonly tally = new OutcomeTally()
   private readonly begunMs = monotonicMs()
   private readonly effectiveFaults = new Set<string>()
   private started = 0
@@ -110,7 +110,7 @@ export class Search {
   }
 
   /** @param more further reasons why the search is not valid */
-  conclude(more: readonly Reason[], expect: string | undefined): Summary {
+  conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
     return this.tally.conclude([...interruption, ...more, ...this.findIdleFaults()], expect)
   }
@@ -139,5 +139,5 @@ const describeOutcome = (result: RunResult): string => {
 }
 
 /** Such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
-export const describeOutcomes = (counts: Omit<Tally['counts'], 'interrupted'>): string =>
+export const describeOutcomes = (counts: Omit<OutcomeTally['counts'], 'interrupted'>): string =>
   `${counts.valid} valid, ${pluralize(counts.violation, 'violation')}, ${counts.unknown} unknown, ${pluralize(counts.error, 'error')}`

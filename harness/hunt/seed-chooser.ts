@@ -12,7 +12,7 @@
 import type { CampaignRecord } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
-import { faultsIn, messageKindOf } from '../judge/situations.ts'
+import { parseActiveFaults, parseMessageKind } from '../judge/situations.ts'
 
 export type Knowledge = Pick<CampaignRecord, 'nextSeed' | 'traits' | 'situations'>
 
@@ -60,9 +60,9 @@ export class SeedChooser {
     const before = this.situations.size
     // Whole combinations of faults are new too often to guide anything.
     for (const situation of situations) {
-      const faults = faultsIn(situation)
+      const faults = parseActiveFaults(situation)
       for (const fault of faults.length === 0 ? ['no fault'] : faults)
-        this.situations.add(`${fault}: ${messageKindOf(situation)}`)
+        this.situations.add(`${fault}: ${parseMessageKind(situation)}`)
     }
     const isNew = this.situations.size > before
     if (isNew) knowledge.situations = [...this.situations]

@@ -6,13 +6,13 @@ import { hasReason, outcomeOfReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { withNotes, withReasons } from './record.ts'
 
-export interface Rechecked {
+export interface RecheckResult {
   readonly verdict: VerdictRecord
   /** Whether the new verdict replaces the stored one. */
   readonly replaces: boolean
 }
 
-export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): Rechecked => {
+export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): RecheckResult => {
   // Errors and interrupts are copied from the stored verdict, because they cannot be recomputed from the history.
   const lasting = stored.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
   const verdict = withReasons(fresh, lasting)

@@ -43,7 +43,9 @@ export const chooseCheckers = async (
     if (plugIn?.against === undefined) return { [name]: chosen }
     const isPlain = chosen === plugIn.check
     return {
-      [name]: isPlain ? await withFallbackLevels(name, chosen) : unknownIfVacuous(chosen, defaultModel),
+      [name]: isPlain
+        ? await withFallbackLevels(name, chosen)
+        : unknownIfVacuous(chosen, defaultModel),
     }
   }
   const model = own ?? (await loadModel(name))
@@ -111,16 +113,16 @@ const selectIsolationCheckers = async (
       `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`,
     )
   if (choice.failedCas !== undefined) return undefined
-  const levels = (consistency ?? [ALL]).map((level) => {
-    const at = level !== ALL ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
+  const levels = (consistency ?? [ALL_LEVELS]).map((level) => {
+    const at = level !== ALL_LEVELS ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
     const checker = applyOption('initial', () =>
       isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }),
     )
     if (checker === undefined)
       throw new OptionError(
-        `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL])}`,
+        `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL_LEVELS])}`,
       )
-    const title = consistency === undefined ? name : level === ALL ? SPECTRUM : level
+    const title = consistency === undefined ? name : level === ALL_LEVELS ? SPECTRUM : level
     return [title, hasRealTime ? checker : hideRealTime(checker)] as const
   })
   return Object.fromEntries(levels)
@@ -194,7 +196,7 @@ const levels = async (
   names: readonly string[],
   model: Model,
 ): Promise<Readonly<Record<string, Checker>>> => {
-  if (names.includes(ALL)) return everyLevel(model)
+  if (names.includes(ALL_LEVELS)) return everyLevel(model)
   const checkers = await Promise.all(
     names.map(async (name) => {
       const level = await against(name, model)
@@ -206,7 +208,7 @@ const levels = async (
 }
 
 /** The value of `--consistency` that selects every level. The `spectrum` checker implements it. */
-export const ALL = 'all'
+export const ALL_LEVELS = 'all'
 const SPECTRUM = 'spectrum'
 const DEFAULT = 'linearizable'
 /** The model to use when `--model` names a consistency level. */
@@ -238,7 +240,11 @@ const against = async (name: string, model: Model): Promise<Checker | string | u
  * Wraps the checker of a consistency level. If it cannot decide a history, the checkers of other levels are tried. A history
  * with too few operations to judge is reported as unknown.
  */
-const withFallbackLevels = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
+const withFallbackLevels = async (
+  name: string,
+  level: Checker,
+  model = defaultModel,
+): Promise<Checker> => {
   // `linearizable` and `spectrum` need no help from other levels. They are the common case, so they skip loading those
   // checkers.
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
@@ -249,7 +255,7 @@ const withFallbackLevels = async (name: string, level: Checker, model = defaultM
 const unknownLevel = async (name: string): Promise<string> => {
   const checkers = await loadAllCheckers()
   const known = [...checkers].filter(([, { against }]) => against !== undefined)
-  const names = [...known.map(([name]) => name), ALL]
+  const names = [...known.map(([name]) => name), ALL_LEVELS]
   if (checkers.has(name))
     return `--consistency ${name}: ${name} is a checker, not a consistency level`
   if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))

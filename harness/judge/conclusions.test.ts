@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { conclude, exitCodeOf, type ReasonCode } from '../../results/outcome.ts'
-import { concludeRuns, Tally } from './conclusions.ts'
+import { concludeRuns, OutcomeTally } from './conclusions.ts'
 
 const valid = { ...conclude([]), anomalies: [] }
 const without = (code: ReasonCode) => ({ ...conclude([{ code, message: code }]), anomalies: [] })
@@ -37,7 +37,7 @@ describe('a search', () => {
     ['with one error is an error', [valid, valid, without('run-lost')], 253],
     ['with one violation is a violation', [unknown, without('run-lost'), showing('lost')], 1],
   ] as const)('%s', (_, verdicts, code) => {
-    const tally = new Tally()
+    const tally = new OutcomeTally()
     for (const verdict of verdicts) tally.add(verdict, 'a run')
     expect(exitCodeOf([tally.conclude([])])).toBe(code)
   })

@@ -12,7 +12,7 @@ import type { VerdictRecord } from '../../results/run.ts'
 type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies'>
 
 /** The result of several runs. If the user expected a violation, `expected` says whether it was found. */
-export interface Summary extends Conclusion {
+export interface CombinedConclusion extends Conclusion {
   readonly expected?: string
 }
 
@@ -26,7 +26,7 @@ export const concludeRuns = (
   verdicts: readonly Judged[],
   expect?: string,
   more: readonly Reason[] = [],
-): Summary => {
+): CombinedConclusion => {
   const reasons = [...verdicts.flatMap((verdict) => verdict.reasons), ...more]
   if (verdicts.length === 0) reasons.push({ code: 'not-run', message: 'no run has ended' })
   const found = verdicts.flatMap(({ anomalies }) => anomalies.map(({ type }) => type))
@@ -37,7 +37,7 @@ const applyExpectation = (
   plain: Conclusion,
   found: readonly string[],
   expect: string | undefined,
-): Summary => {
+): CombinedConclusion => {
   if (expect === undefined) return plain
   const types = expect === '' ? found : expect.split(',')
   const wanted = `expected ${expect === '' ? 'a violation' : `the violation ${types.join(' or ')}`}`
@@ -58,7 +58,7 @@ const applyExpectation = (
 }
 
 /** Counts the outcomes of a search, which may have millions of runs. */
-export class Tally {
+export class OutcomeTally {
   readonly counts = Object.fromEntries(outcomes.map((one) => [one, 0])) as Record<Outcome, number>
   /** One example reason per outcome, taken from the first run with that outcome. */
   readonly examples: Partial<Record<Outcome, Reason>> = {}
@@ -80,7 +80,7 @@ export class Tally {
    * runs are, and none has a violation or an error.
    * @param more further reasons why the search is not valid
    */
-  conclude(more: readonly Reason[], expect?: string): Summary {
+  conclude(more: readonly Reason[], expect?: string): CombinedConclusion {
     const { counts, examples, anomalies } = this
     const reasons = [...more, ...(examples.error ? [examples.error] : [])]
     if (counts.valid + counts.violation <= counts.unknown) {

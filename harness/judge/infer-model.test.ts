@@ -18,7 +18,11 @@ describe('the model is inferred from the operations and their values', () => {
   test.each([
     ['a register', history(['write', 3], ['read', null, 3]), 'cas-register'],
     ['a register that lost its value', history(['write', 3], ['read', null]), 'cas-register'],
-    ['a register whose read invocations repeat the result', history(['write', 3], ['read', 3]), 'cas-register'],
+    [
+      'a register whose read invocations repeat the result',
+      history(['write', 3], ['read', 3]),
+      'cas-register',
+    ],
     ['a corrupt register', history(['write', 3], ['read', null, 77]), 'cas-register'],
     ['a register of maps', history(['write', { a: 1 }], ['read', null, { a: 1 }]), 'cas-register'],
     [
@@ -31,8 +35,16 @@ describe('the model is inferred from the operations and their values', () => {
       history(['write', 3, 'OK'], ['read', null, 3]),
       'cas-register',
     ],
-    ['a store whose reads list all written values', history(['write', 1], ['read', null, [1]]), 'causal-reverse'],
-    ['a table whose rows are all written together', history(['write', 1], ['read', null, [1, 1]]), 'dirty-read'],
+    [
+      'a store whose reads list all written values',
+      history(['write', 1], ['read', null, [1]]),
+      'causal-reverse',
+    ],
+    [
+      'a table whose rows are all written together',
+      history(['write', 1], ['read', null, [1, 1]]),
+      'dirty-read',
+    ],
     [
       'transactions with other operation names',
       history(['pay', [['append', 1, 2]]], ['peek', [['r', 1, null]], [['r', 1, [2]]]]),
@@ -80,7 +92,10 @@ describe('inference fails unless both the operation names and the values fit a m
   test.each([
     ['values with versions', history(['write', [null, 9], [1, 9]], ['read', [null, null], [1, 9]])],
     ['reads that return only a version', history(['write', 'a', 1], ['read', null, 1])],
-    ['reads that return strings after writes of numbers', history(['write', 3], ['read', null, '3'])],
+    [
+      'reads that return strings after writes of numbers',
+      history(['write', 3], ['read', null, '3']),
+    ],
     ['reads that test for a value', history(['write', 1], ['read', 1, true])],
     ['reads that name their key', history(['write', ['x', 1]], ['read', 'x', 1])],
     ['rows of several tables', history(['write', 5], ['read', null, [5, ['5_1', null]]])],

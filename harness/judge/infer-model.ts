@@ -3,14 +3,14 @@ import { type History, NEMESIS } from '../../checkers/core/history/history.ts'
 import { UsageError } from '../errors.ts'
 import type { CheckerChoice } from './input.ts'
 import {
-  allInputs,
-  allResults,
+  everyArgumentMatches,
+  everyResultMatches,
   findLockTokens,
   hasOnlyMicroOperations,
   isRegister,
-  readsListInputs,
+  readsListWrittenValues,
   repeatsValues,
-  resultsAreInputs,
+  returnsWrittenValues,
 } from './values.ts'
 
 type ModelChoice = CheckerChoice & { readonly model: string }
@@ -57,17 +57,17 @@ const signatures: readonly Signature[] = [
     name: 'file-contents',
     fs: ['read', 'write', 'append'],
     fits: (history) =>
-      allInputs(history, ['write', 'append'], (value) => 'record' in Object(value)),
+      everyArgumentMatches(history, ['write', 'append'], (value) => 'record' in Object(value)),
   },
   {
     name: 'dirty-read',
     fs: ['read', 'write'],
-    fits: (history) => readsListInputs(history, 'write') && repeatsValues(history),
+    fits: (history) => readsListWrittenValues(history, 'write') && repeatsValues(history),
   },
   {
     name: 'causal-reverse',
     fs: ['read', 'write'],
-    fits: (history) => readsListInputs(history, 'write'),
+    fits: (history) => readsListWrittenValues(history, 'write'),
   },
   {
     name: 'long-fork',
@@ -77,55 +77,57 @@ const signatures: readonly Signature[] = [
   {
     name: 'kv',
     fs: ['get', 'put', 'append', 'delete'],
-    fits: (history) => allResults(history, ['get'], isText),
+    fits: (history) => everyResultMatches(history, ['get'], isText),
   },
   {
     name: 'bank',
     fs: ['read', 'transfer', 'open'],
-    fits: (history) => allResults(history, ['read'], isMap),
+    fits: (history) => everyResultMatches(history, ['read'], isMap),
   },
-  { name: 'set', fs: ['add', 'read'], fits: (history) => readsListInputs(history, 'add') },
+  { name: 'set', fs: ['add', 'read'], fits: (history) => readsListWrittenValues(history, 'add') },
   {
     name: 'set',
     fs: ['add', 'remove', 'delete', 'contains', 'read'],
-    fits: (history) => readsListInputs(history, 'add'),
+    fits: (history) => readsListWrittenValues(history, 'add'),
     consistency: ['linearizable'],
   },
   {
     name: 'counter',
     fs: ['add', 'read'],
-    fits: (history) => allResults(history, ['read'], isNumber),
+    fits: (history) => everyResultMatches(history, ['read'], isNumber),
   },
   {
     name: 'counter',
     fs: ['add', 'increment', 'decrement', 'add-and-get', 'read'],
-    fits: (history) => allResults(history, ['read'], isNumber),
+    fits: (history) => everyResultMatches(history, ['read'], isNumber),
     consistency: ['linearizable'],
   },
   {
     name: 'predicate',
     fs: ['insert', 'scan'],
-    fits: (history) => history.keys.length > 0 && allResults(history, ['insert'], Array.isArray),
+    fits: (history) =>
+      history.keys.length > 0 && everyResultMatches(history, ['insert'], Array.isArray),
   },
   {
     name: 'priority-queue',
     fs: ['insert', 'extract-min', 'delete-min', 'remove-min', 'peek'],
-    fits: (history) => allInputs(history, ['insert'], isNumber),
+    fits: (history) => everyArgumentMatches(history, ['insert'], isNumber),
   },
   {
     name: 'queue',
     fs: ['enqueue', 'dequeue', 'enq', 'deq', 'peek'],
-    fits: (history) => resultsAreInputs(history, ['dequeue', 'deq', 'peek'], ['enqueue', 'enq']),
+    fits: (history) =>
+      returnsWrittenValues(history, ['dequeue', 'deq', 'peek'], ['enqueue', 'enq']),
   },
   {
     name: 'total-queue',
     fs: ['enqueue', 'dequeue', 'drain'],
-    fits: (history) => resultsAreInputs(history, ['dequeue'], ['enqueue']),
+    fits: (history) => returnsWrittenValues(history, ['dequeue'], ['enqueue']),
   },
   {
     name: 'stack',
     fs: ['push', 'pop', 'peek'],
-    fits: (history) => resultsAreInputs(history, ['pop', 'peek'], ['push']),
+    fits: (history) => returnsWrittenValues(history, ['pop', 'peek'], ['push']),
   },
   {
     name: 'lock-safety',
@@ -143,7 +145,7 @@ const signatures: readonly Signature[] = [
   {
     name: 'log',
     fs: ['assign', 'subscribe', 'send', 'poll', 'txn', 'commit', 'crash', 'debug-topic-partitions'],
-    fits: (history) => allInputs(history, ['send', 'poll', 'txn'], isLogCalls),
+    fits: (history) => everyArgumentMatches(history, ['send', 'poll', 'txn'], isLogCalls),
   },
   {
     name: 'watch',
@@ -154,7 +156,11 @@ const signatures: readonly Signature[] = [
     name: 'etcd-report',
     fs: ETCD_FS,
     fits: (history) =>
-      allInputs(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
+      everyArgumentMatches(
+        history,
+        ETCD_FS,
+        (value) => 'Type' in Object(value) || 'Request' in Object(value),
+      ),
   },
 ]
 
@@ -169,7 +175,9 @@ export const inferModel = (path: string, history: History): ModelChoice | undefi
   if (fs.length === 0) return undefined
   // Reads, peeks and deletes occur in many models, so a history needs some other operation to identify its model.
   const isDistinctive = fs.some((f) => !['read', 'peek', 'delete'].includes(f))
-  const candidates = signatures.filter(({ fs: own }) => isDistinctive && fs.every((f) => own.includes(f)))
+  const candidates = signatures.filter(
+    ({ fs: own }) => isDistinctive && fs.every((f) => own.includes(f)),
+  )
   // Transactions are recognized by their values, whatever their operation names.
   const found =
     candidates.find(({ fits }) => fits === undefined || fits(history)) ??
@@ -178,7 +186,11 @@ export const inferModel = (path: string, history: History): ModelChoice | undefi
     const { name, consistency } = found
     return { model: name, ...(consistency === undefined ? {} : { consistency }) }
   }
-  const names = [...new Set((candidates.length > 0 ? candidates : listSimilarModels(fs)).map(({ name }) => name))]
+  const names = [
+    ...new Set(
+      (candidates.length > 0 ? candidates : listSimilarModels(fs)).map(({ name }) => name),
+    ),
+  ]
   const some = names.slice(0, 3).join(', ')
   const why =
     candidates.length > 0

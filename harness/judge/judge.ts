@@ -5,9 +5,9 @@ import type { JudgeInput, ReportMode } from './input.ts'
 import type { CheckLimits } from './limits.ts'
 import { JudgePool } from './pool.ts'
 import type { ReportText } from './report.ts'
-import type { Judged } from './worker.ts'
+import type { JudgeResult } from './worker.ts'
 
-export type Reported = Judged & { readonly report: ReportText }
+export type ReportedVerdict = JudgeResult & { readonly report: ReportText }
 
 /**
  * Checks one run and creates its report. A malformed input results in a verdict, not an exception.
@@ -17,7 +17,7 @@ export const judgeRun = async (
   input: JudgeInput,
   limits: CheckLimits,
   reportMode: ReportMode,
-): Promise<Reported> => {
+): Promise<ReportedVerdict> => {
   const pool = new JudgePool(limits, reportMode, 1)
   try {
     return await withReport(await pool.judge(input))
@@ -30,7 +30,7 @@ export const judgeRun = async (
  * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone, without
  * the history.
  */
-export const withReport = async (judged: Judged): Promise<Reported> => {
+export const withReport = async (judged: JudgeResult): Promise<ReportedVerdict> => {
   if (judged.report !== undefined) return { ...judged, report: judged.report }
   const { reportForeignHistory } = await import('./report.ts')
   return { ...judged, report: reportForeignHistory(judged.verdict, History.from([])) }

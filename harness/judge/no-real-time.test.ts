@@ -36,15 +36,18 @@ test.each([
   ['a read from a later session', ['[x==1]', '[x:=1]'], true],
   ['a session that misses its own write', ['[x:=1] [x==?]', '[y:=1]'], false],
   ['a write skew', ['[x==? y:=1]', '[y==? x:=1]'], false],
-])('%s gets the same verdict in either session order, with no mention of real time', async (_, sessions, valid) => {
-  for (const choice of [{}, { consistency: ['all'] }]) {
-    const [one] = await check(sessions.join('\n---\n'), choice)
-    const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
-    expect(one!.valid).toBe(valid)
-    expect([other!.valid, other!.stats]).toEqual([valid, one!.stats])
-    expect(JSON.stringify(one)).not.toMatch(/realtime|strict|strong-(?!session)/)
-  }
-})
+])(
+  '%s gets the same verdict in either session order, with no mention of real time',
+  async (_, sessions, valid) => {
+    for (const choice of [{}, { consistency: ['all'] }]) {
+      const [one] = await check(sessions.join('\n---\n'), choice)
+      const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
+      expect(one!.valid).toBe(valid)
+      expect([other!.valid, other!.stats]).toEqual([valid, one!.stats])
+      expect(JSON.stringify(one)).not.toMatch(/realtime|strict|strong-(?!session)/)
+    }
+  },
+)
 
 test('without real time, every register level accepts a read whose write comes later in the file', async () => {
   const text = registers([

@@ -19,18 +19,20 @@ export const findLogNotes = async (
   limits: Limits,
 ): Promise<readonly string[]> => {
   const found = input.choice === undefined ? await findRun(input.path) : undefined
-  return found === undefined ? [] : findNotesIn(join(found.folder, files.logs), limits)
+  return found === undefined ? [] : scanLogFolder(join(found.folder, files.logs), limits)
 }
 
 /** Returns one note for each kind of suspicious line in the logs of a folder. */
-export const findNotesIn = (folder: string, limits: Limits): readonly string[] =>
+export const scanLogFolder = (folder: string, limits: Limits): readonly string[] =>
   findLogPatterns(linesIn(folder), limits)
 
 function* linesIn(folder: string): Generator<LogLine> {
   for (const file of listRegular(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
-    for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES).text.split('\n').entries())
+    for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES)
+      .text.split('\n')
+      .entries())
       if (line !== '') yield { node, file, number: at + 1, text: withoutTime(line) }
   }
 }

@@ -111,10 +111,13 @@ const withFields = (name: string, fields: object): History =>
     }),
   )
 
-test.each([null, { n1: null }])('a probe record whose nodes field is %j does not count as a recovery', (nodes) => {
-  const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
-  expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
-})
+test.each([null, { n1: null }])(
+  'a probe record whose nodes field is %j does not count as a recovery',
+  (nodes) => {
+    const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
+    expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
+  },
+)
 
 test('fault targets that are not a list are read as empty', () => {
   expect(readEpisodes(withFields('injected', { targets: null }))[0]!.targets).toEqual([])

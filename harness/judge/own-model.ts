@@ -114,10 +114,10 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
     describe: ({ call, result }) => `called ${call}${describeResult(result)}`,
     describeExpected: (state, op) => {
       const step = stepper.step(state, op)
-      const where = `in the state ${shorten(state.key)}, the model`
+      const where = `in the state ${truncateText(state.key)}, the model`
       if (step === false) return `${where} does not allow ${op.call}`
       if (op.result === BLOCKED.$js) return `${where} lets ${op.call} return`
-      const expected = step.expected === 'undefined' ? 'no result' : shorten(step.expected)
+      const expected = step.expected === 'undefined' ? 'no result' : truncateText(step.expected)
       return `${where} expects ${expected} from ${op.call}`
     },
   }
@@ -130,16 +130,16 @@ export const formatCall = ({
   key,
   value,
 }: Pick<RecordedOperation, 'f' | 'key' | 'value'>): string => {
-  const texts = [key, value == null ? undefined : shorten(formatValue(value))]
+  const texts = [key, value == null ? undefined : truncateText(formatValue(value))]
   return `${f}(${texts.filter((text) => text !== undefined).join(', ')})`
 }
 
 const describeResult = (result: string | undefined): string => {
   if (result === BLOCKED.$js) return ', which never returned, and still waited'
-  return result === undefined || result === 'undefined' ? '' : ` and got ${shorten(result)}`
+  return result === undefined || result === 'undefined' ? '' : ` and got ${truncateText(result)}`
 }
 
-export const shorten = (text: string): string =>
+export const truncateText = (text: string): string =>
   text.length <= 100 ? text : `${text.slice(0, 70)}…${text.slice(-26)}`
 
 const MEMBERS = ['init', 'step', 'readOnly', 'partition', 'stateKey']
@@ -164,7 +164,7 @@ class Stepper {
   }
 
   step(state: KeyedState, op: Operation) {
-    return this.guard(`step of ${op.call} in the state ${shorten(state.key)}`, () => {
+    return this.guard(`step of ${op.call} in the state ${truncateText(state.key)}`, () => {
       const before = this.model.stateKey ? state.value : copyValue(state.value)
       const step = this.model.step(before, toCall(op))
       // Detect a step that mutated the original state. That can happen if the state has parts that cannot be copied.
@@ -238,5 +238,7 @@ const requireStep = (step: unknown): void => {
   const names = typeof step === 'object' && step !== null ? Object.keys(step) : []
   if (names.includes('state') && names.every((name) => name === 'state' || name === 'result'))
     return
-  throw new Error(`it returned ${shorten(formatValue(step))}, expected { state, result } or false`)
+  throw new Error(
+    `it returned ${truncateText(formatValue(step))}, expected { state, result } or false`,
+  )
 }

@@ -8,7 +8,7 @@
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RunRecord } from '../../results/run.ts'
-import { type Catalog, listPlugInNames, type Origin } from '../catalog.ts'
+import { type Catalog, listPlugInNames, type PlugInOrigin } from '../catalog.ts'
 import { kindOfDefinition } from '../define.ts'
 import { UsageError } from '../errors.ts'
 import type { Workload } from '../plugin/workload.ts'
@@ -75,12 +75,12 @@ const findKind = (found: unknown): Kind | undefined => {
 const addPlugIn = <C extends Definitions>(
   catalog: C,
   kind: Kind,
-  plugIn: { readonly origin: Origin },
+  plugIn: { readonly origin: PlugInOrigin },
 ): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
   const name = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
-  const known: ReadonlyMap<string, { readonly origin?: Origin }> = catalog[places[kind]]
+  const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]
   const other = known.get(name)?.origin
   if (
     other !== undefined &&
@@ -115,12 +115,13 @@ export const listCheckers = (file: string, exports: Exports): Catalog['checkers'
   addDefinitions(NONE, file, exports).checkers
 
 /** Loads the definitions in the files passed to `schism check`. @throws UsageError */
-export const loadNamed = ({ ownFiles = {} }: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> =>
-  withOwnPlugIns(NONE, ownFiles)
+export const loadNamedFiles = ({
+  ownFiles = {},
+}: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> => withOwnPlugIns(NONE, ownFiles)
 
 /** Loads the files that the user named for this check, or else the run's files that this process has already loaded. */
 const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definitions> => {
-  if (input.ownFiles !== undefined) return loadNamed(input)
+  if (input.ownFiles !== undefined) return loadNamedFiles(input)
   let all = NONE
   for (const file of listRunFiles(run))
     if (listLoaded().includes(resolve(file)))

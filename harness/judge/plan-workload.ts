@@ -19,7 +19,7 @@ import { UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { random } from '../random.ts'
-import { findJudgedPromise, findLevel, noteAllowed } from './promise.ts'
+import { findJudgedPromise, findLevel, noteAllowedAnomalies } from './promise.ts'
 
 type Checkers = Plan['checkers']
 
@@ -54,7 +54,7 @@ export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan[
   const own = Object.keys(planForPromise(run, workload, promise).checkers)
   const promised = Object.fromEntries(own.map((name) => [name, checkers[name]!]))
   const stronger = planForPromise(run, workload, strongest).checkers
-  return { ...checkers, ...noteAllowed(promised, stronger, run.claim.model) }
+  return { ...checkers, ...noteAllowedAnomalies(promised, stronger, run.claim.model) }
 }
 
 const withoutClients: Checker = () => ({

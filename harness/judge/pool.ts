@@ -8,7 +8,7 @@ import { workerPool } from '../worker-pool.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
 import { type CheckLimits, outOfMemory, outOfTime } from './limits.ts'
 import { withReasons } from './record.ts'
-import type { JudgeAnswer, Judged, JudgeStep, JudgeTask } from './worker.ts'
+import type { JudgeAnswer, JudgeResult, JudgeStep, JudgeTask } from './worker.ts'
 
 /** A worker is terminated when a check has taken this multiple of its time limit. */
 const GRACE = 1.1
@@ -33,7 +33,7 @@ export class JudgePool {
    * Checks an input. Bad content gives a verdict, not an exception.
    * @throws UsageError for invalid options; an Error on a bug in a checker
    */
-  async judge(input: JudgeInput, timeoutMs = this.limits.timeoutMs): Promise<Judged> {
+  async judge(input: JudgeInput, timeoutMs = this.limits.timeoutMs): Promise<JudgeResult> {
     const { reportMode } = this
     const limits = { ...this.limits, timeoutMs }
     const { port1: steps, port2: port } = new MessageChannel()

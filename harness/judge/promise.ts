@@ -38,7 +38,11 @@ const NOTE_POLLS = 1000
  * checker finds is allowed. This checks the history twice, so only stored runs do it.
  * @param strongest the checkers of the workload's strongest level
  */
-export const noteAllowed = (promised: Checkers, strongest: Checkers, promise: string): Checkers => {
+export const noteAllowedAnomalies = (
+  promised: Checkers,
+  strongest: Checkers,
+  promise: string,
+): Checkers => {
   const verdicts = new WeakMap<History, Verdict[]>()
   const entries = Object.entries(promised)
   return Object.fromEntries(

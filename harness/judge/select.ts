@@ -10,7 +10,13 @@ import { availabilityChecker } from '../../checkers/run/availability.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { ALL, applyModelSettings, chooseCheckers, notAModelError, OptionError } from './choose.ts'
+import {
+  ALL_LEVELS,
+  applyModelSettings,
+  chooseCheckers,
+  notAModelError,
+  OptionError,
+} from './choose.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 import { chooseWithoutRealTime } from './no-real-time.ts'
@@ -67,7 +73,7 @@ export const selectCheckers = async (
   if (choice?.model === undefined) return {}
   const chosen = await chooseWithFile({ ...choice, model: choice.model })
   if (input.ownFiles === undefined) return chosen
-  const { checkers } = await (await import('./own-plug-ins.ts')).loadNamed(input)
+  const { checkers } = await (await import('./own-plug-ins.ts')).loadNamedFiles(input)
   const own = [...checkers].map(([name, { check }]) => [
     name in chosen ? `own-${name}` : name,
     check,
@@ -116,7 +122,7 @@ const needsIsolationChecker = async (
   if (model !== 'multi-register') return false
   const isolation = (await loadPlugIn('checkers', name))?.isolation
   const isLevel = (level: string): boolean =>
-    level === ALL || isolation?.at(level, []) !== undefined
+    level === ALL_LEVELS || isolation?.at(level, []) !== undefined
   return (versionOrder ?? tolerate) !== undefined || consistency.some(isLevel)
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import { faultsIn, listSituations, messageKindOf, Situations } from './situations.ts'
+import { listSituations, parseActiveFaults, parseMessageKind, Situations } from './situations.ts'
 
 const nemesis = (f: string, type: 'ok' | 'fail' | 'invoke', value: object): HistoryEvent =>
   ({ process: 'nemesis', type, f, value }) as unknown as HistoryEvent
@@ -31,11 +31,11 @@ test('a fault without effect does not count', () => {
 })
 
 test('a situation can be parsed into its message type and its faults', () => {
-  expect([messageKindOf('kill+slow: append'), faultsIn('kill+slow: append')]).toEqual([
+  expect([parseMessageKind('kill+slow: append'), parseActiveFaults('kill+slow: append')]).toEqual([
     'append',
     ['kill', 'slow'],
   ])
-  expect(faultsIn('no fault: vote')).toEqual([])
+  expect(parseActiveFaults('no fault: vote')).toEqual([])
 })
 
 test("a real system's situations pair the active faults with outcomes, warnings and leader changes", () => {

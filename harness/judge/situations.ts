@@ -50,11 +50,11 @@ export class Situations {
 }
 
 /** The message type of a situation. */
-export const messageKindOf = (situation: string): string =>
+export const parseMessageKind = (situation: string): string =>
   situation.slice(situation.indexOf(SEPARATOR) + SEPARATOR.length)
 
 /** The active faults of a situation; empty for `no fault`. */
-export const faultsIn = (situation: string): readonly string[] => {
+export const parseActiveFaults = (situation: string): readonly string[] => {
   const text = situation.slice(0, situation.indexOf(SEPARATOR))
   return text === 'no fault' ? [] : text.split('+')
 }

@@ -28,14 +28,14 @@ const every = (values: Iterable<unknown>, test: (value: unknown) => boolean): bo
 }
 
 /** Whether the arguments of these operations all pass a test. */
-export const allInputs = (
+export const everyArgumentMatches = (
   history: History,
   names: readonly string[],
   test: (value: unknown) => boolean,
 ): boolean => every(valuesOf(history, names, INVOKE), test)
 
 /** Whether the results of these operations are all null or pass a test. */
-export const allResults = (
+export const everyResultMatches = (
   history: History,
   names: readonly string[],
   test: (value: unknown) => boolean,
@@ -55,17 +55,17 @@ const kindOf = (value: unknown): Primitive =>
   typeof value === 'object' ? String(primitive(value)).replaceAll('\\"', '') : typeof value
 
 /** Whether these operations return single values that other operations have written. */
-export const resultsAreInputs = (
+export const returnsWrittenValues = (
   history: History,
   names: readonly string[],
   put: readonly string[],
-): boolean => allResults(history, names, oneOf(valuesOf(history, put, INVOKE)))
+): boolean => everyResultMatches(history, names, oneOf(valuesOf(history, put, INVOKE)))
 
 /** Whether reads return lists of values that other operations have written. */
-export const readsListInputs = (history: History, put: string): boolean => {
+export const readsListWrittenValues = (history: History, put: string): boolean => {
   const isElement = oneOf(valuesOf(history, [put], INVOKE))
   // Only the first few elements of each read are tested, because reads of a large set are long.
-  return allResults(
+  return everyResultMatches(
     history,
     ['read'],
     (read) => Array.isArray(read) && read.slice(0, SAMPLED_ELEMENTS).every(isElement),
@@ -76,7 +76,7 @@ const SAMPLED_ELEMENTS = 8
 
 /** Whether some read contains the same value twice, as when several rows all hold the last write. */
 export const repeatsValues = (history: History): boolean =>
-  !allResults(
+  !everyResultMatches(
     history,
     ['read'],
     (read) => !Array.isArray(read) || new Set(read.map(primitive)).size === read.length,
@@ -84,7 +84,7 @@ export const repeatsValues = (history: History): boolean =>
 
 /** Whether reads have no arguments and return a single value that was written. */
 export const isRegister = (history: History): boolean =>
-  !hasReadArguments(history) && allResults(history, ['read'], oneOf(writtenIn(history)))
+  !hasReadArguments(history) && everyResultMatches(history, ['read'], oneOf(writtenIn(history)))
 
 /**
  * Whether reads have an argument, such as a key or a value to look up: the invocation has a value that differs from the

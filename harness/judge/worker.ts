@@ -13,7 +13,7 @@ import { classifyError } from '../classify-error.ts'
 import { messageOf } from '../errors.ts'
 import type { Activity } from './activity.ts'
 import { findWeakerModel, noteAssumptions } from './assumptions.ts'
-import { compareWithStored, type Rechecked } from './check-again.ts'
+import { compareWithStored, type RecheckResult } from './check-again.ts'
 import { OptionError } from './choose.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
@@ -50,7 +50,7 @@ export type JudgeStep =
   | { readonly kind: 'violation'; readonly verdict: VerdictRecord }
   | { readonly kind: 'verdict'; readonly verdict: VerdictRecord }
 
-export interface Judged {
+export interface JudgeResult {
   readonly verdict: VerdictRecord
   /** Absent if no report was requested, or if the limits did not suffice for it. */
   readonly report?: ReportText
@@ -60,9 +60,9 @@ export interface Judged {
 }
 
 /** The worker's reply: a result, or the message of an `OptionError`. */
-export type JudgeAnswer = Judged | { readonly wrongOption: string }
+export type JudgeAnswer = JudgeResult | { readonly wrongOption: string }
 
-const judgeTask = async (task: JudgeTask): Promise<Judged> => {
+const judgeTask = async (task: JudgeTask): Promise<JudgeResult> => {
   const { input, reportMode } = task
   const say = (step: JudgeStep): void => task.steps.postMessage(step)
   say({ kind: 'begun' })
@@ -83,7 +83,7 @@ const judgeGrowing = async (
   { input, limits, reportMode }: JudgeTask,
   history: History,
   say: (step: JudgeStep) => void,
-): Promise<Judged> => {
+): Promise<JudgeResult> => {
   const { judgePrefix } = await import('./growing/prefix.ts')
   const judged = await judgePrefix(input, history, () => {
     say({ kind: 'loaded' })
@@ -100,7 +100,7 @@ const runCheckers = async (
   history: History,
   readNotes: readonly string[],
   say: (step: JudgeStep) => void,
-): Promise<Rechecked> => {
+): Promise<RecheckResult> => {
   const input = await withModel(task.input, history)
   const checkers = await addRunCheckers(input, await selectCheckers(input))
   const stored = await findStoredVerdict(input)

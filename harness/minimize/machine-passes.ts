@@ -7,7 +7,7 @@ import { MAX_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 import type { Minimizer, Pass, Strategy } from './minimizer.ts'
 import {
   findProofCalls,
@@ -183,7 +183,7 @@ const chaseWrite: Step = (found) => {
       ...Array.from({ length: polls }, (_, nth) => ({
         ...read,
         thread,
-        at: round(at + (WRITE_S * (nth + 1)) / polls),
+        at: roundSeconds(at + (WRITE_S * (nth + 1)) / polls),
       })),
     ])
     const nodes = disturbance.nodes.map((node) => ({

@@ -19,7 +19,7 @@ import {
 import { measureReproduction, repetitionsOf, reproduces } from '../executor/reproduction.ts'
 import { backends } from '../run/backends.ts'
 import { checkSchedule } from '../schedule/check.ts'
-import { topologyOf } from '../schedule/topology.ts'
+import { buildTopology } from '../schedule/topology.ts'
 import { type Effort, type Finding, storeFinding } from './finding.ts'
 import { machineStrategy } from './machine-passes.ts'
 import { type Candidates, Minimizer } from './minimizer.ts'
@@ -192,7 +192,7 @@ export class ExecutedCandidates implements Candidates {
 /** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
 export const isPossible = (run: RunRecord, { systems, faults }: Catalog): boolean => {
   const { system, schedule, nodes, timeLimitS } = run
-  const topology = topologyOf(requirePlugIn('system', systems, system), nodes)
+  const topology = buildTopology(requirePlugIn('system', systems, system), nodes)
   try {
     checkSchedule('', schedule, { faults, topology, timeLimitS })
     return true

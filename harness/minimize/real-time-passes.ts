@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../results/run.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 import type { Pass, Reduction, Strategy } from './minimizer.ts'
 import { withCalls, withEpisodes } from './reductions.ts'
 
@@ -33,7 +33,7 @@ const withoutDelays = (run: RunRecord): RunRecord | undefined => {
   const starts = episodes.flatMap(({ at }) => at ?? [])
   if (schedule.calls || starts.length === 0 || starts.length < episodes.length) return undefined
   const delay = Math.max(0, Math.min(...starts) - AROUND_S.before)
-  const moved = episodes.map((episode) => ({ ...episode, at: round(episode.at! - delay) }))
+  const moved = episodes.map((episode) => ({ ...episode, at: roundSeconds(episode.at! - delay) }))
   const end = Math.max(...moved.map(({ at, for: length }) => at + length)) + AROUND_S.after
   if (Math.ceil(end) >= timeLimitS) return undefined
   return { ...run, schedule: { episodes: moved }, timeLimitS: Math.ceil(end) }

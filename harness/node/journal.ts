@@ -20,7 +20,7 @@ import {
 import { join } from 'node:path'
 import { replaceFile, syncFolder } from '../../results/platform.ts'
 import type { Storage } from '../plugin/program.ts'
-import { Content, type Write } from './content.ts'
+import { DiskContent, type DiskWrite } from './content.ts'
 
 /** The minimum size of a journal that is compacted, in bytes. */
 const COMPACT_FROM = 1024 * 1024
@@ -30,7 +30,7 @@ const COMPACT_GROWTH = 4
 const NAME = 'journal'
 
 export class Journal implements Storage {
-  private readonly content = new Content()
+  private readonly content = new DiskContent()
   private readonly path: string
   private file: number
   /** Bytes in the file. */
@@ -85,7 +85,7 @@ export class Journal implements Storage {
     if (!this.isSyncing) closeSync(this.file)
   }
 
-  private write(one: Write): void {
+  private write(one: DiskWrite): void {
     this.content.apply(one)
     this.isDirty = true
     this.size += writeAll(this.file, encode(one))
@@ -142,16 +142,16 @@ export class Journal implements Storage {
   }
 }
 
-const encode = (one: Write): string => {
+const encode = (one: DiskWrite): string => {
   const text = JSON.stringify(one)
   return `${checksum(text)}${text}\n`
 }
 
 /** Parses one line of the journal. Returns undefined if its checksum does not match. */
-const decode = (line: Buffer): Write | undefined => {
+const decode = (line: Buffer): DiskWrite | undefined => {
   const text = line.subarray(CHECKSUM_LENGTH)
   const isWhole = line.toString('latin1', 0, CHECKSUM_LENGTH) === checksum(text)
-  return isWhole ? (JSON.parse(text.toString()) as Write) : undefined
+  return isWhole ? (JSON.parse(text.toString()) as DiskWrite) : undefined
 }
 
 /** The length of the checksum at the start of each line, including the space after it. */

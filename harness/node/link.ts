@@ -6,7 +6,7 @@
 import { connect, type Socket } from 'node:net'
 import { monotonicMs } from '../clock.ts'
 import type { Message } from '../plugin/program.ts'
-import { encode } from './wire.ts'
+import { encodeMessage } from './wire.ts'
 
 /** How long to wait for an acknowledgement before closing the connection. */
 const ACK_TIMEOUT_MS = 500
@@ -32,7 +32,7 @@ export class Link {
     if (this.socket === undefined && monotonicMs() < this.notBefore) return
     this.socket ??= this.open()
     if (this.socket.writableLength > MAX_BACKLOG_BYTES) return
-    this.socket.write(encode(message))
+    this.socket.write(encodeMessage(message))
     this.ackTimer ??= setTimeout(() => this.closeIfSilent(), ACK_TIMEOUT_MS)
   }
 

@@ -8,16 +8,16 @@ import type { RunningCluster } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { toyRequest, toySystem } from '../cluster/docker/testing/toy-cluster.ts'
 import { DefiniteError } from '../errors.ts'
-import type { Conversation } from '../plugin/capabilities/messages.ts'
+import type { NodeConnection } from '../plugin/capabilities/messages.ts'
 import type { Body } from '../plugin/program.ts'
-import { programSpec } from './spec.ts'
+import { programContainerSpec } from './spec.ts'
 
 const never = new AbortController().signal
 const keeper = join(import.meta.dirname, '../testing/keeper.ts')
 
 describe('a program in a container', () => {
   let cluster: RunningCluster
-  const open: Conversation[] = []
+  const open: NodeConnection[] = []
 
   const ask = async (node: string, body: Body): Promise<Body> => {
     const conversation = await cluster.messages!.open(node)
@@ -43,7 +43,7 @@ describe('a program in a container', () => {
     })
     cluster = await dockerCluster.up(
       toyRequest({
-        system: { ...base, spec: programSpec(keeper) },
+        system: { ...base, spec: programContainerSpec(keeper) },
         needs: { 'lose-unsynced': ['volume'], 'clock-jump': ['clock'] },
       }),
     )

@@ -7,7 +7,7 @@ import type { Options, OptionValues } from '../plugin/options.ts'
 import type { Program, World } from '../plugin/program.ts'
 import type { System } from '../plugin/system.ts'
 import { isDefinite } from './message-errors.ts'
-import { programSpec } from './spec.ts'
+import { programContainerSpec } from './spec.ts'
 
 type Optional =
   | 'sizes'
@@ -68,7 +68,7 @@ export const defineSimulation = <const O extends Options = Record<never, never>>
     image: { packages: ['nodejs'] },
     version: 'own',
     // A placeholder: only the loader knows the system's file, so the loader replaces this.
-    spec: programSpec(undefined),
+    spec: programContainerSpec(undefined),
     sizes: { default: 3, allowed: [3, 5] },
     members: (nodes) =>
       Array.from({ length: nodes }, (_, n) => ({

@@ -46,7 +46,7 @@ const DATA_FOLDER = '/data'
  * @param system the file whose default export is the system
  * @param inside resolves the packages that a user's file imports
  */
-export const programSpec =
+export const programContainerSpec =
   (system: string | undefined, inside?: BundleRequest['inside']): System['spec'] =>
   (node, peers, options) => {
     const given: NodeArguments = { node, peers, options, folder: DATA_FOLDER, port: PORT }

@@ -9,7 +9,7 @@ import type { Message } from '../plugin/program.ts'
 /** The port on which nodes listen for both peers and clients. */
 export const PORT = 7400
 
-export const encode = (message: Message): string => `${JSON.stringify(message)}\n`
+export const encodeMessage = (message: Message): string => `${JSON.stringify(message)}\n`
 
 export const acknowledge = (socket: Socket): void => {
   socket.on('data', () => socket.write('\n'))

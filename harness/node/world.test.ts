@@ -9,7 +9,7 @@ import { nodeMessages } from '../cluster/docker/messages.ts'
 import { DefiniteError } from '../errors.ts'
 import type { Program, StartProgram, World } from '../plugin/program.ts'
 import { onLoopback } from '../testing/loopback.ts'
-import { bundleProgram, programSpec } from './spec.ts'
+import { bundleProgram, programContainerSpec } from './spec.ts'
 import { NodeProcess } from './world.ts'
 
 const never = new AbortController().signal
@@ -199,7 +199,7 @@ describe('a bundle', () => {
   /** Runs the container's script as a local process. */
   const run = async (program: string) => {
     const node = { name: 'n1', role: 'server', serves: true, address: '127.0.0.1' }
-    const { argv, files = {} } = programSpec(system(program))(node, [node], {})
+    const { argv, files = {} } = programContainerSpec(system(program))(node, [node], {})
     const file = join(folder, 'node.mjs')
     const text = files[argv[1]!] as () => Promise<string>
     writeFileSync(file, await text())

@@ -8,7 +8,7 @@ import { monotonicMs, wallTime } from '../clock.ts'
 import type { Message, Program, StartProgram, World } from '../plugin/program.ts'
 import { Journal } from './journal.ts'
 import { Link } from './link.ts'
-import { acknowledge, encode, readMessages } from './wire.ts'
+import { acknowledge, encodeMessage, readMessages } from './wire.ts'
 
 export interface NodeOptions {
   readonly self: string
@@ -86,7 +86,7 @@ export class NodeProcess {
     if (dest === this.options.self)
       setImmediate(() => this.unlessStopped(() => this.program.receive(message)))
     else if (this.links.has(dest)) this.links.get(dest)!.send(message)
-    else this.clients.get(dest)?.write(encode(message))
+    else this.clients.get(dest)?.write(encodeMessage(message))
   }
 
   private accept(socket: Socket): void {

@@ -62,7 +62,7 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    */
   plan(topology: Topology, random: Random, nth: number): P
   /** The maximum number of injections per run. Default: no limit. */
-  mostEpisodes?(topology: Topology): number
+  maxEpisodes?(topology: Topology): number
   /** The timeout for injecting and for healing, ms. Default: one or two minutes. */
   deadlineMs?(cluster: Cluster): number
   /** Injects the fault and returns once it is installed. */

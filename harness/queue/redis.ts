@@ -9,7 +9,7 @@ import { Redis } from 'ioredis'
 import type { z } from 'zod'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { codedMessageOf, EnvironmentError, UsageError } from '../errors.ts'
-import { findOnPath, hasSignals, ownTree } from '../platform.ts'
+import { findOnPath, hasSignals, processGroupOptions } from '../platform.ts'
 import { succeeds } from '../promises.ts'
 import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
 import {
@@ -260,7 +260,7 @@ export const startLocalRedis = async (password: string): Promise<LocalRedis> => 
   const options = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--dir', tmpdir()]
   const argv = ['-c', UNTIL_END_OF_INPUT, 'sh', server, '-', ...options]
   // Redis gets its own process group, because results must still arrive after Ctrl-C.
-  const child = execa('sh', argv, { ...ownTree, reject: false, stdout: 'ignore' })
+  const child = execa('sh', argv, { ...processGroupOptions, reject: false, stdout: 'ignore' })
   child.stdin.write(`${password}\n`)
   const address = `redis://:${password}@127.0.0.1:${port}`
   const stop = async (): Promise<void> => {

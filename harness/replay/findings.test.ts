@@ -13,7 +13,7 @@ import { loadCatalog, requirePlugIn } from '../catalog.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { isSeeded } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
-import { readFinding, specifyFinding } from '../run/request.ts'
+import { findingToRequest, readFinding } from '../run/request.ts'
 import { runInMemory } from '../run/simulate.ts'
 
 /** How many seeds to try for each plan, starting with its own. */
@@ -40,7 +40,7 @@ test('every seeded bug of a simulated system has a finding', () => {
 describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (name) => {
   const folder = join(root, name)
   const plan = readFinding(join(folder, findingFiles.plan))!
-  const request = { ...specifyFinding(plan, catalog), cluster: 'sim' } as const
+  const request = { ...findingToRequest(plan, catalog), cluster: 'sim' } as const
   const judge = async (nth: number, options = {}) => {
     const asked = { ...request, seed: plan.seed + nth, options: { ...request.options, ...options } }
     return (await runInMemory(planRun(asked, catalog), catalog)).verdict

@@ -9,7 +9,7 @@ import { jitterFaults, replaceTriggers } from '../minimize/reductions.ts'
 import type { Violation } from '../minimize/violation.ts'
 import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
-import { round } from '../schedule/times.ts'
+import { roundSeconds } from '../schedule/times.ts'
 
 /** Seconds to keep before the first fault and after the last one. */
 const MARGIN_S = 1
@@ -44,7 +44,7 @@ const cutAroundProof = ({ run, executed, calls, anomaly }: Violation, width: num
   const from = Math.max(0, Math.min(...kept.map(({ at }) => at!)) - MARGIN_S)
   const to = Math.max(proofS, ...kept.map(({ at, for: length }) => at! + length)) + MARGIN_S
   const episodes = kept
-    .map((episode) => ({ ...episode, at: round(episode.at! - from) }))
+    .map((episode) => ({ ...episode, at: roundSeconds(episode.at! - from) }))
     .toSorted((a, b) => a.at - b.at)
   return { ...timed, schedule: { episodes }, timeLimitS: Math.ceil(to - from) }
 }

@@ -12,12 +12,17 @@ import { files } from '../../results/store.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
-import { nameWorkload, planRun } from '../run/plan.ts'
-import { findDifferences, type RunRequest, readFinding, specifyFinding } from '../run/request.ts'
+import { planRun, resolveWorkloadName } from '../run/plan.ts'
+import {
+  findingToRequest,
+  listChangesSinceFinding,
+  type RunRequest,
+  readFinding,
+} from '../run/request.ts'
 import {
   type CodeSpec,
-  hasOwnVariables,
-  listCode,
+  hasTrustedVariables,
+  listExternalCode,
   listTextOptions,
   requireTrust,
 } from '../run/trust.ts'
@@ -75,7 +80,7 @@ export const loadRecorded = async (
     throw new UsageError('--control: only works with a known bug')
   const source =
     'knownBug' in stored ? readKnownBug(stored.knownBug, isControl) : readFolder(stored)
-  requireTrust(source.place, listCode(source.code), named, named.command)
+  requireTrust(source.place, listExternalCode(source.code), named, named.command)
   const chosen = chooseSystem(source.code, named)
   const found = await loadSystem(chosen)
   const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } =
@@ -85,7 +90,7 @@ export const loadRecorded = async (
     ...defined({ image: named.image, workload: chosen.workloadFile }),
   }
   // Check the options of the workload that will actually run, whatever name the recorded file gives it.
-  const workload = request.workload && nameWorkload(request.workload, found.catalog)
+  const workload = request.workload && resolveWorkloadName(request.workload, found.catalog)
   const code = { ...source.code, ...found.spec, ...defined({ workload }) }
   const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
@@ -106,7 +111,10 @@ export const loadRecorded = async (
     cluster,
     isChanged:
       run.cluster !== cluster ||
-      !isDeepStrictEqual(listCode(run), listCode({ ...recorded, ...source.code })) ||
+      !isDeepStrictEqual(
+        listExternalCode(run),
+        listExternalCode({ ...recorded, ...source.code }),
+      ) ||
       Object.keys({ ...defined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
     ...defined({ anomaly: source.anomaly }),
@@ -128,7 +136,7 @@ const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
     throw new UsageError(`--workload ${named.workload}: the run has no workload of your own`)
   if (code.workloadFile !== undefined && !looksLikeFile(named.workload ?? code.workloadFile))
     throw new UsageError(`--workload ${named.workload ?? code.workloadFile}: expected a file`)
-  if (named.system !== undefined && !listCode(code).some(({ kind }) => kind === 'system'))
+  if (named.system !== undefined && !listExternalCode(code).some(({ kind }) => kind === 'system'))
     throw new UsageError(
       `the run tests ${system}, which comes with schism: expected no system of your own`,
     )
@@ -137,7 +145,7 @@ const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
   const plugIns = named.plugIns?.slice() ?? code.plugIns
   const spec = { system, ...defined({ userSystem, workloadFile, plugIns }) }
   const withVariables = { ...spec, ...defined({ variables: code.variables }) }
-  return hasOwnVariables(withVariables) ? withVariables : spec
+  return hasTrustedVariables(withVariables) ? withVariables : spec
 }
 
 const noteIgnoredVariables = (recorded: SystemSpec, chosen: SystemSpec): readonly string[] => {
@@ -189,9 +197,9 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
     code: { ...plan, ...defined({ variables }) },
     anomaly: plan.violates.anomaly,
     specify: (found) => ({
-      ...specifyFinding(planFor(found), found.catalog),
+      ...findingToRequest(planFor(found), found.catalog),
       ...defined({ planFile }),
     }),
-    findDifferences: (found) => findDifferences(planFor(found), found.catalog),
+    findDifferences: (found) => listChangesSinceFinding(planFor(found), found.catalog),
   }
 }

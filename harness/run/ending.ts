@@ -59,7 +59,7 @@ const REPEAT_MS = 1000
 /** How long a system that never answered is probed, ms. */
 const SHORT_PROBE_MS = 1000
 
-export class Ending {
+export class RunEnding {
   /** When the system was ready after the last heal; ns. */
   private readyAt = 0
   private stalled = new AbortController().signal
@@ -153,7 +153,8 @@ export class Ending {
     while (!signal.aborted) {
       await interpreter.run(final, signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
-      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
+      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs))
+        return
       await sleep(clock, milliseconds(REPEAT_MS), signal)
     }
   }

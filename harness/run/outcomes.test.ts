@@ -18,15 +18,18 @@ test.each([
   ['rw-register', 'txn', step(null), step(3), step([3])],
   ['list-append', 'txn', step(null), step([3]), step(3)],
   ['list-append', 'txn', step(null), step(null), []],
-] as const)('for the data type %s, a %s invoked with %j may return %j, but %j is malformed', (type, f, value, right, wrong) => {
-  const judge = (answer: unknown) =>
-    outcomeOfAnswer({ safe, checkShape: shapeChecks[type] }, { f, value }, 'ok', answer)
-  expect(judge(right)).toEqual({ type: 'ok', value: right })
-  expect(judge(wrong)).toMatchObject({
-    type: f === 'read' ? 'fail' : 'info',
-    malformed: expect.stringContaining('expected'),
-  })
-})
+] as const)(
+  'for the data type %s, a %s invoked with %j may return %j, but %j is malformed',
+  (type, f, value, right, wrong) => {
+    const judge = (answer: unknown) =>
+      outcomeOfAnswer({ safe, checkShape: shapeChecks[type] }, { f, value }, 'ok', answer)
+    expect(judge(right)).toEqual({ type: 'ok', value: right })
+    expect(judge(wrong)).toMatchObject({
+      type: f === 'read' ? 'fail' : 'info',
+      malformed: expect.stringContaining('expected'),
+    })
+  },
+)
 
 test('a refused compare-and-set that saw garbage is malformed', () => {
   const judge = (saw: unknown) =>

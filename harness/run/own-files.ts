@@ -17,7 +17,7 @@ const splitTemplate = (asked: string): readonly [name: string, rest: string] => 
 }
 
 /** The files that a run with these parameters must load. @param more the files of `--plug-in` */
-export const specifyFiles = (
+export const listFilesToLoad = (
   { workload = '', faults = [], template = '' }: Naming,
   more: readonly string[] = [],
 ): Pick<SystemSpec, 'workloadFile' | 'plugIns'> => {

@@ -19,10 +19,10 @@ import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
 import { checkSchedule, formatFirstIssue } from '../schedule/check.ts'
-import { generateSchedule, listNeeds } from '../schedule/generate.ts'
+import { generateSchedule, listRequiredAbilities } from '../schedule/generate.ts'
 import { readSchedule } from '../schedule/read.ts'
-import { templateSchedule } from '../schedule/template.ts'
-import { topologyOf } from '../schedule/topology.ts'
+import { expandTemplate } from '../schedule/template.ts'
+import { buildTopology } from '../schedule/topology.ts'
 import { version } from '../version.ts'
 import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
@@ -53,7 +53,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const system = requirePlugIn('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
   const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request
-  const workloadName = nameWorkload(
+  const workloadName = resolveWorkloadName(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
   )
@@ -76,7 +76,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   )
   const members = system.members(nodes)
   const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? []
-  const topology = topologyOf(system, nodes, request.systemVersion)
+  const topology = buildTopology(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
   if (request.planFile !== undefined && workload.origin === undefined)
@@ -101,7 +101,12 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...parsed.data,
     cluster,
     ...(cluster === 'vm' && machine && { machine }),
-    systemVersion: describeVersions(request, system, members, listNeeds(schedule, catalog.faults)),
+    systemVersion: describeVersions(
+      request,
+      system,
+      members,
+      listRequiredAbilities(schedule, catalog.faults),
+    ),
     options,
     workload: workloadName,
     faults,
@@ -140,7 +145,7 @@ const withoutObviousCluster = (request: RunRequest, { program }: System): RunReq
 }
 
 /** The name of a workload that is given by its name or by its file. */
-export const nameWorkload = (given: string, { workloads }: Catalog): string =>
+export const resolveWorkloadName = (given: string, { workloads }: Catalog): string =>
   [...workloads].find(([, { file }]) => file === given)?.[0] ?? given
 
 /** The versions with which the nodes start. @throws UsageError if a fault would replace the user's image */
@@ -148,7 +153,7 @@ const describeVersions = (
   { image, systemVersion }: RunRequest,
   system: System,
   members: Topology['members'],
-  needs: ReturnType<typeof listNeeds>,
+  needs: ReturnType<typeof listRequiredAbilities>,
 ): string => {
   const versionOf = readVersions(system, members, systemVersion)
   if (image === undefined) return formatVersions(members, versionOf)
@@ -176,7 +181,7 @@ const makeSchedule = (
   if (planFile !== undefined) return readSchedule(planFile, request.system, context)
   const chance = random(request.seed).fork('nemesis')
   if (template !== undefined)
-    return templateSchedule({
+    return expandTemplate({
       ...context,
       asked: template,
       templates: catalog.templates,

@@ -17,7 +17,7 @@ import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
 import { backends } from './backends.ts'
 import { resolveFileNames } from './own-files.ts'
-import { listCode, listTextOptions, requireTrust } from './trust.ts'
+import { listExternalCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */
 export interface RunRequest extends Partial<RunSpec> {
@@ -52,19 +52,21 @@ export interface RequestInput {
 export const makeRequest = (input: RequestInput): RunRequest => {
   const { system, cluster, parameters, options, planFile, warn, seed } = input
   const { spec, catalog } = system
-  const schedule = nameSchedule(planFile, parameters)
+  const schedule = findScheduleSource(planFile, parameters)
   const finding = planFile === undefined ? undefined : readFinding(planFile)
   if (finding !== undefined && finding.system !== spec.system)
     throw new UsageError(
       `${planFile}: made for the system ${finding.system}, not for ${spec.system}`,
     )
-  for (const line of finding === undefined ? [] : findDifferences(finding, catalog))
+  for (const line of finding === undefined ? [] : listChangesSinceFinding(finding, catalog))
     warn(`${planFile}: ${line}`)
-  const { schedule: _, ...replayed } = finding ? specifyFinding(finding, catalog) : { schedule: [] }
+  const { schedule: _, ...replayed } = finding
+    ? findingToRequest(finding, catalog)
+    : { schedule: [] }
   if (finding !== undefined) {
     // The system and the files of plug-ins always come from the user.
     const { image, workload, schedule } = finding
-    const code = listCode(defined({ image, workload, schedule }))
+    const code = listExternalCode(defined({ image, workload, schedule }))
     requireTrust(planFile!, [...code, ...listTextOptions(finding, catalog, options)], parameters)
   }
   return {
@@ -85,7 +87,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
  * Names the source of the schedule that the user chose: a plan, a template or a list of faults.
  * @throws UsageError for more than one
  */
-export const nameSchedule = (
+export const findScheduleSource = (
   plan: string | undefined,
   { template, faults }: Partial<RunParameters>,
 ): string | undefined => {
@@ -98,7 +100,7 @@ export const nameSchedule = (
  * Converts a finding to a run request, without the user's files that the finding names. The caller must still decide whether
  * to trust the remaining code: see `trust.ts`.
  */
-export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
+export const findingToRequest = (plan: FindingPlan, catalog: Catalog): RunRequest => {
   const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan)
   return { ...spec, options: selectKnownOptions(plan, catalog) }
 }
@@ -113,7 +115,7 @@ export const readFinding = (file: string, rules?: FileRules): FindingPlan | unde
 }
 
 /** Lists what has changed since the finding was saved, such as added or removed options. Returns one line per change. */
-export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
+export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
   const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name))
   const fresh = Object.keys(known).filter((name) => !Object.hasOwn(plan.options, name))

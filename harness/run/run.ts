@@ -25,11 +25,11 @@ import type { Environment, KeptNode } from '../cluster/cluster.ts'
 import { catchMessages, EnvironmentError } from '../errors.ts'
 import { mapStrings } from '../foreign-text.ts'
 import type { ReportMode } from '../judge/input.ts'
-import { judgeRun, type Reported } from '../judge/judge.ts'
+import { judgeRun, type ReportedVerdict } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
 import { maskSecrets } from '../secrets.ts'
-import { type Uncaught, withUncaught } from '../uncaught.ts'
+import { type UncaughtErrors, withUncaughtErrors } from '../uncaught.ts'
 import { cleanLogs, withCleanEvents } from './clean-records.ts'
 import type { RunContext } from './context.ts'
 import type { RunProgress } from './progress.ts'
@@ -43,7 +43,7 @@ export type RunPhases = Pick<
 > &
   Partial<Pick<TestRun, 'stopEarly' | 'keepCluster'>>
 
-export interface OnViolation {
+export interface ViolationPolicy {
   /** Whether the run is checked while it is in progress, and ends at its first violation. */
   readonly stops: boolean
   /** Whether its cluster is left running, unless the user has interrupted the run. */
@@ -67,13 +67,13 @@ export interface RunOptions {
   readonly limits: CheckLimits
   readonly reportMode: ReportMode
   readonly withActivity: boolean
-  readonly onViolation?: OnViolation | undefined
+  readonly onViolation?: ViolationPolicy | undefined
   readonly progress: RunProgress
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
 
-export interface StoredResult extends Reported {
+export interface StoredResult extends ReportedVerdict {
   readonly folder: string
   readonly run: RunRecord
   readonly executed: ExecutedSchedule
@@ -88,9 +88,9 @@ const STEP_MS = 120_000
  * @throws StoreError if the folder cannot be made
  */
 export const runInStore = (asked: RunOptions): Promise<StoredResult> =>
-  withUncaught((uncaught) => runAndJudge(asked, uncaught))
+  withUncaughtErrors((uncaught) => runAndJudge(asked, uncaught))
 
-const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<StoredResult> => {
+const runAndJudge = async (asked: RunOptions, uncaught: UncaughtErrors): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
   const { store, progress, limits, reportMode, withActivity, onViolation, signal } = options
   const revealed = revealOptions(options.run, asked.catalog)
@@ -134,9 +134,9 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   const known = reasons.splice(0)
   const reportAgain = (verdict: VerdictRecord) =>
     judgeRun({ path: folder, verdict, withActivity }, limits, reportMode)
-  const check = async (): Promise<Reported> => {
+  const check = async (): Promise<ReportedVerdict> => {
     const whole = await judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode)
-    const rescued = early && stopping?.rescueViolation(whole.verdict, early)
+    const rescued = early && stopping?.fallBackToEarlyVerdict(whole.verdict, early)
     return rescued ? reportAgain(rescued) : whole
   }
   const checking = check()
@@ -179,7 +179,7 @@ const createTestRun = (
   folder: string,
   options: RunOptions,
   revealed: RunRecord,
-  uncaught: Uncaught,
+  uncaught: UncaughtErrors,
 ): RunPhases => {
   const { run, catalog, environment, progress, signal } = options
   const context: RemoteContext = {

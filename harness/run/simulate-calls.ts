@@ -9,18 +9,23 @@ export interface Simulation<C extends Call> {
   readonly threads?: number
   readonly generator: Generator<C>
   /** Returns a call's latency (ms) and result. By default a call takes 10 ms and returns its own value. */
-  readonly invoke?: (call: C, process: number, nth: number, when: Moment) => Reaction<C>
+  readonly invoke?: (
+    call: C,
+    process: number,
+    nth: number,
+    when: CallTiming,
+  ) => SimulatedResponse<C>
   readonly onEvent?: (event: HistoryEvent<C>) => void
   readonly safe?: readonly string[]
   readonly timeoutMs?: number
 }
 
-export interface Moment {
+export interface CallTiming {
   readonly thread: number
   readonly nowMs: number
 }
 
-export interface Reaction<C extends Call> {
+export interface SimulatedResponse<C extends Call> {
   readonly afterMs: number
   readonly value?: C['value']
   readonly throws?: Error
@@ -31,7 +36,7 @@ export const simulate = async <C extends Call>(options: Simulation<C>): Promise<
   const clock = new Scheduler()
   const events: HistoryEvent<C>[] = []
   const { threads = 3, generator, timeoutMs = 1000, safe = [] } = options
-  const invoke = options.invoke ?? ((): Reaction<C> => ({ afterMs: 10 }))
+  const invoke = options.invoke ?? ((): SimulatedResponse<C> => ({ afterMs: 10 }))
   let nth = 0
   let opened = 0
   const interpreter = new Interpreter<C>({

@@ -49,7 +49,7 @@ const findViolation = async (
 }
 
 /** Returns the early verdict if checking the full history ran out of time or memory before it found the violation again. */
-export const rescueViolation = (
+export const fallBackToEarlyVerdict = (
   whole: VerdictRecord,
   early: VerdictRecord,
 ): VerdictRecord | undefined => {

@@ -9,7 +9,7 @@ import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { type Entry, requirePlugIn } from '../catalog.ts'
+import { type CatalogEntry, requirePlugIn } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
@@ -31,15 +31,15 @@ import type { Plan, Workload } from '../plugin/workload.ts'
 import { succeeds } from '../promises.ts'
 import { random } from '../random.ts'
 import { Recorder } from '../recorder.ts'
-import { listNeeds } from '../schedule/generate.ts'
-import { Injector, STOPPED } from '../schedule/injector.ts'
+import { listRequiredAbilities } from '../schedule/generate.ts'
+import { Injector, STOPPED_AT_VIOLATION } from '../schedule/injector.ts'
 import { healAll } from '../schedule/performer.ts'
 import { Triggers } from '../schedule/triggers.ts'
 import { AnswerTracker } from './answers.ts'
 import { runClients } from './clients.ts'
 import { ContactWatch } from './contact-watch.ts'
 import type { RunContext } from './context.ts'
-import { Ending } from './ending.ts'
+import { RunEnding } from './ending.ts'
 import { Interpreter } from './interpreter.ts'
 import { shapeChecks } from './shapes.ts'
 import { StallDetector } from './stall.ts'
@@ -57,7 +57,7 @@ export class TestRun {
   run: RunRecord
   private readonly clock: Clock
   private readonly system: System
-  private readonly workload: Entry<Workload>
+  private readonly workload: CatalogEntry<Workload>
   private readonly faults: ReadonlyMap<string, Fault>
   private readonly plan: Plan
   private readonly recorder: Recorder
@@ -148,7 +148,7 @@ export class TestRun {
     this.nodeWatch = cluster.watchNodes?.((observation) => this.recordMisbehaviour(observation))
     const watching = new AbortController()
     const context = { cluster, clock: this.clock, recorder: this.recorder, signal: watching.signal }
-    const needs = Object.values(listNeeds(this.run.schedule, this.faults)).flat()
+    const needs = Object.values(listRequiredAbilities(this.run.schedule, this.faults)).flat()
     const watched = Promise.all([
       this.system.primaries && watchLeaders(context),
       cluster.clocks && needs.includes('clock') && watchClocks(context),
@@ -214,7 +214,7 @@ export class TestRun {
       system,
       nodes: run.nodes,
       options: readOwnOptions(system, run.options),
-      needs: listNeeds(run.schedule, this.faults),
+      needs: listRequiredAbilities(run.schedule, this.faults),
       progress: options.printLine,
       signal: options.signal,
       version: run.systemVersion,
@@ -275,14 +275,14 @@ export class TestRun {
   stopEarly(anomaly: string): void {
     if (this.stopped.signal.aborted) return
     this.recorder.recordObservation({ kind: 'stopped', anomaly })
-    this.stopped.abort(STOPPED)
+    this.stopped.abort(STOPPED_AT_VIOLATION)
   }
 
-  private createEnding(cluster: RunningCluster): Ending {
+  private createEnding(cluster: RunningCluster): RunEnding {
     const { run, plan, recorder, answers, stall, safe, signal, rest } = this
     // If the system promises progress, wait three times as long as promised. A longer wait would not change the verdict.
     const usualMs = run.progress ? 3 * run.progress.withinMs : (this.system.readyMs ?? READY_MS)
-    return new Ending({
+    return new RunEnding({
       run,
       plan,
       cluster,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { listCode, requireTrust } from './trust.ts'
+import { listExternalCode, requireTrust } from './trust.ts'
 
 const receive = (rights: object) => () => {
   const userSystem = { compose: ['theirs.yml'], services: ['db'], client: 'redis', ...rights }
-  requireTrust('run.json', listCode({ userSystem }), {}, 'schism replay got')
+  requireTrust('run.json', listExternalCode({ userSystem }), {}, 'schism replay got')
 }
 
 test('the suggested command comes with a warning if it gives containers more rights', () => {

@@ -25,7 +25,7 @@ export type CodeSpec = Partial<
 >
 
 /** Executable code that does not ship with schism. */
-export interface Code {
+export interface ExternalCode {
   readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option'
   /** The command-line arguments that select this code. */
   readonly argv: readonly string[]
@@ -34,7 +34,7 @@ export interface Code {
 }
 
 /** Whether `code` has the same arguments as `whole` and a subset of its statements, as a minimized finding does. */
-export const isPartOf = (code: Code, whole: Code): boolean =>
+export const isSubsetOfCode = (code: ExternalCode, whole: ExternalCode): boolean =>
   isDeepStrictEqual(code.argv, whole.argv) &&
   (code.statements ?? []).every((statement) => whole.statements?.includes(statement))
 
@@ -44,9 +44,9 @@ export const isPartOf = (code: Code, whole: Code): boolean =>
  */
 const COMMANDS: WorkloadName = 'commands'
 
-export const listCode = (spec: CodeSpec): readonly Code[] => {
+export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
   const { system = '', userSystem = system, workloadFile, workload, image, schedule } = spec
-  const code: Code[] = []
+  const code: ExternalCode[] = []
   if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
   else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
@@ -62,7 +62,7 @@ export const listCode = (spec: CodeSpec): readonly Code[] => {
   return code
 }
 
-const optionAsCode = ([name, value]: readonly [string, string]): Code => ({
+const optionAsCode = ([name, value]: readonly [string, string]): ExternalCode => ({
   kind: 'option',
   argv: ['--option', `${name}=${value}`],
 })
@@ -75,7 +75,7 @@ export const listTextOptions = (
   { system = '', workload = '', options = {} }: CodeSpec,
   catalog: Catalog,
   given: RunSpec['options'] = {},
-): readonly Code[] => {
+): readonly ExternalCode[] => {
   const declared = {
     ...catalog.systems.get(system)?.options,
     ...catalog.workloads.get(workload)?.options,
@@ -91,13 +91,13 @@ export const listTextOptions = (
 /** Control characters, and marks that change the direction of text: a terminal would not show what such a command does. */
 const INVISIBLE = /[\p{Cc}\p{Cf}]/u
 
-export const formatCode = ({ argv }: Code): string =>
+export const formatCode = ({ argv }: ExternalCode): string =>
   argv.some((word) => INVISIBLE.test(word))
     ? `${argv[0]} (not shown, because it has invisible characters)`
     : argv.map(quote).join(' ')
 
 /** Warns about extra container privileges, which a sender could otherwise hide in a long list of arguments. */
-export const privilegeWarning = (all: readonly Code[]): string => {
+export const privilegeWarning = (all: readonly ExternalCode[]): string => {
   const argv = all.flatMap((code) => code.argv)
   const options = ['--allow-capability', '--allow-mount'].filter((option) =>
     argv.some((word) => word.startsWith(option)),
@@ -129,7 +129,7 @@ export const rememberCode = (specs: readonly CodeSpec[]): void => {
     const { userSystem, workloadFile, plugIns, options = {}, variables } = spec
     const hasOwnPlugIn = (userSystem ?? workloadFile ?? plugIns) !== undefined
     return [
-      ...listCode(spec),
+      ...listExternalCode(spec),
       ...(hasOwnPlugIn ? Object.entries(options).map(optionAsCode) : []),
       ...(variables === undefined ? [] : [variablesOf(spec)]),
     ]
@@ -145,7 +145,8 @@ export const rememberCode = (specs: readonly CodeSpec[]): void => {
  * Whether the user has run with these variables before. They need consent, because they can select the image and command of
  * a compose service.
  */
-export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(consentFilePath(variablesOf(spec)))
+export const hasTrustedVariables = (spec: CodeSpec): boolean =>
+  existsSync(consentFilePath(variablesOf(spec)))
 
 /**
  * @param place the file or folder that names the code
@@ -155,11 +156,12 @@ export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(consentFi
  */
 export const requireTrust = (
   place: string,
-  all: readonly Code[],
-  named: Readonly<Partial<Record<Code['kind'], unknown>>>,
+  all: readonly ExternalCode[],
+  named: Readonly<Partial<Record<ExternalCode['kind'], unknown>>>,
   command?: string,
 ): void => {
-  const isTrusted = (code: Code) => named[code.kind] !== undefined || existsSync(consentFilePath(code))
+  const isTrusted = (code: ExternalCode) =>
+    named[code.kind] !== undefined || existsSync(consentFilePath(code))
   if (all.every(isTrusted)) return
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`

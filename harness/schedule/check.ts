@@ -10,7 +10,13 @@ import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { suggestion } from '../suggestion.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
-import { earliestStarts, findAwaitedEpisode, follows, isBefore, round } from './times.ts'
+import {
+  earliestStarts,
+  findAwaitedEpisode,
+  isBefore,
+  roundSeconds,
+  startsWhenPreviousEnds,
+} from './times.ts'
 
 export interface ScheduleContext {
   /** All faults by name. */
@@ -125,7 +131,7 @@ const checkTimes = (
     const end = start + (until === undefined ? length : 0)
     if (isBefore(timeLimitS, end))
       throw new UsageError(
-        `${where}: ends at ${round(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
+        `${where}: ends at ${roundSeconds(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
           `after the time limit of ${timeLimitS} s (--time-limit)`,
       )
     const window = quiet.find(
@@ -133,8 +139,8 @@ const checkTimes = (
     )
     if (window !== undefined)
       throw new UsageError(
-        `${where}.at: active from ${at} to ${round(end)} s, ` +
-          `which overlaps the quiet window from ${window.at} to ${round(window.at + window.for)} s`,
+        `${where}.at: active from ${at} to ${roundSeconds(end)} s, ` +
+          `which overlaps the quiet window from ${window.at} to ${roundSeconds(window.at + window.for)} s`,
       )
   }
 }
@@ -153,7 +159,7 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
   for (const { place, fault, at, for: length } of timed.toSorted((a, b) => a.at - b.at)) {
     const end = ends.get(fault) ?? 0
     if (isBefore(at, end))
-      refuse(place, `at: ${at} s is before the previous ${fault} ends (${round(end)} s)`)
+      refuse(place, `at: ${at} s is before the previous ${fault} ends (${roundSeconds(end)} s)`)
     ends.set(fault, at + length)
   }
   for (const [place, { fault, when }] of episodes.entries()) {
@@ -166,7 +172,7 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
   const followed = new Map<number, number>()
   for (const place of episodes.keys())
     for (const before of episodes.keys()) {
-      if (before === place || !follows(place, before, episodes)) continue
+      if (before === place || !startsWhenPreviousEnds(place, before, episodes)) continue
       if (followed.has(before))
         refuse(place, `when: starts at the same time as episodes.${followed.get(before)}`)
       followed.set(before, place)

@@ -103,20 +103,38 @@ describe('a generated schedule', () => {
 test.each([
   ['a clock skew may overlap with a partition', 'clock', ['n1'], 'cut', ['n1'], true],
   ['two network faults may not overlap', 'slow', ['n1'], 'cut', ['n2'], false],
-  ['a kill may not overlap with a clock skew on the same node', 'kill', ['n1'], 'clock', ['n1'], false],
+  [
+    'a kill may not overlap with a clock skew on the same node',
+    'kill',
+    ['n1'],
+    'clock',
+    ['n1'],
+    false,
+  ],
   ['a kill may overlap with a clock skew on another node', 'kill', ['n1'], 'clock', ['n2'], true],
   ['a kill may not overlap with a pause', 'kill', ['n1'], 'pause', ['n2'], false],
-  ['a kill may not overlap with a clock skew on the leader', 'kill', ['n1'], 'clock', 'primary', false],
-  ['a fault that does not declare `acts` may not overlap with another', 'lonely', ['n1'], 'clock', ['n2'], false],
-] as const)(
-  '%s, whichever comes first',
-  (_, a, targetsOfA, b, targetsOfB, expected) => {
-    const first = { fault: a, plan: { targets: [...targetsOfA] } }
-    const second = {
-      fault: b,
-      plan: { targets: typeof targetsOfB === 'string' ? targetsOfB : [...targetsOfB] },
-    }
-    expect(mayOverlap(first, second, all)).toBe(expected)
-    expect(mayOverlap(second, first, all)).toBe(expected)
-  },
-)
+  [
+    'a kill may not overlap with a clock skew on the leader',
+    'kill',
+    ['n1'],
+    'clock',
+    'primary',
+    false,
+  ],
+  [
+    'a fault that does not declare `acts` may not overlap with another',
+    'lonely',
+    ['n1'],
+    'clock',
+    ['n2'],
+    false,
+  ],
+] as const)('%s, whichever comes first', (_, a, targetsOfA, b, targetsOfB, expected) => {
+  const first = { fault: a, plan: { targets: [...targetsOfA] } }
+  const second = {
+    fault: b,
+    plan: { targets: typeof targetsOfB === 'string' ? targetsOfB : [...targetsOfB] },
+  }
+  expect(mayOverlap(first, second, all)).toBe(expected)
+  expect(mayOverlap(second, first, all)).toBe(expected)
+})

@@ -12,7 +12,7 @@ import type { Fault } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random as stream } from '../random.ts'
-import { round } from './times.ts'
+import { roundSeconds } from './times.ts'
 
 /** Length of an episode and of the quiet window after it, in s, for runs of a minute or more. */
 const FAULT_S = { from: 6, to: 10 }
@@ -61,12 +61,12 @@ const alternate = (request: ScheduleRequest): Schedule => {
   const { intervalS = Math.min(MAELSTROM_INTERVAL_S, timeLimitS / 2) } = request
   const [fault = ''] = faults.keys()
   const planned = createPlanner(request)
-  const draw = (): number => round(Math.max(SHORTEST_S, 2 * intervalS * random.float()))
+  const draw = (): number => roundSeconds(Math.max(SHORTEST_S, 2 * intervalS * random.float()))
   const episodes: PlannedEpisode[] = []
   for (let at = 0; at === 0 || at + SHORTEST_S < timeLimitS; ) {
-    const length = Math.min(draw(), round(timeLimitS - at))
+    const length = Math.min(draw(), roundSeconds(timeLimitS - at))
     episodes.push({ at, for: length, fault, plan: planned(fault) })
-    at = round(at + length + draw())
+    at = roundSeconds(at + length + draw())
   }
   return { episodes }
 }
@@ -81,7 +81,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
     timeLimitS / (faults.size * (FAULT_S.to + QUIET_S.to) + QUIET_S.to),
   )
   const draw = ({ from, to }: { from: number; to: number }): number =>
-    round(scale * (from + random.float() * (to - from)))
+    roundSeconds(scale * (from + random.float() * (to - from)))
   const planned = createPlanner(request)
   const overlaps = random.fork('overlaps')
   let at = draw(QUIET_S)
@@ -94,7 +94,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
     episodes.push(episode)
     if (overlaps.int(1, OVERLAP_ONE_IN) === 1)
       episodes.push(...overlappingEpisode(episode, request, planned, overlaps))
-    at = round(at + length + draw(QUIET_S))
+    at = roundSeconds(at + length + draw(QUIET_S))
   }
 }
 
@@ -104,7 +104,7 @@ export const limitEpisodeCounts = (
   { faults, topology }: Pick<ScheduleRequest, 'faults' | 'topology'>,
 ): Schedule => ({
   episodes: episodes.filter(({ fault }, place) => {
-    const most = faults.get(fault)?.mostEpisodes?.(topology)
+    const most = faults.get(fault)?.maxEpisodes?.(topology)
     return (
       most === undefined ||
       episodes.slice(0, place).filter((one) => one.fault === fault).length < most
@@ -164,8 +164,8 @@ const overlappingEpisode = (
   )
   if (others.length === 0) return []
   const fault = random.pick(others)
-  const at = round(first.at + (0.1 + 0.3 * random.float()) * first.for)
-  const length = round(0.5 * first.for)
+  const at = roundSeconds(first.at + (0.1 + 0.3 * random.float()) * first.for)
+  const length = roundSeconds(0.5 * first.for)
   const second = { at, for: length, fault, plan: planned(fault) }
   return mayOverlap(first, second, faults) ? [second] : []
 }
@@ -199,7 +199,7 @@ const namedTargets = (plan: Json): readonly string[] | undefined => {
 }
 
 /** The abilities that the schedule's episodes require of the backend, by fault. */
-export const listNeeds = (
+export const listRequiredAbilities = (
   { episodes }: Schedule,
   faults: ReadonlyMap<string, Fault>,
 ): Readonly<Record<string, readonly Ability[]>> => {

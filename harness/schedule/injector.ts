@@ -10,11 +10,11 @@ import { pluralize } from '../../checkers/shared/format.ts'
 import type { ExecutedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
 import { EnvironmentError, FaultWithoutEffect } from '../errors.ts'
-import { type ActiveEpisode, EpisodeRunner, type PerformerOptions } from './performer.ts'
-import { findAwaitedEpisode, follows, isBefore } from './times.ts'
+import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
+import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
 
-export interface InjectorOptions extends PerformerOptions {
+export interface InjectorOptions extends EpisodeRunnerOptions {
   readonly triggers: Triggers
   /** Whether a fault without effect is only a warning instead of ending the run. */
   readonly lenientFaults: boolean
@@ -31,7 +31,7 @@ class Deferred {
 }
 
 /** An abort reason: the remaining episodes are skipped on purpose, so they need no warning. */
-export const STOPPED = 'the run was stopped at a violation'
+export const STOPPED_AT_VIOLATION = 'the run was stopped at a violation'
 
 export class Injector {
   /** One queue per fault, so that its episodes run one at a time. Each promise resolves when the last queued episode ends. */
@@ -72,7 +72,8 @@ export class Injector {
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
     for (const number of this.options.schedule.episodes.keys()) {
       if (this.performer.isOver(number)) continue
-      if (signal.reason === STOPPED) this.performer.recordSkipped(number, STOPPED)
+      if (signal.reason === STOPPED_AT_VIOLATION)
+        this.performer.recordSkipped(number, STOPPED_AT_VIOLATION)
       else if (isBroken) this.performer.recordSkipped(number, 'the run failed first')
       else this.recordSkipped(number, 'the main phase ended first')
     }
@@ -125,7 +126,9 @@ export class Injector {
     const next = new Map<number, number>()
     for (const [place, { fault }] of episodes.entries()) {
       if (faults.get(fault)!.replaces !== true) continue
-      const before = episodes.findIndex((_, other) => follows(place, other, episodes))
+      const before = episodes.findIndex((_, other) =>
+        startsWhenPreviousEnds(place, other, episodes),
+      )
       if (before !== -1) next.set(before, place)
     }
     const later = new Set(next.values())

@@ -11,7 +11,7 @@ import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault, Injection } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Recorder } from '../recorder.ts'
-import { round } from './times.ts'
+import { roundSeconds } from './times.ts'
 
 /** Default deadlines for each step of a fault, ms. */
 export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
@@ -30,7 +30,7 @@ const withFaultDeadline = <T>(
     () => new EnvironmentError(`its ${what} timed out after ${ms / 1000} s`),
   )
 
-export interface PerformerOptions {
+export interface EpisodeRunnerOptions {
   readonly schedule: Schedule
   readonly faults: ReadonlyMap<string, Fault>
   readonly cluster: Cluster
@@ -66,7 +66,7 @@ export class EpisodeRunner {
   private readonly start: number
 
   /** All times in the executed schedule count from the moment when this object is created. */
-  constructor(private readonly options: PerformerOptions) {
+  constructor(private readonly options: EpisodeRunnerOptions) {
     this.start = options.clock.now()
   }
 
@@ -236,13 +236,13 @@ export class EpisodeRunner {
       evidence.held ? undefined : 'did not heal',
     )
     // Round both times separately, so that the end of one episode is not after the start of the next.
-    const at = round((startedAt - this.start) / 1e9)
+    const at = roundSeconds((startedAt - this.start) / 1e9)
     this.results.set(number, {
       episode: number,
       fault,
       planned,
       at,
-      for: round(round((begun - this.start) / 1e9) - at),
+      for: roundSeconds(roundSeconds((begun - this.start) / 1e9) - at),
       plan: resolvePlan(planned.plan, injection, faults.get(fault)!),
       targets: [...targets],
       done,

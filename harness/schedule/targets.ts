@@ -61,14 +61,13 @@ export const expandNames = (
 }
 
 /** All link endpoints except clients: nodes, then helpers. */
-export const listEnds = (of: Pick<Cluster, 'nodes' | 'helpers'> | Topology): readonly Member[] => [
-  ...('nodes' in of ? of.nodes : of.members),
-  ...(of.helpers ?? []),
-]
+export const listEndpoints = (
+  of: Pick<Cluster, 'nodes' | 'helpers'> | Topology,
+): readonly Member[] => [...('nodes' in of ? of.nodes : of.members), ...(of.helpers ?? [])]
 
 /** The link endpoints in `names` that match no node, helper, role or service. */
-export const unknownEnds = (names: readonly string[], topology: Topology): readonly string[] =>
-  unknownTargets(names, { ...topology, members: listEnds(topology) })
+export const unknownEndpoints = (names: readonly string[], topology: Topology): readonly string[] =>
+  unknownTargets(names, { ...topology, members: listEndpoints(topology) })
 
 /** How long an injection waits for a leader, ms: an election may be under way, or a majority may be starting. */
 const ELECTION_MS = 60_000

@@ -6,7 +6,7 @@ import type { Option } from '../plugin/options.ts'
 import type { Template } from '../plugin/template.ts'
 import { random } from '../random.ts'
 import { testTopology } from '../testing/faults.ts'
-import { templateSchedule } from './template.ts'
+import { expandTemplate } from './template.ts'
 
 const { faults, templates } = await loadCatalog()
 const LONG_S = 1e6
@@ -14,7 +14,7 @@ const make = (
   asked: string,
   changes: { nodes?: number; seed?: number; limitS?: number; membership?: 'none' } = {},
 ): Schedule =>
-  templateSchedule({
+  expandTemplate({
     asked,
     templates,
     faults,

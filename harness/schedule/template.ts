@@ -21,7 +21,7 @@ export interface TemplateRequest extends ScheduleContext {
 }
 
 /** The schedule of a template. @throws UsageError for an unknown template or parameter, or a value out of range */
-export const templateSchedule = (request: TemplateRequest): Schedule => {
+export const expandTemplate = (request: TemplateRequest): Schedule => {
   const { asked, templates, topology, random } = request
   const [name = '', ...rest] = asked.split(':')
   const template = requirePlugIn('template', templates, name)

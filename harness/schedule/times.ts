@@ -2,7 +2,7 @@
 import type { PlannedEpisode, Trigger } from '../../results/schedule.ts'
 
 /** Rounds seconds to hundredths, for readability. */
-export const round = (s: number): number => Math.round(s * 100) / 100
+export const roundSeconds = (s: number): number => Math.round(s * 100) / 100
 
 /** Whether one time (s) is before another, ignoring rounding errors. */
 export const isBefore = (a: number, b: number): boolean => a < b - 1e-6
@@ -51,7 +51,7 @@ export const earliestStarts = (
  * Whether an episode of the same fault starts exactly when the previous one ends: at the same time, or as soon as it is
  * healed.
  */
-export const follows = (
+export const startsWhenPreviousEnds = (
   place: number,
   before: number,
   episodes: readonly PlannedEpisode[],

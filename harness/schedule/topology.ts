@@ -5,7 +5,7 @@ import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 
 /** Describes a system's cluster of this size. `version` is the value of `--version`. @throws UsageError for an unknown version */
-export const topologyOf = (system: System, nodes: number, version?: string): Topology => {
+export const buildTopology = (system: System, nodes: number, version?: string): Topology => {
   const { spareDisks, upgrades, helpers, dependencies } = system
   const members = system.members(nodes)
   const initial = members.map(({ name }) => name).map(readVersions(system, members, version))

@@ -68,7 +68,11 @@ export class Triggers {
   }
 
   /** Registers a callback for a trigger. @returns a function that cancels the wait */
-  private addWait(trigger: Trigger, nodes: readonly ClusterNode[], onFired: () => void): () => void {
+  private addWait(
+    trigger: Trigger,
+    nodes: readonly ClusterNode[],
+    onFired: () => void,
+  ): () => void {
     if ('after' in trigger) return this.waitForOks(this.oks + trigger.after.ok, onFired)
     switch (trigger.on) {
       case 'leader-change': {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll } from 'vitest'
 import type { RunningCluster } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { defaultsOf } from '../define.ts'
+import { collectDefaults } from '../define.ts'
 import type { OptionValues } from '../plugin/options.ts'
 import type { System } from '../plugin/system.ts'
 
@@ -27,7 +27,7 @@ export interface SharedCluster {
 
 /** Call this inside a `describe`. The cluster is ready before the first test and torn down after the last. */
 export const sharedCluster = ({ name, system, nodes, options = {} }: Wanted): SharedCluster => {
-  const values = { ...defaultsOf(system.options), ...options }
+  const values = { ...collectDefaults(system.options), ...options }
   let running: RunningCluster | undefined
   const open: { close(): unknown }[] = []
   beforeAll(async () => {

@@ -2,7 +2,7 @@
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
 import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
-import { keepSettled } from '../judge/growing/settled.ts'
+import { restrictToSettledAnomalies } from '../judge/growing/settled.ts'
 
 /** Checks `count` evenly spaced prefixes, and lists the anomalies that would stop a run as `length: checker type`. */
 export const findStops = (
@@ -20,7 +20,7 @@ export const findStops = (
       ...events.slice(0, length),
       { ...RUN_IN_PROGRESS_EVENT, index: index + 1, time },
     ])
-    return Object.entries(keepSettled(checkers)).flatMap(([name, check]) => {
+    return Object.entries(restrictToSettledAnomalies(checkers)).flatMap(([name, check]) => {
       const verdict = check(prefix, unlimited)
       return verdict.valid === false
         ? verdict.anomalies.map(({ type }) => `${length}: ${name} ${type}`)

@@ -9,7 +9,7 @@ import { findNode } from '../cluster/cluster.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { cleanText } from '../foreign-text.ts'
-import { isNotStarted, killTree, ownTree } from '../platform.ts'
+import { isNotStarted, killTree, processGroupOptions } from '../platform.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import {
@@ -135,7 +135,11 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
     // A server that the command starts in the background would keep a pipe open, and die when schism closes it.
     const path = join(folder, 'output')
     const output = openSync(path, 'w')
-    const shell = spawn(command, { ...ownTree, shell: true, stdio: ['ignore', output, output] })
+    const shell = spawn(command, {
+      ...processGroupOptions,
+      shell: true,
+      stdio: ['ignore', output, output],
+    })
     closeSync(output)
     let isLate = false
     const timer = setTimeout(() => {

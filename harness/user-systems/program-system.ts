@@ -23,7 +23,7 @@ import {
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
-import { topologyOf } from '../schedule/topology.ts'
+import { buildTopology } from '../schedule/topology.ts'
 import { type OwnCluster, withoutContainers } from './own-cluster.ts'
 
 export interface ProgramSystem {
@@ -70,7 +70,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     claims: () => ({ program: workload.claim }),
   }
   const requireFaults = (faults: readonly string[]): void =>
-    refusePauses(faults, catalog, topologyOf(system, usualNodes))
+    refusePauses(faults, catalog, buildTopology(system, usualNodes))
   const cluster: OwnCluster = {
     name: 'programs',
     abilities: processAbilities,

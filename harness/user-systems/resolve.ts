@@ -19,7 +19,7 @@ import { UsageError } from '../errors.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { addDefinitions, withOwnPlugIns } from '../judge/own-plug-ins.ts'
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
-import { programSpec } from '../node/spec.ts'
+import { programContainerSpec } from '../node/spec.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
@@ -118,7 +118,9 @@ const completeSystem = (system: System, file: string): System => ({
   // IPv4 only, as in Docker Compose. With IPv6, names resolve to addresses that a server on 0.0.0.0 does not listen on.
   network: () => ({ ipv6: false, fixed: {} }),
   ...system,
-  ...(kindOfDefinition(system) === 'simulation' && { spec: programSpec(file, findPackage) }),
+  ...(kindOfDefinition(system) === 'simulation' && {
+    spec: programContainerSpec(file, findPackage),
+  }),
 })
 
 /** Adds a user's system to the catalog, under another name if schism has a system of that name. */

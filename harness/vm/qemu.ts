@@ -12,7 +12,7 @@ import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import type { Support } from '../cluster/cluster.ts'
 import { catchMessages, EnvironmentError, messageOf } from '../errors.ts'
-import { ownTree, whyVmUnsupported } from '../platform.ts'
+import { processGroupOptions, whyVmUnsupported } from '../platform.ts'
 import type { Mailbox } from './mailbox.ts'
 import { mailboxLayout } from './protocol.ts'
 
@@ -159,7 +159,7 @@ export class Qemu {
       'setpriv',
       ['--pdeathsig', 'KILL', PROGRAM, ...listArguments(files, start)],
       {
-        ...ownTree,
+        ...processGroupOptions,
         cwd: files.folder,
         stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe', 'pipe'],
       },

@@ -9,7 +9,7 @@ import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { Copy, NodeSpec } from '../plugin/container.ts'
 import type { Member } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
-import { listNeeds } from '../schedule/generate.ts'
+import { listRequiredAbilities } from '../schedule/generate.ts'
 import { type ArchivedFile, readTree } from './archive.ts'
 
 /** The abilities that change how a cluster starts. The machine always has the others. */
@@ -20,7 +20,7 @@ export const listAbilities = (
   { faults }: Catalog,
 ): readonly Ability[] => {
   const needs = [
-    ...Object.values(listNeeds(schedule, faults)).flat(),
+    ...Object.values(listRequiredAbilities(schedule, faults)).flat(),
     ...(machine?.abilities ?? []),
   ]
   // One snapshot serves all disk faults.

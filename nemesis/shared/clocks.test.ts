@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ClockStatement, ClusterWith } from '../../harness/index.ts'
+import type { ClusterWith, ReportedClock } from '../../harness/index.ts'
 import { checkClocks } from './clocks.ts'
 
 const JUMP_MS = 60_000
@@ -8,7 +8,7 @@ const JUMP_MS = 60_000
  * A fake cluster with one process whose clock is shifted. Asked for its time, the system returns each of `answers` in turn,
  * and then stops answering.
  */
-const clusterThatAnswers = (...answers: ClockStatement[]) => {
+const clusterThatAnswers = (...answers: ReportedClock[]) => {
   const reading = { pid: 1, process: 'db', offsetMs: JUMP_MS, wantedMs: JUMP_MS, isSkewed: true }
   const clocks = { read: async () => ({ n1: [reading] }), ask: async () => answers.shift() }
   return { clocks, uptimeMs: () => 0, sleep: async () => {} } as unknown as ClusterWith<'clocks'>

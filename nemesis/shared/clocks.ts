@@ -7,11 +7,11 @@ import type { FaultDeclaration } from '../../harness/index.ts'
 import {
   type ClockReading,
   type ClockScope,
-  type ClockStatement,
   type ClusterWith,
   type Evidence,
   type Fault,
   type Json,
+  type ReportedClock,
   type Skew,
   type Targets,
   targets,
@@ -111,7 +111,7 @@ export const checkClocks = async (
 const checkNode = (
   node: string,
   readings: readonly ClockReading[],
-  statement: ClockStatement | undefined,
+  statement: ReportedClock | undefined,
   skewedBefore: number | undefined,
 ) => {
   const count = readings.length
@@ -147,7 +147,7 @@ const formatSigned = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.to
 const measureReportedOffset = async (
   cluster: ClusterWith<'clocks'>,
   node: string,
-): Promise<ClockStatement | undefined> => {
+): Promise<ReportedClock | undefined> => {
   const deadline = cluster.uptimeMs() + MAX_POLLING_MS
   let from = -Infinity
   let to = Infinity

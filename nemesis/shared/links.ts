@@ -13,7 +13,7 @@ import {
   type Fault,
   type Json,
   type Link,
-  listEnds,
+  listEndpoints,
   type Member,
   minorityOf,
   planTargets,
@@ -22,7 +22,7 @@ import {
   type Shaping,
   type Topology,
   targets,
-  unknownEnds,
+  unknownEndpoints,
   unknownTargets,
 } from '../../harness/index.ts'
 
@@ -57,11 +57,13 @@ export const sharedLinkFaultFields = {
     if ('of' in links) return unknownTargets(links.of, topology)
     const ends = new Set(links.flatMap(({ from, to }) => [from, to]))
     ends.delete(CLIENTS)
-    return unknownEnds([...ends], topology)
+    return unknownEndpoints([...ends], topology)
   },
   refuses({ links }: { readonly links: Links }, topology: Topology): string | undefined {
     if ('of' in links)
-      return listEnds(topology).length === 1 && links.with !== 'clients' && links.with !== 'all'
+      return listEndpoints(topology).length === 1 &&
+        links.with !== 'clients' &&
+        links.with !== 'all'
         ? 'a single node only has links with clients: set "with": "clients"'
         : undefined
     const loop = links.find(({ from, to }) => from === to)
@@ -113,7 +115,7 @@ export const resolveLinks = async (
   cluster: Cluster,
   wanted: Links,
 ): Promise<{ readonly targets: readonly string[]; readonly links: readonly Link[] }> => {
-  const ends = listEnds(cluster)
+  const ends = listEndpoints(cluster)
   const all = ends.map(({ name }) => name)
   if (!('of' in wanted)) {
     const listed = wanted.flatMap((link) => expandLink(link, ends))

@@ -8,7 +8,7 @@ import {
   type Echo,
   type EchoOptions,
   type Link,
-  listEnds,
+  listEndpoints,
 } from '../../harness/index.ts'
 
 /** The result of pinging one pair of endpoints. */
@@ -28,7 +28,7 @@ export const measureRoundTrips = async (
   shaped: readonly Link[],
   { maxPairs = Number.POSITIVE_INFINITY, ...options }: RoundTripOptions,
 ): Promise<readonly RoundTrip[]> => {
-  const names = listEnds(cluster).map(({ name }) => name)
+  const names = listEndpoints(cluster).map(({ name }) => name)
   const pairs = names.flatMap((from, index) =>
     [...names.slice(index + 1), CLIENTS].map((to) => {
       const ways = shaped.filter(

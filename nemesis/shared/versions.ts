@@ -45,7 +45,7 @@ export const defineVersionFault = (
         ? undefined
         : `nodes: found ${nodes}, but the cluster has ${members.length}`
     },
-    mostEpisodes: ({ versions }) => {
+    maxEpisodes: ({ versions }) => {
       const { steps, initial } = versions!
       // Healing upgrades a mixed cluster to its newest version, so count from there.
       const newest = listVersionPath(steps, initial, -1)[0]!

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import { defaultsOf } from '../../harness/define.ts'
+import { collectDefaults } from '../../harness/define.ts'
 import system from './index.ts'
 
 it('starts RabbitMQ nodes that know each other', () => {
   const peers = system
     .members(3)
     .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
-  const options = { ...defaultsOf(system.options), queue: 'classic', 'net-ticktime': 5 }
+  const options = { ...collectDefaults(system.options), queue: 'classic', 'net-ticktime': 5 }
   const { env, files, settings } = system.spec(peers[1]!, peers, options)
   expect(env).toMatchObject({
     RABBITMQ_NODENAME: 'rabbit@n2',

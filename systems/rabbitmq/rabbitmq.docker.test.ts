@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
-import { defaultsOf } from '../../harness/define.ts'
+import { collectDefaults } from '../../harness/define.ts'
 import type { Client, LogCall, QueueCall } from '../../harness/index.ts'
 import { Connection } from './connection.ts'
 import { QUEUE } from './control.ts'
@@ -16,7 +16,7 @@ const dequeue: QueueCall = { f: 'dequeue', value: null }
 
 describe('a cluster of RabbitMQ nodes', () => {
   let cluster: RunningCluster
-  const options = defaultsOf(system.options)
+  const options = collectDefaults(system.options)
   const open = (node: number, receive = 'get'): Promise<Client<QueueCall>> =>
     openQueue({ cluster, node: cluster.nodes[node]!, options: { ...options, receive } })
 

@@ -15,7 +15,7 @@ import {
   later,
   milliseconds,
   stream,
-  unordered,
+  unorderedKey,
   untilAgreed,
 } from '../../harness/generators/index.ts'
 import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
@@ -87,7 +87,7 @@ export default defineWorkload({
         settleNs,
         untilAgreed({
           reads: keys.map(read),
-          seen: (value) => unordered(listUpdates(value)),
+          seen: (value) => unorderedKey(listUpdates(value)),
           countMissing: (value, key) =>
             countMissing(acknowledged.get(key) ?? [], listUpdates(value)),
           withinNs: settleNs,

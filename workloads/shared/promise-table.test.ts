@@ -9,7 +9,7 @@ import {
 } from '../../checkers/shared/promises.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../harness/catalog.ts'
-import { defaultsOf } from '../../harness/define.ts'
+import { collectDefaults } from '../../harness/define.ts'
 import {
   done,
   milliseconds,
@@ -88,7 +88,7 @@ const planAt = (workload: Workload, claimed: string, seed: number) =>
     random: random(seed),
     threads: THREADS,
     options: {
-      ...defaultsOf(workload.options),
+      ...collectDefaults(workload.options),
       ...OPTIONS,
       'ops-per-key': OPS_PER_KEY[seed % OPS_PER_KEY.length]!,
     },

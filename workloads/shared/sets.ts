@@ -1,7 +1,7 @@
 /** The checker and final reads of the grow-only set workloads, for each level of `promiseLevelsByWorkload.set`. */
 import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
-import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
+import { milliseconds, unorderedKey, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
 
@@ -41,7 +41,7 @@ export const planFinalReads = (
     },
     final: untilAgreed<SetCall>({
       reads: [{ f: 'read', value: null }],
-      seen: (elements) => unordered(elements as readonly number[]),
+      seen: (elements) => unorderedKey(elements as readonly number[]),
       countMissing: (elements) => countMissing(acknowledged, elements as readonly number[]),
       withinNs: milliseconds(settleMs),
       isLateWrong: level === 'linearizable',

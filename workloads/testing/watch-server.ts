@@ -1,6 +1,6 @@
 /** For tests: an in-memory watch server, either correct or with a bug seen in a real system. */
 import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.ts'
-import type { Reaction } from '../../harness/run/simulate-calls.ts'
+import type { SimulatedResponse } from '../../harness/run/simulate-calls.ts'
 
 export type WatchBug =
   | 'rewinds'
@@ -21,7 +21,7 @@ export class WatchServer {
 
   constructor(private readonly bug?: WatchBug) {}
 
-  readonly invoke = (call: WatchCall, client: number): Reaction<WatchCall> => {
+  readonly invoke = (call: WatchCall, client: number): SimulatedResponse<WatchCall> => {
     switch (call.f) {
       case 'write': {
         const changes = call.value.changes.filter(([key, to]) => to !== null || this.keys.has(key))

@@ -22,7 +22,7 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { succeeds } from '../../promises.ts'
 import { random } from '../../random.ts'
-import { topologyOf } from '../../schedule/topology.ts'
+import { buildTopology } from '../../schedule/topology.ts'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
 import { baseImage } from './dockerfile.ts'
@@ -113,7 +113,7 @@ const episodes = [...faults]
   .flatMap(([name, fault]) =>
     (variants[name] ?? [{}]).map((variant) => {
       // After a kill, the node would not swap its links during the damage.
-      const { killFirst, ...drawn } = fault.plan(topologyOf(system, 1), random(1), 0) as Fields
+      const { killFirst, ...drawn } = fault.plan(buildTopology(system, 1), random(1), 0) as Fields
       const plan = { ...drawn, targets: ['n1'], ...variant }
       // The only node is a majority, which some faults hit only with `force`.
       const forced = fault.schema.safeParse({ ...plan, force: true })

@@ -5,7 +5,7 @@
 
 import { connect, type Socket } from 'node:net'
 import { DefiniteError } from '../../errors.ts'
-import { encode, PORT, readMessages } from '../../node/wire.ts'
+import { encodeMessage, PORT, readMessages } from '../../node/wire.ts'
 import type { Messages } from '../../plugin/capabilities/messages.ts'
 import type { ClusterNode, Endpoint } from '../../plugin/members.ts'
 import type { Body, Message } from '../../plugin/program.ts'
@@ -99,7 +99,7 @@ class Connection {
 
   private send(open: Open): void {
     open.isSent = true
-    this.socket.write(encode(open.message))
+    this.socket.write(encodeMessage(open.message))
   }
 
   private fail(id: number, why: string): void {

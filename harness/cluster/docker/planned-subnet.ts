@@ -3,7 +3,13 @@
  * another run is using the subnet, we wait for that run to end. If anything else is using it, such as a copy of the system
  * started by hand, we pick another subnet, or fail if the system needs fixed addresses.
  */
-import { formatIpv4, overlap, parseCidr, parseIpv4, type Range } from '../../addresses.ts'
+import {
+  type AddressRange,
+  formatIpv4,
+  parseCidr,
+  parseIpv4,
+  rangesOverlap,
+} from '../../addresses.ts'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { NetworkPlan } from '../../plugin/container.ts'
@@ -71,7 +77,7 @@ const findTaker = async (
   const taker = (await engine.listNetworks()).find(({ IPAM }) =>
     (IPAM?.Config ?? []).some(({ Subnet }) => {
       const range = parseCidr(Subnet ?? '')
-      return range !== undefined && overlap(range, wanted)
+      return range !== undefined && rangesOverlap(range, wanted)
     }),
   )
   return taker && { name: `network ${taker.Name}`, isRun: labelKeys.run in (taker.Labels ?? {}) }
@@ -113,7 +119,7 @@ const firstHost = 101
 
 /** Picks free addresses, starting at `firstHost` and wrapping around. @throws EnvironmentError if there are too few */
 const freeIn = (
-  { first, last }: Range,
+  { first, last }: AddressRange,
   taken: readonly string[],
   count: number,
 ): readonly string[] => {

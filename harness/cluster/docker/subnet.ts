@@ -5,7 +5,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
-import { overlap, parseCidr } from '../../addresses.ts'
+import { parseCidr, rangesOverlap } from '../../addresses.ts'
 import { EnvironmentError } from '../../errors.ts'
 import { type Engine, reasonOf } from './engine.ts'
 import type { Labels } from './labels.ts'
@@ -78,7 +78,7 @@ export const takenSubnets = (cidrs: readonly string[]): Set<number> => {
     if (range === undefined) continue
     for (let number = 0; number < subnetCount; number++) {
       const first = base + number * 256
-      if (overlap(range, { first, last: first + 255 })) taken.add(number)
+      if (rangesOverlap(range, { first, last: first + 255 })) taken.add(number)
     }
   }
   return taken

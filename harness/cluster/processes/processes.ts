@@ -10,7 +10,7 @@ import { EnvironmentError, NotReady } from '../../errors.ts'
 import { hasSignals, startWatchdog } from '../../platform.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
-import type { Conversation } from '../../plugin/capabilities/messages.ts'
+import type { NodeConnection } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
@@ -62,7 +62,7 @@ class ProcessCluster {
   private readonly folder = mkdtempSync(join(tmpdir(), 'schism-nodes-'))
   private readonly watchdog = startWatchdog(this.folder)
   private readonly listeners = new Set<(line: PrintedLine) => void>()
-  private readonly conversations = new Set<Conversation>()
+  private readonly conversations = new Set<NodeConnection>()
   /** The last start of each node. */
   private readonly starts = new Map<string, Promise<void>>()
   /** The program's first failure before the cluster was ready. If it is set, the run never begins. */
@@ -229,7 +229,7 @@ class ProcessCluster {
     node.isReady = true
   }
 
-  private async open(node: string): Promise<Conversation> {
+  private async open(node: string): Promise<NodeConnection> {
     const conversation = await this.router.clients.open(node)
     this.conversations.add(conversation)
     return {

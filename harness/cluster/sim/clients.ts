@@ -5,7 +5,7 @@
 
 import { milliseconds } from '../../clock.ts'
 import { DefiniteError } from '../../errors.ts'
-import type { Conversation, Messages } from '../../plugin/capabilities/messages.ts'
+import type { Messages, NodeConnection } from '../../plugin/capabilities/messages.ts'
 import type { Body, Message } from '../../plugin/program.ts'
 import type { Scheduler } from './scheduler.ts'
 
@@ -35,7 +35,7 @@ export class SimClients implements Messages {
     return `client${++this.names}`
   }
 
-  async open(node: string): Promise<Conversation> {
+  async open(node: string): Promise<NodeConnection> {
     const name = this.options.nameEnd?.() ?? `c${++this.clients}`
     const end = new End(name, node, this.options, () => this.ends.delete(name))
     this.ends.set(name, end)
@@ -60,7 +60,7 @@ export class SimClients implements Messages {
 }
 
 /** A client's end of its connection to one node. */
-class End implements Conversation {
+class End implements NodeConnection {
   private readonly open = new Map<number, Open>()
   /** Most requests share one signal, so each signal gets one listener, not one for each request. */
   private readonly signals = new Set<AbortSignal>()

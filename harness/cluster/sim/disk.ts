@@ -2,7 +2,7 @@
  * The disk of a simulated node. A write is visible at once, but a sync takes time. A power failure keeps a random prefix of
  * the unsynced writes and loses the rest. Torn writes are not modelled, because checksums would reject them.
  */
-import { Content, type Write } from '../../node/content.ts'
+import { DiskContent, type DiskWrite } from '../../node/content.ts'
 import type { Storage } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 
@@ -11,11 +11,11 @@ type Delay = (then: () => void) => void
 
 export class SimDisk {
   /** What programs see. */
-  private seen = new Content()
+  private seen = new DiskContent()
   /** What survives a power failure. */
-  private safe = new Content()
+  private safe = new DiskContent()
   /** The writes that lead from `safe` to `seen`. */
-  private unsynced: Write[] = []
+  private unsynced: DiskWrite[] = []
   /** Counts power failures and wipes. A sync that began before one has no effect. */
   private power = 0
 
@@ -23,7 +23,7 @@ export class SimDisk {
   constructor(private readonly report?: (text: string) => void) {}
 
   storage(delay: Delay): Storage {
-    const write = (one: Write): void => {
+    const write = (one: DiskWrite): void => {
       this.report?.(describeWrite(one))
       this.seen.apply(one)
       this.unsynced.push(one)
@@ -69,14 +69,14 @@ export class SimDisk {
 
   wipe(): void {
     this.report?.('is wiped')
-    this.seen = new Content()
-    this.safe = new Content()
+    this.seen = new DiskContent()
+    this.safe = new DiskContent()
     this.unsynced = []
     this.power++
   }
 
   /** Makes all writes up to and including this one durable. */
-  private secure(covered: Write): void {
+  private secure(covered: DiskWrite): void {
     const end = this.unsynced.indexOf(covered)
     for (const one of this.unsynced.slice(0, end + 1)) this.safe.apply(one)
     this.unsynced = this.unsynced.slice(end + 1)
@@ -85,5 +85,5 @@ export class SimDisk {
   }
 }
 
-const describeWrite = (write: Write): string =>
+const describeWrite = (write: DiskWrite): string =>
   `${write.kind} ${write.name} ${write.kind === 'truncate' ? `to ${write.length}` : JSON.stringify(write.value)}`

@@ -11,7 +11,7 @@ import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
 import { findRun, type JudgeInput, type ReportMode } from '../input.ts'
 import type { CheckLimits } from '../limits.ts'
 import { JudgePool } from '../pool.ts'
-import type { Judged } from '../worker.ts'
+import type { JudgeResult } from '../worker.ts'
 
 /** The fraction of wall time that checks may use. The pause after each check is sized to keep to this fraction. */
 const CHECK_TIME_FRACTION = 1 / 5
@@ -31,14 +31,16 @@ export interface FollowOptions {
   readonly reportMode: ReportMode
   readonly signal: AbortSignal
   /** Called after each check that found nothing. */
-  readonly onCheck?: (judged: Judged) => void
+  readonly onCheck?: (judged: JudgeResult) => void
 }
 
 /**
  * @returns a settled violation or the reason why the file cannot be read; `ended` if the history is complete
  * @throws UsageError for invalid options; an Error on a bug in a checker
  */
-export const follow = async (following: FollowOptions): Promise<Judged | 'ended' | 'aborted'> => {
+export const follow = async (
+  following: FollowOptions,
+): Promise<JudgeResult | 'ended' | 'aborted'> => {
   const pool = new JudgePool(following.limits, following.reportMode, 1)
   const { signal } = following
   // On abort, do not wait for a running check.
@@ -65,7 +67,10 @@ const checkRepeatedly = async (
     const now = monotonicMs()
     if (size === last.size && last.hasEnded && now >= last.at + AFTER_END_MS) return 'ended'
     if (size !== last.size && now >= last.at + last.pauseMs) {
-      const timeoutMs = Math.min(limits.timeoutMs, Math.max(FIRST_LIMIT_MS, (now - begun) * CHECK_TIME_FRACTION))
+      const timeoutMs = Math.min(
+        limits.timeoutMs,
+        Math.max(FIRST_LIMIT_MS, (now - begun) * CHECK_TIME_FRACTION),
+      )
       const judged = await pool.judge({ ...input, isGrowing: true }, Math.ceil(timeoutMs))
       const { verdict, hasEnded = false } = judged
       if (verdict.valid === false || errorsOf(verdict).length > 0) return judged
@@ -73,7 +78,12 @@ const checkRepeatedly = async (
       const at = monotonicMs()
       // After a timeout, retry even if the file has not grown: a longer limit may be enough.
       const isLate = hasReason(verdict, 'out-of-time') && timeoutMs < limits.timeoutMs
-      last = { size: isLate ? -1 : size, at, pauseMs: (at - now) * (1 / CHECK_TIME_FRACTION - 1), hasEnded }
+      last = {
+        size: isLate ? -1 : size,
+        at,
+        pauseMs: (at - now) * (1 / CHECK_TIME_FRACTION - 1),
+        hasEnded,
+      }
     }
     await sleep(realClock(), milliseconds(POLL_MS), signal)
   }

@@ -12,7 +12,7 @@ import { findRun, type JudgeInput } from '../input.ts'
 import type { RunningLimits } from '../limits.ts'
 import { judgeHistory, withNotes } from '../record.ts'
 import { selectCheckers, withModel } from '../select.ts'
-import { keepSettled } from './settled.ts'
+import { restrictToSettledAnomalies } from './settled.ts'
 
 export interface PrefixResult {
   /** Either a settled violation (see `settled.ts`), or unknown with one reason that says how far the check got. */
@@ -66,7 +66,7 @@ const selectSettling = async (asked: JudgeInput, history: History) => {
       initial: choice?.initial?.value,
       initials: choice?.initials,
     }
-    return keepSettled(all, defined(context))
+    return restrictToSettledAnomalies(all, defined(context))
   } catch (error) {
     // Later operations may still identify the model.
     const mayPass = error instanceof UsageError && isInferred && !(await findRun(asked.path))

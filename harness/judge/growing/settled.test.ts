@@ -91,7 +91,12 @@ const isViolation = (checkers: Record<string, Checker>, history: History): boole
   Object.values(checkers).some((check) => check(history, unlimited).valid === false)
 
 test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
-  ['a set element that becomes visible late', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
+  [
+    'a set element that becomes visible late',
+    { model: 'set' },
+    [operation(0, 'add', 1), read(1, [])],
+    read(1, [1]),
+  ],
   [
     'a counter increment that becomes visible late',
     finalCounter,

@@ -83,7 +83,7 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   }),
 ])
 
-export interface Context extends InitialValues {
+export interface PrefixContext extends InitialValues {
   /** The value of `--model`. It is needed because transaction checkers are named after their isolation levels. */
   readonly model?: string
 }
@@ -92,7 +92,7 @@ export interface Context extends InitialValues {
 const withRealTime = ['strict-serializable', 'strong-snapshot-isolation']
 
 /** Finds a checker's rule by the first word of its name, because workloads may add a suffix, as in `broadcast fifo`. */
-const findRule = (name: string, { model }: Context): Rule | undefined => {
+const findRule = (name: string, { model }: PrefixContext): Rule | undefined => {
   if (model !== 'list-append' && model !== 'rw-register') return rules.get(name.split(' ')[0]!)
   return name === model || withRealTime.includes(name) ? 'all' : rules.get(model)
 }
@@ -101,9 +101,9 @@ const findRule = (name: string, { model }: Context): Rule | undefined => {
  * Keeps the checkers that can find settled anomalies, and wraps them to report only those. The wrapped checkers never return
  * valid. They expect a history that ends with `RUN_IN_PROGRESS_EVENT`.
  */
-export const keepSettled = (
+export const restrictToSettledAnomalies = (
   checkers: Readonly<Record<string, Checker>>,
-  context: Context = {},
+  context: PrefixContext = {},
 ): Readonly<Record<string, Checker>> =>
   Object.fromEntries(
     Object.entries(checkers).flatMap(([name, check]) => {
@@ -113,7 +113,7 @@ export const keepSettled = (
   )
 
 const restrict =
-  (check: Checker, rule: Rule, context: Context): Checker =>
+  (check: Checker, rule: Rule, context: PrefixContext): Checker =>
   (history, limits) => {
     const verdict = check(history, limits)
     const isSettled = ({ type, ops }: Anomaly): boolean =>

@@ -17,7 +17,7 @@ import type { Topology } from '../../plugin/topology.ts'
 import { chooseSize } from '../../run/plan.ts'
 import { READY_MS } from '../../run/test-run.ts'
 import { formatFirstIssue } from '../../schedule/check.ts'
-import { topologyOf } from '../../schedule/topology.ts'
+import { buildTopology } from '../../schedule/topology.ts'
 import { NO_CLIENT } from '../../user-systems/no-client.ts'
 import { loadSystem } from '../../user-systems/resolve.ts'
 
@@ -82,7 +82,7 @@ export const startOwnedCluster = async (
   const { spec, system, catalog, remarks } = await loadSystem({ system: '', userSystem })
   for (const line of remarks) context.progress(line)
   const nodes = chooseSize({ ...spec, ...defined({ nodes: asked.nodes }) }, system, 'nodes')
-  const topology = topologyOf(system, nodes, version)
+  const topology = buildTopology(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
   const needs = asked.faults.map(
     (name) => [name, requirePlugIn('fault', catalog.faults, name).needs] as const,

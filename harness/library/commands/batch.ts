@@ -9,7 +9,7 @@ import {
 import { monotonicMs } from '../../clock.ts'
 import { describeResult, type Executor, type Job, type RunResult } from '../../executor/executor.ts'
 import { measureReproduction } from '../../executor/reproduction.ts'
-import { concludeRuns, type Summary } from '../../judge/conclusions.ts'
+import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
 import { type CommandContext, type Execution, withExecution } from './execution.ts'
 
 export interface Batch {
@@ -33,7 +33,7 @@ export interface Review {
 }
 
 export interface BatchResult {
-  readonly summary: Summary
+  readonly summary: CombinedConclusion
   /** Ordered by seed. */
   readonly results: readonly (RunResult & { readonly seed: number })[]
   readonly worst: RunResult | undefined

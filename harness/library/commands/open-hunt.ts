@@ -12,8 +12,8 @@ import { type Minimized, minimize } from '../../minimize/minimize.ts'
 import type { Violation } from '../../minimize/violation.ts'
 import { backends } from '../../run/backends.ts'
 import { resolveFileNames } from '../../run/own-files.ts'
-import { nameWorkload } from '../../run/plan.ts'
-import { nameSchedule } from '../../run/request.ts'
+import { resolveWorkloadName } from '../../run/plan.ts'
+import { findScheduleSource } from '../../run/request.ts'
 import { hideOptions } from '../../run/secret-options.ts'
 import { chooseCluster, type ResolvedSystem } from '../../user-systems/resolve.ts'
 import { type CommandContext, type Execution, withExecution } from './execution.ts'
@@ -92,10 +92,10 @@ export const withHunt = async <T>(
 const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise<Hunt> => {
   const { seed: _, cluster: asked, workload, ...parameters } = request.parameters
   const { planFile, options } = request
-  nameSchedule(planFile, parameters)
+  findScheduleSource(planFile, parameters)
   const cluster = await chooseCluster(found, asked, () => true)
   found.cluster?.requireFaults?.(parameters.faults ?? [])
-  const name = workload && nameWorkload(workload, found.catalog)
+  const name = workload && resolveWorkloadName(workload, found.catalog)
   return {
     ...found.spec,
     timeLimitS: backends[cluster].hunt.timeLimitS,

@@ -3,7 +3,7 @@ import type { RunSpec } from '../../../results/run.ts'
 import type { RunParameters } from '../../../results/run-parameters.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
 import { UsageError } from '../../errors.ts'
-import { specifyFiles } from '../../run/own-files.ts'
+import { listFilesToLoad } from '../../run/own-files.ts'
 import { loadSystem, nameOption, type ResolvedSystem } from '../../user-systems/resolve.ts'
 
 export interface SystemRequest {
@@ -25,7 +25,7 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
   const found = await loadSystem({
     system: typeof given === 'string' ? given : '',
     userSystem: given,
-    ...specifyFiles(request.parameters, request.plugIns),
+    ...listFilesToLoad(request.parameters, request.plugIns),
   })
   if (image !== undefined && typeof given !== 'string' && 'compose' in given)
     throw new UsageError(

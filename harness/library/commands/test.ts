@@ -4,7 +4,7 @@ import { UsageError } from '../../errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
 import { makeRequest, readFinding } from '../../run/request.ts'
-import type { OnViolation } from '../../run/run.ts'
+import type { ViolationPolicy } from '../../run/run.ts'
 import { chooseCluster } from '../../user-systems/resolve.ts'
 import type { Batch, Review } from './batch.ts'
 import { type CommandContext, hasEngine } from './execution.ts'
@@ -49,7 +49,7 @@ const chooseOnViolation = (
   request: TestRequest,
   cluster: ClusterName,
   { queueAddress }: CommandContext,
-): OnViolation | undefined => {
+): ViolationPolicy | undefined => {
   const { stopOnViolation: stops = false, keepCluster: keepsCluster = false, runs = 1 } = request
   if (!stops && !keepsCluster) return undefined
   if (queueAddress !== undefined)

@@ -2,7 +2,7 @@
 import type fc from 'fast-check'
 import { copyValue, formatValue, isPlainObject } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../errors.ts'
-import { BLOCKED, shorten } from '../../judge/own-model.ts'
+import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
 import { type AsyncMethods, recorder, valueOfArguments, wrapMethods } from '../check/recorder.ts'
 import { listThreads, nameThread, type Program, type ProgramCall } from './program.ts'
@@ -225,7 +225,7 @@ const describeValue = (value: unknown): string =>
 /** A dependency may get values that cannot be compared, such as callbacks. They are only shown. */
 const formatAnything = (value: unknown): string => {
   try {
-    return shorten(formatValue(value, 'kept'))
+    return truncateText(formatValue(value, 'kept'))
   } catch {
     return `<${typeof value}>`
   }

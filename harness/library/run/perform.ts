@@ -5,7 +5,7 @@ import { defined } from '../../../results/defined.ts'
 import { conclude } from '../../../results/outcome.ts'
 import { DEFAULT_STORE, files } from '../../../results/store.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import type { Summary } from '../../judge/conclusions.ts'
+import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import type { Minimized } from '../../minimize/minimize.ts'
 import { findRunArgument } from '../../replay/find-run.ts'
@@ -143,7 +143,7 @@ const performBatch = async (batch: Batch, context: CommandContext): Promise<Resu
 }
 
 /** With `expect`, the summary only says whether the expectation was met. `outcome` must still report what the runs showed. */
-const fromRuns = (summary: Summary, runs: Result['runs']) => {
+const fromRuns = (summary: CombinedConclusion, runs: Result['runs']) => {
   const reasons = summary.reasons.filter(({ code }) => code !== 'not-reproduced')
   const hasViolation = runs.some(({ outcome }) => outcome === 'violation')
   return {

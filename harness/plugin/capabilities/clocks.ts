@@ -30,7 +30,7 @@ export interface ClockReading {
 }
 
 /** A node's wall clock as the tested system reports it. */
-export interface ClockStatement {
+export interface ReportedClock {
   /** ms ahead of the host, accurate to `withinMs`. */
   readonly offsetMs: number
   readonly withinMs: number
@@ -51,5 +51,5 @@ export interface Clocks {
    */
   read(nodes: readonly string[]): Promise<Readonly<Record<string, readonly ClockReading[]>>>
   /** The clock as the tested system reports it; undefined if it cannot report one or does not answer. */
-  ask(node: string): Promise<ClockStatement | undefined>
+  ask(node: string): Promise<ReportedClock | undefined>
 }

@@ -8,7 +8,7 @@ export interface DataFile {
 }
 
 /** A range of bytes in a file. */
-export interface DataPlace {
+export interface ByteRange {
   readonly path: string
   readonly at: number
   readonly bytes: number
@@ -51,7 +51,7 @@ export interface Disks {
    * Reads these byte ranges, in order. The buffer is shorter at the end of a file and empty if the file does not
    * exist.
    */
-  read(node: string, places: readonly DataPlace[]): Promise<readonly Buffer[]>
+  read(node: string, places: readonly ByteRange[]): Promise<readonly Buffer[]>
   /**
    * Overwrites bytes in place, one edit after another. Skips files that are gone or too short. @returns the bytes
    * read back after each edit, empty if it was skipped

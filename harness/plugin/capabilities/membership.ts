@@ -34,7 +34,7 @@ export interface Membership {
    */
   remove(node: string, check?: (before: Members) => void): Promise<void>
   /** Runs another action that takes a voter away, such as wiping a disk, while no other change is in progress. */
-  inTurn<T>(change: () => Promise<T>): Promise<T>
+  runExclusively<T>(change: () => Promise<T>): Promise<T>
   /**
    * Sends a change request to one node without waiting for the change to happen. @throws if the node refuses or does
    * not answer

@@ -2,7 +2,7 @@
 import type { Body } from '../program.ts'
 
 /** One client's connection to one node. */
-export interface Conversation {
+export interface NodeConnection {
   /**
    * Sends a request and returns the answer, which may be of type `error`. Times out after `withinMs`. @throws
    * DefiniteError if the request was certainly not sent; another error if that is uncertain
@@ -15,5 +15,5 @@ export interface Messages {
   /** Returns a client name that is unique in the run. */
   name(): string
   /** Opens a connection for a new client. If the node is unreachable, only the first request fails. */
-  open(node: string): Promise<Conversation>
+  open(node: string): Promise<NodeConnection>
 }

@@ -16,7 +16,7 @@ import type { RunningCluster } from '../../cluster/cluster.ts'
 import { dockerCluster } from '../../cluster/docker/docker.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
 import { leftOf } from '../../cluster/docker/testing/toy-cluster.ts'
-import { defaultsOf } from '../../define.ts'
+import { collectDefaults } from '../../define.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -24,11 +24,11 @@ import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import { random } from '../../random.ts'
 import { TestRecorder } from '../../testing/faults.ts'
-import { generateSchedule, hasPossiblePlan, listNeeds } from '../generate.ts'
+import { generateSchedule, hasPossiblePlan, listRequiredAbilities } from '../generate.ts'
 import { Injector } from '../injector.ts'
-import { topologyOf } from '../topology.ts'
+import { buildTopology } from '../topology.ts'
 import { Triggers } from '../triggers.ts'
-import { differences, type Place, type Traces, traces } from './traces.ts'
+import { type ClusterUnderTest, diffTraces, readFaultTraces, type Traces } from './traces.ts'
 import { Writers } from './writers.ts'
 
 export interface Options {
@@ -66,11 +66,11 @@ export const randomSchedules = async (options: Options): Promise<readonly Outcom
   const system = requirePlugIn('system', catalog.systems, systemName)
   const runId = `schedules-${randomBytes(4).toString('hex')}`
   const { cluster, faults } = await start(options, system, runId)
-  const place: Place = { engine: openEngine(), cluster, runId }
+  const place: ClusterUnderTest = { engine: openEngine(), cluster, runId }
   const outcomes: Outcome[] = []
   try {
     await cluster.awaitReady(READY_MS, never)
-    const clean = await traces(place)
+    const clean = await readFaultTraces(place)
     for (let nth = 0; nth < options.schedules; nth++) {
       const chosen = choose(faults, random(options.seed + nth).fork('faults'))
       const outcome = await play({ options, system, place, faults: chosen, nth, clean })
@@ -91,7 +91,7 @@ const start = async (
   system: System,
   runId: string,
 ): Promise<{ cluster: RunningCluster; faults: ReadonlyMap<string, Fault> }> => {
-  const topology = topologyOf(system, nodes)
+  const topology = buildTopology(system, nodes)
   const faults = new Map(
     [...catalog.faults].filter(([, fault]) => hasPossiblePlan(fault, topology)),
   )
@@ -101,7 +101,7 @@ const start = async (
       // Sample twenty plans, to find all abilities that the fault may need.
       const plans = Array.from({ length: 20 }, (_, nth) => fault.plan(topology, random(nth), nth))
       const episodes = plans.map((plan) => ({ at: 0, for: 1, fault: name, plan }))
-      Object.assign(needs, listNeeds({ episodes }, faults))
+      Object.assign(needs, listRequiredAbilities({ episodes }, faults))
     }
     try {
       const cluster = await dockerCluster.up({
@@ -109,7 +109,7 @@ const start = async (
         systemName,
         system,
         nodes,
-        options: defaultsOf(system.options),
+        options: collectDefaults(system.options),
         needs,
         progress: say,
         signal: never,
@@ -135,7 +135,7 @@ const choose = (faults: ReadonlyMap<string, Fault>, draw: Random): ReadonlyMap<s
 interface Stage {
   readonly options: Options
   readonly system: System
-  readonly place: Place
+  readonly place: ClusterUnderTest
   readonly faults: ReadonlyMap<string, Fault>
   readonly nth: number
   /** The state of the cluster before the first schedule. */
@@ -146,7 +146,7 @@ const play = async ({ options, system, place, faults, nth, clean }: Stage): Prom
   const { cluster } = place
   const seed = options.seed + nth
   const clock = realClock()
-  const topology = topologyOf(system, options.nodes)
+  const topology = buildTopology(system, options.nodes)
   const draw = random(seed)
   const timeLimitS = options.secondsEach
   const schedule = generateSchedule({ faults, topology, timeLimitS, random: draw.fork('nemesis') })
@@ -156,7 +156,7 @@ const play = async ({ options, system, place, faults, nth, clean }: Stage): Prom
     triggers.handleEvent(event)
     heals.hear(event)
   })
-  const writers = new Writers(cluster, system, defaultsOf(system.options), () => recorder.ok())
+  const writers = new Writers(cluster, system, collectDefaults(system.options), () => recorder.ok())
   const injector = new Injector({
     schedule,
     faults,
@@ -240,7 +240,7 @@ const withoutEvidence = (
 
 /** Replaces nodes with damaged files and waits until all nodes are ready. */
 const restore = async (
-  { cluster }: Place,
+  { cluster }: ClusterUnderTest,
   faults: ReadonlyMap<string, Fault>,
   episodes: readonly ExecutedEpisode[],
 ): Promise<readonly string[]> => {
@@ -257,10 +257,10 @@ const restore = async (
 }
 
 /** Lists the effects that faults left behind. It looks up to five times, because a terminated process may still be exiting. */
-const leftovers = async (place: Place, clean: Traces): Promise<readonly string[]> => {
+const leftovers = async (place: ClusterUnderTest, clean: Traces): Promise<readonly string[]> => {
   let left: readonly string[] = []
   for (let look = 0; look < 5; look++) {
-    left = differences(clean, await traces(place))
+    left = diffTraces(clean, await readFaultTraces(place))
     if (left.length === 0) return []
     await new Promise((resolve) => setTimeout(resolve, 200))
   }

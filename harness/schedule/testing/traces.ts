@@ -10,13 +10,17 @@ import { labelKeys } from '../../cluster/docker/labels.ts'
 /** Name of a check → the lines that it found. */
 export type Traces = Readonly<Record<string, readonly string[]>>
 
-export interface Place {
+export interface ClusterUnderTest {
   readonly engine: Engine
   readonly cluster: RunningCluster
   readonly runId: string
 }
 
-export const traces = async ({ engine, cluster, runId }: Place): Promise<Traces> => {
+export const readFaultTraces = async ({
+  engine,
+  cluster,
+  runId,
+}: ClusterUnderTest): Promise<Traces> => {
   const agent = `schism-${runId}-agent`
   const pidOf = async (container: string): Promise<number> =>
     (await engine.getContainer(container).inspect()).State.Pid
@@ -46,7 +50,7 @@ export const traces = async ({ engine, cluster, runId }: Place): Promise<Traces>
 }
 
 /** Lines that appear in only one of the two readings. */
-export const differences = (before: Traces, after: Traces): readonly string[] =>
+export const diffTraces = (before: Traces, after: Traces): readonly string[] =>
   Object.entries(after).flatMap(([what, lines]) => {
     const known = before[what] ?? []
     const more = lines.filter((line) => !known.includes(line)).map((line) => `+ ${line}`)

@@ -9,7 +9,7 @@ import type { History } from '../../../checkers/core/history/history.ts'
 import { availabilityChecker } from '../../../checkers/run/availability.ts'
 import { loadCatalog, loadPlugIn } from '../../../harness/catalog.ts'
 import { explainViolation } from '../../../harness/judge/explanation.ts'
-import { findNotesIn } from '../../../harness/judge/node-logs.ts'
+import { scanLogFolder } from '../../../harness/judge/node-logs.ts'
 import { planWorkload } from '../../../harness/judge/plan-workload.ts'
 import { makeVerdictRecord, withNotes } from '../../../harness/judge/record.ts'
 import { planRun } from '../../../harness/run/plan.ts'
@@ -40,7 +40,7 @@ const whole = async (
   const run = readRun(join(folder, name))
   const { history } = readHistory(join(folder, name, 'history.jsonl'))
   const logs = join(folder, name, 'logs')
-  const verdict = await judged(run, history, findNotesIn(logs, unlimited))
+  const verdict = await judged(run, history, scanLogFolder(logs, unlimited))
   const spans = worthReading(history, verdict)
   return { run, history, verdict, logs: nodeLogs(logs, run, spans) }
 }

@@ -4,7 +4,13 @@
  * printed to standard error.
  */
 import { execa } from 'execa'
-import { BrokenClient, isNotStarted, type Json, killTree, ownTree } from '../../../harness/index.ts'
+import {
+  BrokenClient,
+  isNotStarted,
+  type Json,
+  killTree,
+  processGroupOptions,
+} from '../../../harness/index.ts'
 
 /** How long a program may take to start and answer `init`, ms. */
 const INIT_MS = 10_000
@@ -40,7 +46,7 @@ export class Program {
     private readonly node: string,
   ) {
     this.child = execa(command, {
-      ...ownTree,
+      ...processGroupOptions,
       shell: true,
       reject: false,
       buffer: false,

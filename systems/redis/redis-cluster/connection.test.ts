@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { defaultsOf } from '../../../harness/define.ts'
+import { collectDefaults } from '../../../harness/define.ts'
 import { type ClusterNode, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
@@ -39,7 +39,7 @@ const serve = async (
     endpoint: (port) => ({ host: HOST, port: port === SERVER_PORT ? other.port : port }),
   }
   return {
-    context: { cluster: clusterOf([node]), node, options: defaultsOf(serverOptions) },
+    context: { cluster: clusterOf([node]), node, options: collectDefaults(serverOptions) },
     commands: [other.commands, owner.commands],
   }
 }

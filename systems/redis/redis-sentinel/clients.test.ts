@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { defaultsOf } from '../../../harness/define.ts'
+import { collectDefaults } from '../../../harness/define.ts'
 import { DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { type Behaviour, listenScripted, says } from '../testing/scripted-server.ts'
@@ -101,7 +101,7 @@ const serve = async (
   const endpoint = (): { host: string; port: number } => ({ host: '127.0.0.1', port })
   const node = { name: 'r1', role: 'server', serves: true, address: '198.18.0.10', endpoint }
   const cluster = clusterOf([node, { ...node, name: 's1', role: 'sentinel', serves: false }])
-  const all = { ...defaultsOf(serverOptions), ...options }
+  const all = { ...collectDefaults(serverOptions), ...options }
   return { context: { cluster, node, options: all }, commands, sockets: loopback.sockets }
 }
 

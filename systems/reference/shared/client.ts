@@ -9,11 +9,11 @@ import {
   type Client,
   type ClientContext,
   type Cluster,
-  type Conversation,
   DefiniteError,
   type ElectionCall,
   isDefinite,
   type Messages,
+  type NodeConnection,
   Refused,
 } from '../../../harness/index.ts'
 import { onRegisters, onSet, type Perform } from '../../shared/clients.ts'
@@ -127,7 +127,7 @@ export const askOnce = async (
 export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
   private readonly name: string
   private readonly nodes: readonly string[]
-  private readonly conversations = new Map<string, Promise<Conversation>>()
+  private readonly conversations = new Map<string, Promise<NodeConnection>>()
   private target: string
   private requests = 0
 
@@ -205,7 +205,7 @@ export const forwardingClient = <C extends Call>() =>
 
 /** A client's connections to all nodes. */
 export class Connections {
-  private readonly open = new Map<string, Promise<Conversation>>()
+  private readonly open = new Map<string, Promise<NodeConnection>>()
 
   constructor(private readonly cluster: Cluster) {}
 

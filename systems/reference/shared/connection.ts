@@ -8,10 +8,10 @@ import {
   type Call,
   type Client,
   type ClientContext,
-  type Conversation,
   DefiniteError,
   isDefinite,
   type Message,
+  type NodeConnection,
   refusal,
   type World,
 } from '../../../harness/index.ts'
@@ -24,7 +24,7 @@ export const NO_TIMEOUT_MS = 600_000
 
 /** The client side of a connection. */
 class Connection {
-  private conversation: Promise<Conversation> | undefined
+  private conversation: Promise<NodeConnection> | undefined
   private run: string | undefined
 
   constructor(private readonly context: ClientContext) {}
@@ -58,7 +58,7 @@ export const connectedClient =
     }
   }
 
-const askRun = async (conversation: Conversation, signal: AbortSignal): Promise<string> => {
+const askRun = async (conversation: NodeConnection, signal: AbortSignal): Promise<string> => {
   const answer = await conversation
     .request({ type: 'hello' }, signal, HELLO_MS)
     .catch((): Body => ({ type: 'error' }))

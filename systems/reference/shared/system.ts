@@ -6,7 +6,7 @@ import {
   type OptionValues,
   type Peer,
   type Program,
-  programSpec,
+  programContainerSpec,
   type System,
   type World,
 } from '../../../harness/index.ts'
@@ -81,7 +81,7 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
   return defineSystem({
     summary: `${summary}; optional seeded bugs`,
     image: { packages: ['nodejs'] },
-    spec: programSpec(file),
+    spec: programContainerSpec(file),
     version: 'reference',
     members: servers,
     ...system,

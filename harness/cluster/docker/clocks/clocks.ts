@@ -12,8 +12,8 @@
 import { EnvironmentError, messageOf } from '../../../errors.ts'
 import type {
   ClockReading,
-  ClockStatement,
   Clocks,
+  ReportedClock,
   Skew,
 } from '../../../plugin/capabilities/clocks.ts'
 import type { WallTime } from '../../../plugin/system.ts'
@@ -105,7 +105,7 @@ class NodeClocks implements RunningClocks {
     })
   }
 
-  async ask(node: string): Promise<ClockStatement | undefined> {
+  async ask(node: string): Promise<ReportedClock | undefined> {
     findNode(this.#parts.nodes, node)
     try {
       const before = await this.#readWallMs()

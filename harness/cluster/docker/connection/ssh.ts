@@ -5,7 +5,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { ownTree } from '../../../platform.ts'
+import { processGroupOptions } from '../../../platform.ts'
 import type { SshEndpoint } from './endpoint.ts'
 
 /** A run opens dozens of connections, so ssh must never prompt. It gives up on a silent server after 30 s. */
@@ -34,7 +34,7 @@ export class SshStream extends Duplex {
     super({ allowHalfOpen: false })
     const options = OPTIONS.flatMap((option) => ['-o', option])
     // Ctrl-C must not reach ssh: the run still needs the engine to heal and clean up. ssh ends when its input does.
-    this.child = spawn('ssh', [...options, '-T', ...destination, ...command], ownTree)
+    this.child = spawn('ssh', [...options, '-T', ...destination, ...command], processGroupOptions)
     const { stdin, stdout, stderr } = this.child
     this.child.on('error', (error) => this.destroy(error))
     // A write fails only because ssh has ended, and its exit code says more.

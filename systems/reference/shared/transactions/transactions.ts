@@ -6,9 +6,9 @@
 import {
   type Body,
   type ClientContext,
-  type Conversation,
   DefiniteError,
   type Json,
+  type NodeConnection,
   Refused,
 } from '../../../../harness/index.ts'
 import { throwIfError } from '../connection.ts'
@@ -38,7 +38,7 @@ export type CommitTimeoutPolicy = 'ask-again' | 'run-again'
 
 /** The transactions of one client, coordinated by its own node. */
 export class Transactions {
-  private conversation: Promise<Conversation> | undefined
+  private conversation: Promise<NodeConnection> | undefined
 
   constructor(
     private readonly context: ClientContext,
