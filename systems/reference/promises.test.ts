@@ -23,7 +23,7 @@ test.each([
   expect(await listInvalidRuns(huntFactory(system, 4)({}), 6)).toEqual([])
 })
 
-const play = (
+const simulateWorkload = (
   system: string,
   workload: string,
   options: OptionTexts,
@@ -37,10 +37,10 @@ const play = (
     schedule: { episodes },
   })
 
-test('a lock release wakes many waiters with the herd recipe, but about one with the queue recipe', async () => {
+test('a lock release wakes many waiters with the herd recipe, but only about one with the queue recipe', async () => {
   const count = async (recipe: string) =>
-    (await play('zookeeper-like', 'lock', { recipe, locks: '1', 'hold-ms': '80' })).verdicts.stats!
-      .stats!.notificationsPerRelease
+    (await simulateWorkload('zookeeper-like', 'lock', { recipe, locks: '1', 'hold-ms': '80' }))
+      .verdicts.stats!.stats!.notificationsPerRelease
   expect(await count('herd')).toBeGreaterThan(5)
   expect(await count('queue')).toBeLessThan(1.2)
 })
@@ -49,7 +49,7 @@ test('retried appends leave permitted duplicates in the paper’s GFS, and none 
   const exactlyOnce = createFileContentsChecker({ appends: 'exactly-once', staleMs: 500 })
   const stall = { at: 0.3, for: 1, fault: 'disk-stall', plan: { targets: ['n2'] } }
   for (const [variant, anomalies] of Object.entries({ paper: ['duplicated'], strict: [] })) {
-    const { outcome, simulated } = await play('gfs', 'files', { variant }, stall)
+    const { outcome, simulated } = await simulateWorkload('gfs', 'files', { variant }, stall)
     expect([outcome, typesOf(exactlyOnce(simulated.history, unlimited))]).toEqual([
       'valid',
       anomalies,
@@ -57,9 +57,9 @@ test('retried appends leave permitted duplicates in the paper’s GFS, and none 
   }
 })
 
-test('a session reads its own writes from followers only if it carries its position', async () => {
+test('a session reads its own writes from followers only if it sends its log position with each read', async () => {
   for (const [reads, valid] of Object.entries({ position: true, sticky: false })) {
-    const { outcome, simulated } = await play('leader-follower', 'sessions', {
+    const { outcome, simulated } = await simulateWorkload('leader-follower', 'sessions', {
       reads,
       keys: '1',
       'ops-per-key': '8',
@@ -83,6 +83,7 @@ test('a failover loses acknowledged writes only if replication is asynchronous',
     asynchronous: 'lost',
   }))
     expect(
-      (await play('leader-follower', 'set', { replication }, isolate)).proof?.anomaly.type,
+      (await simulateWorkload('leader-follower', 'set', { replication }, isolate)).proof?.anomaly
+        .type,
     ).toBe(anomaly)
 })

@@ -9,10 +9,10 @@ import {
 } from '../../../harness/testing/trials.ts'
 import { errorsOf } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
-import { execute } from './statements.ts'
-import { type LogRecord, lastValid, reachedByQuorum } from './volume.ts'
+import { executeStatement } from './statements.ts'
+import { type LogRecord, lastValidLsn, reachedByQuorum } from './volume.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('aurora', TIME_LIMIT_S)
@@ -55,7 +55,7 @@ describe('a segment', () => {
     expect([segment.scl, segment.consistent]).toEqual([3, 2])
   })
 
-  test('builds pages as of any record in its chain', () => {
+  test('builds a page as of any LSN in its gapless log', () => {
     const segment = new Segment(disk(), [])
     segment.add(records(1, 2, 3))
     expect(segment.page('page', 2)).toEqual([1, 2])
@@ -75,17 +75,17 @@ describe('a segment', () => {
   })
 })
 
-test('lastValid maps an annulled LSN to the last LSN before the annulled ranges', () => {
+test('lastValidLsn maps an annulled LSN to the last LSN before the annulled ranges', () => {
   const truncations = [
     { after: 5, upTo: 10 },
     { after: 10, upTo: 20 },
   ]
-  expect([4, 5, 7, 10, 15, 21].map((lsn) => lastValid(lsn, truncations))).toEqual([
+  expect([4, 5, 7, 10, 15, 21].map((lsn) => lastValidLsn(lsn, truncations))).toEqual([
     4, 5, 5, 5, 5, 21,
   ])
 })
 
-test('a write quorum has reached the fourth-highest LSN of six', () => {
+test('the LSN that a quorum of four has reached is the fourth-highest one reported', () => {
   expect(reachedByQuorum(4, [1, 9, 3, 7, 5])).toBe(3)
   expect(reachedByQuorum(4, [1, 9, 3])).toBe(-1)
 })
@@ -96,7 +96,7 @@ test('a transaction reads its own writes', () => {
     ['w', 'x', 2],
     ['r', 'x', null],
   ] as const
-  const { result, redo } = execute({ f: 'txn', accesses }, () => 1)
+  const { result, redo } = executeStatement({ f: 'txn', accesses }, () => 1)
   expect(result.value).toEqual([
     ['r', 'x', 1],
     ['w', 'x', 2],

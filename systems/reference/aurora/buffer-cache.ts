@@ -5,8 +5,8 @@
  */
 import type { Body, Json, World } from '../../../harness/index.ts'
 import { evaluate } from '../shared/store.ts'
-import { randomStart } from '../shared/world.ts'
-import { type LogRecord, zoneOf } from './volume.ts'
+import { randomRequestId } from '../shared/world.ts'
+import { getZone, type LogRecord } from './volume.ts'
 
 /** Timeout before the fetch moves on to the next storage node, ms. */
 const TIMEOUT_MS = 60
@@ -24,7 +24,7 @@ interface Fetch {
 
 export class BufferCache {
   private readonly pages = new Map<string, Json>()
-  /** Page → the last record that has changed it since the cache was cleared. */
+  /** For each page, the LSN of its last change since the cache was cleared. */
   private readonly changedAt = new Map<string, number>()
   private readonly fetches = new Map<number, Fetch>()
   private lastFetch: number
@@ -34,7 +34,7 @@ export class BufferCache {
     private readonly world: World,
     private readonly storage: readonly string[],
   ) {
-    this.lastFetch = randomStart(world)
+    this.lastFetch = randomRequestId(world)
   }
 
   /** Returns a cached page, or null if the page is not cached or was never written. */
@@ -62,8 +62,9 @@ export class BufferCache {
   }
 
   /**
-   * Calls back with the pages as of `readPoint`; all records up to it must have been applied. Never calls back if storage
-   * does not answer. Missing pages are fetched as of `fetchAt`, or in their latest version if it is undefined.
+   * Calls back with the named pages as of the LSN `readPoint`. The caller must have applied all records up to that LSN.
+   * Uncached pages are fetched as of `fetchAt`, or in their latest version if `fetchAt` is undefined. If storage does not
+   * answer, `done` is never called.
    */
   read(
     names: readonly string[],
@@ -102,7 +103,7 @@ export class BufferCache {
   }
 
   private fetch(page: string, at: number | undefined, done: (value: Json) => void): void {
-    const isNear = (node: string): boolean => zoneOf(node) === zoneOf(this.world.self)
+    const isNear = (node: string): boolean => getZone(node) === getZone(this.world.self)
     const nodes = this.storage
       .map((name) => ({ name, turn: this.world.random() + (isNear(name) ? 0 : 1) }))
       .sort((one, other) => one.turn - other.turn)

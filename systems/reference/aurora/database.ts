@@ -23,7 +23,7 @@ import type { Statement } from './statements.ts'
 import type { NodeOptions } from './storage.ts'
 import {
   ALLOCATION_LIMIT,
-  lastValid,
+  lastValidLsn,
   latestVolume,
   type SegmentStatus,
   SMALL_WRITE_QUORUM,
@@ -33,8 +33,8 @@ import {
 import { Writer } from './writer.ts'
 
 const HEARTBEAT_MS = 50
-/** Election timeout in ticks: `least`, plus a random number below `more`. */
-const TIMEOUT_TICKS = { least: 3, more: 4 }
+/** The election timeout in ticks is `min` plus a random integer below `jitter`. */
+const TIMEOUT_TICKS = { min: 3, jitter: 4 }
 /** A candidate without a quorum gives up after this time, ms. */
 const CANDIDACY_MS = 250
 
@@ -47,7 +47,7 @@ export class Database implements Program {
   /** Ticks since the last message from a writer. */
   private silentTicks = 0
   private timeoutTicks: number
-  /** Identifies this process in the storage nodes' promises. It changes with every restart. */
+  /** Identifies this process when it asks storage nodes to promise an epoch. The ID changes with every restart. */
   private readonly owner: string
   private readonly writeQuorum: number
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
@@ -61,7 +61,7 @@ export class Database implements Program {
     this.calls = new QuorumCalls(world)
     const { storage } = options
     this.replica = new Replica(world, this.calls, { storage, usesReadPoint: !this.has('AU4') })
-    this.timeoutTicks = this.drawTimeout()
+    this.timeoutTicks = this.randomElectionTimeout()
     this.tick()
   }
 
@@ -69,7 +69,7 @@ export class Database implements Program {
     const { src, body } = message
     if (body.type === 'request') this.serve(message)
     else if (body.type === 'taken') {
-      if (this.calls.isCurrent(message)) this.writer?.receiveTaken(message)
+      if (this.calls.isCurrent(message)) this.writer?.receiveAck(message)
     } else if (body.type === 'stream') {
       if (!this.replica.receiveStream(message)) return
       this.silentTicks = 0
@@ -117,17 +117,17 @@ export class Database implements Program {
     this.writer!.close()
     this.writer = undefined
     this.silentTicks = 0
-    this.timeoutTicks = this.drawTimeout()
+    this.timeoutTicks = this.randomElectionTimeout()
   }
 
-  private drawTimeout(): number {
-    return TIMEOUT_TICKS.least + Math.floor(this.world.random() * TIMEOUT_TICKS.more)
+  private randomElectionTimeout(): number {
+    return TIMEOUT_TICKS.min + Math.floor(this.world.random() * TIMEOUT_TICKS.jitter)
   }
 
   private startRecovery(): void {
     const epoch = ++this.epoch
     this.silentTicks = 0
-    this.timeoutTicks = this.drawTimeout()
+    this.timeoutTicks = this.randomElectionTimeout()
     this.calls.start({
       targets: this.options.storage,
       body: () => ({ type: 'fence', epoch, owner: this.owner }),
@@ -143,14 +143,14 @@ export class Database implements Program {
     const surveys = replies as unknown as readonly SegmentStatus[]
     const { truncations } = latestVolume(surveys)
     const highest = (lsnOf: (survey: SegmentStatus) => number): number =>
-      Math.max(...surveys.map((survey) => lastValid(lsnOf(survey), truncations)))
+      Math.max(...surveys.map((survey) => lastValidLsn(lsnOf(survey), truncations)))
     if (this.has('AU2')) {
       const vcl = highest(({ scl }) => scl)
       this.becomeWriter({ epoch, truncations }, vcl, vcl + 1)
       return
     }
     const vdl = highest(({ consistent }) => consistent)
-    // No earlier writer can have allocated LSNs beyond this.
+    // No earlier writer can have allocated an LSN above `upTo`.
     const upTo = Math.max(vdl, truncations.at(-1)?.upTo ?? 0) + ALLOCATION_LIMIT
     const volume = { epoch, truncations: [...truncations, { after: vdl, upTo }] }
     this.becomeWriter(volume, vdl, upTo + 1)

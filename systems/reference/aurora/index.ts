@@ -13,7 +13,7 @@ import {
 import { defineReferenceSystem, namesWithRole } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Database } from './database.ts'
-import type { Access, Statement } from './statements.ts'
+import type { PageAccess, Statement } from './statements.ts'
 import { StorageNode } from './storage.ts'
 import { ZONES } from './volume.ts'
 
@@ -51,7 +51,7 @@ const openMultiRegister = retryingClient<MultiRegisterCall, Statement>(
       const isReadOnly = accesses.every(([kind]) => kind === 'r')
       const statement: Statement = isReadOnly
         ? { f: 'read', keys: pages }
-        : { f: 'txn', accesses: accesses.map(([f, , v], n): Access => [f, pages[n]!, v]) }
+        : { f: 'txn', accesses: accesses.map(([f, , v], n): PageAccess => [f, pages[n]!, v]) }
       const results = (await execute(statement, signal)).value as readonly Json[]
       const values = isReadOnly ? results : results.map((one) => (one as readonly Json[])[2]!)
       return accesses.map(([f, register], n) => [f, register, values[n] as number | null] as const)
@@ -79,7 +79,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim, 'multi-register': claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Verbitski et al., "Amazon Aurora", 2017',
   first: 'writer.ts',

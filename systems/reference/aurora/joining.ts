@@ -6,30 +6,30 @@
  */
 import type { World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
-import { randomStart } from '../shared/world.ts'
+import { randomRequestId } from '../shared/world.ts'
 import {
-  lastValid,
+  type AnnulledRange,
+  type EpochPromise,
+  lastValidLsn,
   latestVolume,
-  type Promised,
   type SegmentStatus,
-  type Truncation,
 } from './volume.ts'
 
 const INCARNATION = 'incarnation'
-/** Asks the others again when the node has not caught up after this time, ms. */
+/** A joining node that has not caught up after this time surveys its peers again, ms. */
 const RETRY_MS = 1000
 
 export interface JoiningOptions {
   readonly databases: readonly string[]
   readonly peers: readonly string[]
   readonly scl: () => number
-  readonly adopt: (survey: SegmentStatus & { readonly promised: Promised }) => void
+  readonly adopt: (survey: SegmentStatus & { readonly promised: EpochPromise }) => void
 }
 
-export class Joining {
+export class JoinProtocol {
   readonly incarnation: string
   isMember: boolean
-  /** The LSN that the node must reach. */
+  /** The LSN that this node must reach before it becomes a member. */
   private goal: number | undefined
 
   constructor(
@@ -38,7 +38,7 @@ export class Joining {
     private readonly options: JoiningOptions,
   ) {
     const kept = world.storage.get(INCARNATION) as string | undefined
-    this.incarnation = kept ?? randomStart(world).toString(36)
+    this.incarnation = kept ?? randomRequestId(world).toString(36)
     this.isMember = kept !== undefined
     if (this.isMember) return
     const { databases } = options
@@ -51,8 +51,8 @@ export class Joining {
   }
 
   /** Call this after the node receives records. The node becomes a member once it has reached the goal. */
-  checkProgress(truncations: readonly Truncation[]): void {
-    if (this.goal === undefined || this.options.scl() < lastValid(this.goal, truncations)) return
+  checkProgress(truncations: readonly AnnulledRange[]): void {
+    if (this.goal === undefined || this.options.scl() < lastValidLsn(this.goal, truncations)) return
     this.goal = undefined
     this.world.storage.put(INCARNATION, this.incarnation)
     this.world.storage.sync(() => {
@@ -71,7 +71,7 @@ export class Joining {
         const surveys = [...replies.values()] as unknown as Parameters<typeof adopt>[0][]
         for (const survey of surveys) adopt(survey)
         const { truncations } = latestVolume(surveys)
-        this.goal = Math.max(...surveys.map(({ scl }) => lastValid(scl, truncations)))
+        this.goal = Math.max(...surveys.map(({ scl }) => lastValidLsn(scl, truncations)))
         this.checkProgress(truncations)
         this.world.after(RETRY_MS, () => {
           if (this.goal !== undefined) this.surveyPeers()

@@ -10,7 +10,7 @@ import { redirect, replyResult, replyUnknown } from '../shared/replies.ts'
 import type { Request } from '../shared/store.ts'
 import { removeMatching } from '../shared/world.ts'
 import { BufferCache } from './buffer-cache.ts'
-import { execute, pagesOf, type Statement } from './statements.ts'
+import { executeStatement, listPages, type Statement } from './statements.ts'
 import type { LogRecord } from './volume.ts'
 
 /** How long a read waits for the writer's VDL, ms. */
@@ -22,8 +22,8 @@ export interface ReplicaOptions {
   readonly usesReadPoint: boolean
 }
 
-/** Log records that have become durable. */
-export interface Stream {
+/** A message from the writer to the read replicas, with the log records that have just become durable. */
+export interface RedoStream {
   readonly epoch: number
   /** `after` is the VDL before these records, and `vdl` is the VDL that includes them. */
   readonly after: number
@@ -35,7 +35,7 @@ export class Replica {
   writer: string | undefined
   epoch = 0
   readonly cache: BufferCache
-  /** The read point. */
+  /** The latest volume-durable LSN received from the writer. Reads see the pages as of this LSN. */
   private vdl = 0
   private readonly waiting: { readonly vdl: number; readonly read: () => void }[] = []
 
@@ -49,7 +49,7 @@ export class Replica {
 
   /** @returns whether the stream comes from the latest writer that this replica knows */
   receiveStream({ src, body }: Message): boolean {
-    const { epoch, after, vdl, records } = body as unknown as Stream
+    const { epoch, after, vdl, records } = body as unknown as RedoStream
     if (epoch < this.epoch) return false
     this.epoch = epoch
     this.writer = src
@@ -87,8 +87,8 @@ export class Replica {
     const { command } = message.body.request as Request<Statement>
     const { vdl: readPoint } = this
     const fetchAt = this.options.usesReadPoint ? readPoint : undefined
-    this.cache.read(pagesOf(command), { readPoint, fetchAt }, (pages) => {
-      const { result } = execute(command, (page) => pages.get(page) ?? null)
+    this.cache.read(listPages(command), { readPoint, fetchAt }, (pages) => {
+      const { result } = executeStatement(command, (page) => pages.get(page) ?? null)
       replyResult(this.world, message, result)
     })
   }

@@ -8,21 +8,21 @@
  */
 import type { Json, Storage } from '../../../harness/index.ts'
 import { evaluate } from '../shared/store.ts'
-import { isAnnulled, type LogRecord, type Truncation } from './volume.ts'
+import { type AnnulledRange, isAnnulled, type LogRecord } from './volume.ts'
 
 const FILE = 'redo'
 
 export class Segment {
   private chain: LogRecord[] = []
   /** Records after a gap, keyed by their predecessor's LSN. */
-  private loose = new Map<number, LogRecord>()
+  private recordsAfterGap = new Map<number, LogRecord>()
 
   constructor(
     private readonly storage: Storage,
-    private truncations: readonly Truncation[],
+    private truncations: readonly AnnulledRange[],
   ) {
     const kept = storage.entries(FILE) as readonly LogRecord[]
-    for (const record of kept) if (this.isNew(record)) this.loose.set(record.prev, record)
+    for (const record of kept) if (this.isNew(record)) this.recordsAfterGap.set(record.prev, record)
     this.extendChain()
   }
 
@@ -31,14 +31,14 @@ export class Segment {
     return this.chain.at(-1)?.lsn ?? 0
   }
 
-  /** The LSN that ends the last complete mini-transaction in the chain. */
+  /** The LSN that ends the last complete mini-transaction before the first gap in the log. */
   get consistent(): number {
     return this.chain.findLast(({ ends }) => ends)?.lsn ?? 0
   }
 
   /** The highest LSN, ignoring gaps. Only AU3 uses it. */
   get highest(): number {
-    return Math.max(this.scl, ...[...this.loose.values()].map(({ lsn }) => lsn))
+    return Math.max(this.scl, ...[...this.recordsAfterGap.values()].map(({ lsn }) => lsn))
   }
 
   /** Adds records in any order. */
@@ -46,29 +46,29 @@ export class Segment {
     for (const record of records) {
       if (!this.isNew(record)) continue
       this.storage.append(FILE, record)
-      this.loose.set(record.prev, record)
+      this.recordsAfterGap.set(record.prev, record)
     }
     this.extendChain()
   }
 
   /** Drops annulled records. @param truncations the annulled ranges of all recoveries so far */
-  truncate(truncations: readonly Truncation[]): void {
+  truncate(truncations: readonly AnnulledRange[]): void {
     const isValid = ({ lsn }: LogRecord): boolean => !isAnnulled(lsn, truncations)
     this.truncations = truncations
     const gap = this.chain.findIndex((record) => !isValid(record))
     const cut = gap < 0 ? [] : this.chain.splice(gap)
-    const rest = [...cut, ...this.loose.values()].filter(isValid)
-    this.loose = new Map(rest.map((record) => [record.prev, record]))
+    const rest = [...cut, ...this.recordsAfterGap.values()].filter(isValid)
+    this.recordsAfterGap = new Map(rest.map((record) => [record.prev, record]))
     this.extendChain()
   }
 
-  /** Returns up to `count` records that follow `lsn`, or none if `lsn` is not in the chain. */
+  /** Returns up to `count` records that follow `lsn`, or none if `lsn` is not in the gapless part of the log. */
   after(lsn: number, count: number): readonly LogRecord[] {
     const length = this.lengthUpTo(lsn)
     return length === undefined ? [] : this.chain.slice(length, length + count)
   }
 
-  /** Returns the page as of LSN `at`: null if it was unwritten then, undefined if `at` is not in the chain. */
+  /** Returns the page as of LSN `at`: null if it was unwritten then, undefined if `at` is not in the gapless part of the log. */
   page(key: string, at: number): Json | undefined {
     const length = this.lengthUpTo(at)
     if (length === undefined) return undefined
@@ -79,18 +79,18 @@ export class Segment {
   }
 
   private isNew({ lsn, prev }: LogRecord): boolean {
-    return lsn > this.scl && !this.loose.has(prev) && !isAnnulled(lsn, this.truncations)
+    return lsn > this.scl && !this.recordsAfterGap.has(prev) && !isAnnulled(lsn, this.truncations)
   }
 
   private extendChain(): void {
-    for (let next = this.loose.get(this.scl); next !== undefined; ) {
-      this.loose.delete(next.prev)
+    for (let next = this.recordsAfterGap.get(this.scl); next !== undefined; ) {
+      this.recordsAfterGap.delete(next.prev)
       this.chain.push(next)
-      next = this.loose.get(next.lsn)
+      next = this.recordsAfterGap.get(next.lsn)
     }
   }
 
-  /** The length of the chain up to and including `lsn`, or undefined if `lsn` is not in the chain. */
+  /** Counts the records up to and including `lsn`. Returns undefined if `lsn` is not in the gapless part of the log. */
   private lengthUpTo(lsn: number): number | undefined {
     if (lsn === 0) return 0
     let [low, high] = [0, this.chain.length - 1]

@@ -9,9 +9,9 @@ import { QuorumCalls } from '../shared/quorum-calls.ts'
 import { reply } from '../shared/replies.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { Joining } from './joining.ts'
+import { JoinProtocol } from './joining.ts'
 import { Segment } from './segment.ts'
-import type { LogRecord, Promised, SegmentStatus, Volume } from './volume.ts'
+import type { EpochPromise, LogRecord, SegmentStatus, Volume } from './volume.ts'
 
 export interface NodeOptions {
   readonly bug: Bug | 'none'
@@ -19,25 +19,25 @@ export interface NodeOptions {
   readonly storage: readonly string[]
 }
 
-/** The average pause between two requests to a peer, ms. */
+/** The average interval at which a node asks a random peer for missing records, ms. */
 const GOSSIP_MS = 500
 const BATCH = 256
 
-interface Stored {
-  readonly promised: Promised
+interface DurableState {
+  readonly promised: EpochPromise
   readonly volume: Volume
 }
 
-const NOTHING: Stored = {
+const INITIAL_STATE: DurableState = {
   promised: { epoch: 0, owner: '' },
   volume: { epoch: 0, truncations: [] },
 }
 
 export class StorageNode implements Program {
-  private stored: Stored
+  private stored: DurableState
   private readonly segment: Segment
   private readonly calls: QuorumCalls
-  private readonly joining: Joining
+  private readonly joining: JoinProtocol
   private readonly peers: readonly string[]
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
@@ -45,11 +45,11 @@ export class StorageNode implements Program {
     private readonly world: World,
     private readonly options: NodeOptions,
   ) {
-    this.stored = (world.storage.get('volume') as Stored | undefined) ?? NOTHING
+    this.stored = (world.storage.get('volume') as DurableState | undefined) ?? INITIAL_STATE
     this.segment = new Segment(world.storage, this.stored.volume.truncations)
     this.calls = new QuorumCalls(world)
     this.peers = peersOf({ nodes: options.storage, self: world.self })
-    this.joining = new Joining(world, this.calls, {
+    this.joining = new JoinProtocol(world, this.calls, {
       databases: options.databases,
       peers: this.peers,
       scl: () => this.segment.scl,
@@ -65,7 +65,7 @@ export class StorageNode implements Program {
     else if (body.type === 'records') this.receiveRecords(message)
     else if (body.type === 'survey') {
       const { promised } = this.stored
-      this.sendSafely(message, { type: 'survey_ok', ...this.survey(), promised })
+      this.sendWhenDurable(message, { type: 'survey_ok', ...this.survey(), promised })
     } else if (body.type.endsWith('_ok')) this.calls.receiveReply(message)
     else if (body.type === 'identify') {
       const { incarnation } = this.joining
@@ -81,7 +81,7 @@ export class StorageNode implements Program {
 
   /** Promises an epoch to a candidate writer, which fences off all earlier writers. */
   private promise(message: Message): void {
-    const { epoch, owner } = message.body as unknown as Promised
+    const { epoch, owner } = message.body as unknown as EpochPromise
     const { promised } = this.stored
     const isSame = epoch === promised.epoch && owner === promised.owner
     if (epoch <= promised.epoch && !isSame) {
@@ -89,10 +89,10 @@ export class StorageNode implements Program {
       return
     }
     this.store({ ...this.stored, promised: { epoch, owner } })
-    this.sendSafely(message, { type: 'fence_ok', ...this.survey() })
+    this.sendWhenDurable(message, { type: 'fence_ok', ...this.survey() })
   }
 
-  /** Adopts the volume that the writer of a new epoch has recovered. */
+  /** Handles a new writer's `open` message: adopts the writer's epoch and drops the records that its recovery annulled. */
   private open(message: Message): void {
     const volume = message.body.volume as Volume
     const { epoch } = volume
@@ -125,17 +125,17 @@ export class StorageNode implements Program {
 
   /** A joining node stores records but does not acknowledge them, so it counts toward no quorum. */
   private acknowledge(message: Message, answer: Body): void {
-    if (this.joining.isMember) this.sendSafely(message, answer)
+    if (this.joining.isMember) this.sendWhenDurable(message, answer)
   }
 
   /** Replies once all earlier writes are durable. */
-  private sendSafely({ src, body }: Message, answer: Body): void {
+  private sendWhenDurable({ src, body }: Message, answer: Body): void {
     const { incarnation } = this.joining
     const { call } = body
     this.world.storage.sync(() => this.world.send(src, { incarnation, call, ...answer }))
   }
 
-  /** Sends a page as of a read point; without one, the latest (SIGMOD 2018, section 3.1). */
+  /** Sends a page as of the LSN `at`, or its latest version if `at` is missing (SIGMOD 2018, section 3.1). */
   private sendPage(database: string, { page, at, fetch }: Body): void {
     const readPoint = (at as number | undefined) ?? this.segment.scl
     const value = this.segment.page(page as string, readPoint)
@@ -181,7 +181,7 @@ export class StorageNode implements Program {
   }
 
   /** Adopts the volume and the promise if they are newer than the stored ones, and drops newly annulled records. */
-  private adopt(volume: Volume, promised: Promised = this.stored.promised): void {
+  private adopt(volume: Volume, promised: EpochPromise = this.stored.promised): void {
     const { stored } = this
     const isLater = volume.epoch > stored.volume.epoch
     const latest = [promised, { epoch: volume.epoch, owner: '' }].reduce(
@@ -193,7 +193,7 @@ export class StorageNode implements Program {
     if (isLater) this.segment.truncate(volume.truncations)
   }
 
-  private store(stored: Stored): void {
+  private store(stored: DurableState): void {
     this.stored = stored
     this.world.storage.put('volume', stored)
   }

@@ -17,33 +17,33 @@ export const SMALL_WRITE_QUORUM = 3
 export const ALLOCATION_LIMIT = 1000
 
 /** A change of the page `key`. */
-export type Redo = Extract<Command, { readonly f: 'write' | 'append' }>
+export type PageChange = Extract<Command, { readonly f: 'write' | 'append' }>
 
 export interface LogRecord {
   /** The log sequence number: it increases, and is never used twice. */
   readonly lsn: number
-  /** The LSN of the record before; 0 for the first. */
+  /** The LSN of the previous record; 0 for the first record. */
   readonly prev: number
-  readonly redo: Redo
+  readonly redo: PageChange
   /** Whether this is the last record of its mini-transaction. */
   readonly ends: boolean
 }
 
 /** LSNs that a recovery has annulled: after < lsn <= upTo. */
-export interface Truncation {
+export interface AnnulledRange {
   readonly after: number
   readonly upTo: number
 }
 
-/** Every epoch begins with a recovery and has one writer. */
+/** The volume's metadata in one epoch. Every epoch begins with a recovery and has one writer. */
 export interface Volume {
   readonly epoch: number
   /** The annulled ranges of all recoveries up to this epoch, oldest first. */
-  readonly truncations: readonly Truncation[]
+  readonly truncations: readonly AnnulledRange[]
 }
 
 /** A storage node's promise to one database process that it will reject earlier epochs. */
-export interface Promised {
+export interface EpochPromise {
   readonly epoch: number
   readonly owner: string
 }
@@ -60,18 +60,18 @@ export interface SegmentStatus {
 export const latestVolume = (surveys: readonly SegmentStatus[]): Volume =>
   surveys.reduce((a, b) => (b.volume.epoch > a.volume.epoch ? b : a)).volume
 
-export const isAnnulled = (lsn: number, truncations: readonly Truncation[]): boolean =>
+export const isAnnulled = (lsn: number, truncations: readonly AnnulledRange[]): boolean =>
   truncations.some(({ after, upTo }) => after < lsn && lsn <= upTo)
 
-/** The last LSN up to this one that no recovery has annulled. */
-export const lastValid = (lsn: number, truncations: readonly Truncation[]): number =>
+/** Returns the highest LSN at or below `lsn` that no recovery has annulled. */
+export const lastValidLsn = (lsn: number, truncations: readonly AnnulledRange[]): number =>
   truncations.reduceRight(
     (last, { after, upTo }) => (after < last && last <= upTo ? after : last),
     lsn,
   )
 
-/** `a1` and `a2` store the log in zone a, `db-a` is a database there. */
-export const zoneOf = (name: string): string => name.replace('db-', '').charAt(0)
+/** Returns a node's availability zone. For example, the storage node `a1` and the database `db-a` are both in zone `a`. */
+export const getZone = (name: string): string => name.replace('db-', '').charAt(0)
 
 /** The highest value that at least `quorum` of the values have reached, or -1 if there are too few values. */
 export const reachedByQuorum = (quorum: number, values: readonly number[]): number =>

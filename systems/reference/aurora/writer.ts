@@ -15,13 +15,13 @@ import { replyResult, replyUnknown } from '../shared/replies.ts'
 import type { Request, Result } from '../shared/store.ts'
 import { removeMatching } from '../shared/world.ts'
 import { BufferCache } from './buffer-cache.ts'
-import type { Stream } from './replica.ts'
-import { execute, pagesOf, type Statement } from './statements.ts'
+import type { RedoStream } from './replica.ts'
+import { executeStatement, listPages, type Statement } from './statements.ts'
 import {
   ALLOCATION_LIMIT,
   type LogRecord,
+  type PageChange,
   READ_QUORUM,
-  type Redo,
   reachedByQuorum,
   type Volume,
 } from './volume.ts'
@@ -31,7 +31,7 @@ export interface WriterOptions {
   readonly replicas: readonly string[]
   readonly writeQuorum: number
   readonly volume: Volume
-  /** The last durable record of earlier epochs. */
+  /** The LSN of the last record that recovery kept from earlier epochs. */
   readonly recovered: number
   readonly firstLsn: number
 }
@@ -42,8 +42,8 @@ const BATCH = 128
 const CUT_OFF_TICKS = 6
 const OPENING_TICKS = 40
 
-/** A storage node's acknowledgement: its SCL, and the number of the last message. */
-interface Acknowledged {
+/** A storage node's latest acknowledgement: its segment-complete LSN, and the number of the message that it answered. */
+interface StorageAck {
   readonly scl: number
   readonly number: number
 }
@@ -53,10 +53,10 @@ interface Callbacks {
   readonly failed: () => void
 }
 
-interface Waiting extends Callbacks {
-  /** The LSN that the VDL must reach. */
+interface WaitingReply extends Callbacks {
+  /** The reply waits until the volume-durable LSN has reached this LSN. */
   readonly lsn: number
-  /** The number of the message that a read quorum must have acknowledged. */
+  /** The reply also waits until a read quorum has acknowledged the message with this number. */
   readonly number: number
 }
 
@@ -68,22 +68,22 @@ interface Session {
 
 export class Writer {
   readonly cache: BufferCache
-  private readonly acknowledged = new Map<string, Acknowledged>()
-  /** Undefined until a write quorum has everything that was recovered. */
+  private readonly acknowledged = new Map<string, StorageAck>()
+  /** The volume-durable LSN. It is undefined until a write quorum has all recovered records. */
   private vdl: number | undefined
-  /** Records above the VDL. */
+  /** Records that are not yet durable on a write quorum. */
   private pending: LogRecord[] = []
   private readonly boxcar: LogRecord[] = []
-  private isBoxcarUnderWay = false
+  private isBatchInFlight = false
   private lastLsn: number
   private nextLsn: number
   /** The number of the last message to the storage nodes. */
   private number = 0
-  /** The last message that a read quorum has answered, and ticks since then. */
+  /** The number of the last message that a read quorum has acknowledged. */
   private confirmed = 0
   private silentTicks = 0
   private ticks = 0
-  private readonly waiting: Waiting[] = []
+  private readonly waiting: WaitingReply[] = []
 
   constructor(
     private readonly world: World,
@@ -134,7 +134,7 @@ export class Writer {
     const request = message.body.request as Request<Statement>
     const sessionPage = `session/${request.client}`
     const { recovered } = this.options
-    const pages = [...pagesOf(request.command), sessionPage]
+    const pages = [...listPages(request.command), sessionPage]
     // A page that is not in the cache has not changed since the recovery.
     this.cache.read(pages, { readPoint: recovered, fetchAt: recovered }, () => {
       if (this.leads) this.execute(message, request, sessionPage)
@@ -142,7 +142,7 @@ export class Writer {
     })
   }
 
-  /** Tells a replica the VDL that it must reach to see everything acknowledged by now. */
+  /** Replies to a read replica with the volume-durable LSN. A replica that has reached this LSN sees all acknowledged writes. */
   answerVdl({ src, body }: Message): void {
     const { vdl } = this
     if (vdl === undefined) return
@@ -164,7 +164,7 @@ export class Writer {
       this.whenDurable(replyWhenDone(session.result))
       return
     }
-    const { result, redo } = execute(command, (page) => this.cache.get(page))
+    const { result, redo } = executeStatement(command, (page) => this.cache.get(page))
     if (command.f === 'read') this.whenConfirmed(replyWhenDone(result))
     else if (!this.mayAllocate(redo.length + 1)) replyUnknown(this.world, message)
     else {
@@ -174,13 +174,13 @@ export class Writer {
     }
   }
 
-  /** Whether this many more LSNs fit within the allocation limit, beyond which a recovery could not annul them. */
+  /** Whether `records` more LSNs fit within the allocation limit. A later recovery could not annul LSNs beyond that limit. */
   private mayAllocate(records: number): boolean {
     const durable = Math.max(this.vdl!, this.options.firstLsn - 1)
     return this.nextLsn + records - durable <= ALLOCATION_LIMIT
   }
 
-  private write(changes: readonly Redo[]): void {
+  private write(changes: readonly PageChange[]): void {
     const records = changes.map((redo, n): LogRecord => {
       const prev = this.lastLsn
       this.lastLsn = this.nextLsn++
@@ -190,7 +190,7 @@ export class Writer {
       this.cache.apply(record)
       this.pending.push(record)
       this.boxcar.push(record)
-      if (!this.isBoxcarUnderWay) this.sendBoxcar()
+      if (!this.isBatchInFlight) this.sendBoxcar()
     }
   }
 
@@ -200,7 +200,7 @@ export class Writer {
    */
   private sendBoxcar(): void {
     const records = this.boxcar.splice(0)
-    this.isBoxcarUnderWay = records.length > 0
+    this.isBatchInFlight = records.length > 0
     if (records.length === 0 || !this.leads) return
     this.number++
     for (const node of this.acknowledged.keys()) this.sendRedo(node, records)
@@ -219,8 +219,8 @@ export class Writer {
   }
 
   /** Handles a storage node's acknowledgement. */
-  receiveTaken({ src, body }: Message): void {
-    const { epoch, scl, number } = body as unknown as Acknowledged & { readonly epoch: number }
+  receiveAck({ src, body }: Message): void {
+    const { epoch, scl, number } = body as unknown as StorageAck & { readonly epoch: number }
     if (epoch !== this.epoch) return
     const known = this.acknowledged.get(src) ?? { scl: 0, number: 0 }
     const latest = { scl: Math.max(scl, known.scl), number: Math.max(number, known.number) }
@@ -243,11 +243,11 @@ export class Writer {
     this.advanceVdl(reachedByQuorum(this.options.writeQuorum, scls))
     const { vdl } = this
     if (vdl === undefined) return
-    const isReady = ({ lsn, number }: Waiting) => lsn <= vdl && number <= this.confirmed
+    const isReady = ({ lsn, number }: WaitingReply) => lsn <= vdl && number <= this.confirmed
     for (const { done } of removeMatching(this.waiting, isReady)) done()
   }
 
-  /** @param complete a write quorum has the log up to here */
+  /** Advances the volume-durable LSN to the last mini-transaction boundary at or below `complete`, which a write quorum has reached. */
   private advanceVdl(complete: number): void {
     const { recovered } = this.options
     if (complete < recovered) return
@@ -258,7 +258,7 @@ export class Writer {
   }
 
   private streamToReplicas(after: number, records: readonly LogRecord[]): void {
-    const stream: Stream = { epoch: this.epoch, after, vdl: this.vdl!, records }
+    const stream: RedoStream = { epoch: this.epoch, after, vdl: this.vdl!, records }
     for (const replica of this.options.replicas)
       this.world.send(replica, { type: 'stream', ...stream })
   }

@@ -8,12 +8,12 @@ import {
 import { TestWorld } from '../shared/testing/test-world.ts'
 import type { Bug } from './bugs.ts'
 import { CausalOrder } from './causal.ts'
-import { type DisseminationOptions, Eager, Lazy } from './dissemination.ts'
-import type { Item } from './item.ts'
+import { type DisseminationOptions, EagerBroadcast, LazyBroadcast } from './dissemination.ts'
+import type { BroadcastItem } from './item.ts'
 import { FifoOrder } from './order.ts'
 import { TotalOrder } from './total.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
 const target = huntFactory('broadcast', TIME_LIMIT_S)
@@ -27,7 +27,7 @@ describe('broadcast', () => {
     expect(await listInvalidRuns(target({ spread }), seeds)).toEqual([])
   })
 
-  test.for([Eager, Lazy])(
+  test.for([EagerBroadcast, LazyBroadcast])(
     'a late packet from a node that has since lost its disk is forwarded back to that node: %o',
     (Layer) => {
       const sent: string[] = []
@@ -44,7 +44,7 @@ describe('broadcast', () => {
     },
   )
 
-  const playWith = async (seed: number, faults: readonly string[]) => {
+  const runWithFaults = async (seed: number, faults: readonly string[]) => {
     const episodes = faults.map((fault, nth) => ({
       at: 0.5 + nth,
       for: 0.3,
@@ -58,7 +58,7 @@ describe('broadcast', () => {
   test.for([1, 2, 3])(
     'a sequencer that loses its disk, and then restarts, causes no violation and keeps making progress, seed %i',
     async (seed) => {
-      const { proof, verdicts } = await playWith(seed, ['wipe', 'kill', 'wipe', 'kill'])
+      const { proof, verdicts } = await runWithFaults(seed, ['wipe', 'kill', 'wipe', 'kill'])
       expect(proof?.anomaly).toBeUndefined()
       const total = verdicts['broadcast total']!
       expect(total.valid).toBe(true)
@@ -70,7 +70,7 @@ describe('broadcast', () => {
   // Regression: items that arrived while the node was replaying its log were processed twice.
   test('a node that restarts repeatedly delivers no message twice', async () => {
     for (let seed = 1; seed <= 8; seed++) {
-      const { proof } = await playWith(seed, ['kill', 'kill', 'kill', 'kill', 'kill'])
+      const { proof } = await runWithFaults(seed, ['kill', 'kill', 'kill', 'kill', 'kill'])
       expect(proof?.anomaly, `seed ${seed}`).toBeUndefined()
     }
   })
@@ -81,19 +81,19 @@ const item = (
   incarnation: string,
   stamp: Readonly<Record<string, number>>,
   message: number,
-): Item => ({
+): BroadcastItem => ({
   incarnation,
   number: message,
   stamp,
   message,
 })
 
-describe('orders', () => {
-  // Birman, Schiper and Stephenson 1991, figure 4: a reply overtakes what it replies to.
+describe('the order layers', () => {
+  // The scenario is figure 4 of Birman, Schiper and Stephenson 1991.
   test('causal order holds back a reply that overtakes the original message', () => {
     const ordered = (bug: Bug | 'none'): readonly unknown[] => {
       const delivered: unknown[] = []
-      const deliver = ({ message }: Item): void => void delivered.push(message)
+      const deliver = ({ message }: BroadcastItem): void => void delivered.push(message)
       const order = new CausalOrder({ incarnation: 'c.1', bug, deliver })
       order.take(item('b.1', { 'a.1': 1, 'b.1': 1 }, 2))
       order.take(item('a.1', { 'a.1': 1 }, 1))
@@ -132,25 +132,25 @@ describe('orders', () => {
       incarnation: `${self}.1`,
       bug: 'none',
       deliver: ({ message }) => void delivered.push(message),
-      broadcastWord: (stamp) =>
+      broadcastControl: (stamp) =>
         order.take({ incarnation: `${self}.1`, number: 100, stamp, message: null }),
       whenStable: (_, then) => void unstable.push(then),
       finish: () => {},
     })
     return { order, delivered, unstable }
   }
-  const word = (incarnation: string, stamp: Item['stamp']): Item => ({
+  const control = (incarnation: string, stamp: BroadcastItem['stamp']): BroadcastItem => ({
     incarnation,
     number: 1,
     stamp,
     message: null,
   })
-  const place = (incarnation: string, nth: number, of: string): Item =>
-    word(incarnation, { kind: 'sequence', sequence: nth, of })
+  const place = (incarnation: string, nth: number, of: string): BroadcastItem =>
+    control(incarnation, { kind: 'sequence', sequence: nth, of })
 
   test('a new sequencer ignores a late sequence number that its epoch does not confirm', () => {
     const { order, delivered } = totalOrder('a')
-    order.take(word('a.0', { kind: 'epoch', past: [] }))
+    order.take(control('a.0', { kind: 'epoch', past: [] }))
     order.take(item('c.1', {}, 1))
     order.start()
     order.take(place('a.0', 1, 'c.1/1'))
@@ -160,12 +160,12 @@ describe('orders', () => {
   test('after a sequencer has lost its disk, only the sequence numbers that its next incarnation confirms are valid', () => {
     const { order, delivered } = totalOrder('b')
     for (const message of [1, 2, 3]) order.take(item(`c.${message}`, {}, message))
-    order.take(word('a.1', { kind: 'epoch', past: [] }))
+    order.take(control('a.1', { kind: 'epoch', past: [] }))
     order.take(place('a.1', 1, 'c.1/1'))
     order.onIncarnation('a.2')
     order.take(place('a.1', 2, 'c.2/2'))
     expect(delivered).toEqual([1])
-    order.take(word('a.2', { kind: 'epoch', past: [['a.1', 1]] }))
+    order.take(control('a.2', { kind: 'epoch', past: [['a.1', 1]] }))
     order.take(place('a.2', 1, 'c.3/3'))
     expect(delivered).toEqual([1, 3])
   })
@@ -174,14 +174,14 @@ describe('orders', () => {
     const { order, delivered } = totalOrder('b')
     order.take(item('c.1', {}, 1))
     for (const incarnation of ['a.3', 'a.1', 'a.2']) order.onIncarnation(incarnation)
-    order.take(word('a.1', { kind: 'epoch', past: [] }))
+    order.take(control('a.1', { kind: 'epoch', past: [] }))
     order.take(place('a.3', 1, 'c.1/1'))
     expect(delivered).toEqual([])
     const past = [
       ['a.1', 0],
       ['a.2', 0],
     ] as const
-    order.take(word('a.3', { kind: 'epoch', past }))
+    order.take(control('a.3', { kind: 'epoch', past }))
     expect(delivered).toEqual([1])
   })
 

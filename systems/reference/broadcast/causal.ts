@@ -12,65 +12,68 @@
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
-import type { Item } from './item.ts'
+import type { BroadcastItem } from './item.ts'
 import {
-  clockOf,
-  countIn,
-  type Deliver,
+  type DeliverCallback,
+  getClockEntry,
+  getVectorClock,
   HoldBackQueue,
-  isNext,
-  type Order,
-  type Stamped,
+  isDeliverable,
+  type OrderLayer,
+  type OrderMetadata,
   type VectorClock,
 } from './order.ts'
 
 export interface CausalOptions {
   readonly incarnation: string
   readonly bug: Bug | 'none'
-  readonly deliver: Deliver
+  readonly deliver: DeliverCallback
 }
 
-export class CausalOrder implements Order {
+export class CausalOrder implements OrderLayer {
   /** Messages delivered per sender. This node's own entry counts the messages that it has broadcast. */
   private clock: VectorClock = {}
-  /** This node's last broadcast, and the messages that it has delivered since. */
+  /** This node's last broadcast, and the messages delivered since. The next broadcast causally depends on them. */
   private recent: Json[] = []
   private readonly queue: HoldBackQueue
   constructor(private readonly options: CausalOptions) {
     this.queue = new HoldBackQueue(
-      (item) => isNext(item, this.clock, options.bug),
+      (item) => isDeliverable(item, this.clock, options.bug),
       (item) => {
-        const theirs = clockOf(item)
+        const theirs = getVectorClock(item)
         const sender = item.incarnation
-        // With VC1 the clocks are compared correctly but merged wrongly. DY5 of the quorum store is the opposite mistake.
-        const counted = options.bug === 'VC1' ? theirs : { [sender]: countIn(theirs, sender) }
+        // Seeded bug VC1 merges the sender's whole clock. The correct build takes only the sender's own entry.
+        const counted = options.bug === 'VC1' ? theirs : { [sender]: getClockEntry(theirs, sender) }
         this.clock = { ...this.clock, ...counted }
         this.deliver(item)
       },
     )
   }
 
-  stamp(message: Json): Stamped {
+  stamp(message: Json): OrderMetadata {
     const { incarnation } = this.options
-    this.clock = { ...this.clock, [incarnation]: countIn(this.clock, incarnation) + 1 }
+    this.clock = { ...this.clock, [incarnation]: getClockEntry(this.clock, incarnation) + 1 }
     const after = this.recent
     this.recent = [message]
     return { stamp: this.clock as Json, after }
   }
 
-  take(item: Item): void {
+  take(item: BroadcastItem): void {
     const { incarnation } = this.options
     if (item.incarnation !== incarnation) {
       this.queue.add(item)
       return
     }
-    // Own messages are delivered at once. After a restart, this restores the count of what was broadcast.
-    const sent = Math.max(countIn(this.clock, incarnation), countIn(clockOf(item), incarnation))
+    // A node delivers its own messages at once. During log replay, this also restores its own entry in the clock.
+    const sent = Math.max(
+      getClockEntry(this.clock, incarnation),
+      getClockEntry(getVectorClock(item), incarnation),
+    )
     this.clock = { ...this.clock, [incarnation]: sent }
     this.deliver(item)
   }
 
-  private deliver(item: Item): void {
+  private deliver(item: BroadcastItem): void {
     if (!this.recent.includes(item.message)) this.recent.push(item.message)
     this.options.deliver(item)
   }

@@ -5,35 +5,35 @@
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
-import type { Disk } from './disk.ts'
+import type { GroupCommitDisk } from './disk.ts'
 import type { Dissemination } from './dissemination.ts'
-import { type Item, nameOf } from './item.ts'
-import type { Order } from './order.ts'
-import type { Stability } from './stability.ts'
+import { type BroadcastItem, getItemId } from './item.ts'
+import type { OrderLayer } from './order.ts'
+import type { StabilityTracker } from './stability.ts'
 
 export interface ChannelOptions {
   readonly name: string
   readonly self: string
   readonly bug: Bug | 'none'
   readonly incarnation: string
-  readonly disk: Disk
-  readonly stability: Stability
-  readonly order: (channel: Channel) => Order
+  readonly disk: GroupCommitDisk
+  readonly stability: StabilityTracker
+  readonly order: (channel: Channel) => OrderLayer
   readonly dissemination: (channel: Channel) => Dissemination
 }
 
 /** A log entry: an item, or the beginning of a node's incarnation. */
-type Entry = { readonly item: Item } | { readonly incarnation: string }
+type Entry = { readonly item: BroadcastItem } | { readonly incarnation: string }
 
 export class Channel {
   /** Messages that clients can read. */
   readonly delivered: Json[] = []
-  readonly items: Item[] = []
+  readonly items: BroadcastItem[] = []
   readonly incarnations = new Set<string>()
   readonly dissemination: Dissemination
-  private readonly order: Order
+  private readonly order: OrderLayer
   private readonly known = new Set<string>()
-  /** Names of delivered items and of processed control messages. */
+  /** The IDs of delivered items and of processed control messages. */
   private readonly finished = new Set<string>()
   /** The number of items that this incarnation has broadcast. */
   private sent = 0
@@ -50,7 +50,7 @@ export class Channel {
     // Copy the log. Items that arrive during the replay go through `receive`, and must not be processed twice.
     const entries = [...disk.storage.entries(`log/${name}`)] as readonly Entry[]
     const items = entries.flatMap((entry) => ('item' in entry ? [entry.item] : []))
-    for (const item of items) this.known.add(nameOf(item))
+    for (const item of items) this.known.add(getItemId(item))
     if (this.has('GO2'))
       for (const one of disk.storage.entries(`seen/${name}`)) this.known.add(one as string)
     const own = items.filter((item) => item.incarnation === incarnation)
@@ -82,19 +82,19 @@ export class Channel {
     this.send(item, until === 'safe' ? then : () => {})
   }
 
-  /** Broadcasts a control message (a "word") to the order layers of the other nodes. */
-  broadcastWord(word: Json): void {
-    this.send(this.nextItem(word, null), () => {})
+  /** Broadcasts a control message to the order layers of the other nodes. */
+  broadcastControl(control: Json): void {
+    this.send(this.nextItem(control, null), () => {})
   }
 
   /** Logs an incoming item, and calls back when it is durable. */
-  receive(item: Item, from: string, then: () => void): void {
-    const isNew = !this.known.has(nameOf(item))
+  receive(item: BroadcastItem, from: string, then: () => void): void {
+    const isNew = !this.known.has(getItemId(item))
     if (!isNew && !this.has('GO5')) {
       this.options.disk.sync(then)
       return
     }
-    this.known.add(nameOf(item))
+    this.known.add(getItemId(item))
     this.log(item, () => {
       this.take(item)
       if (isNew) this.dissemination.forward(item, from)
@@ -117,26 +117,26 @@ export class Channel {
     return this.finished.has(name)
   }
 
-  deliver(item: Item): void {
+  deliver(item: BroadcastItem): void {
     this.delivered.push(item.message)
     this.finish(item)
   }
 
   /** Marks an item as processed, and tells its sender. */
-  finish(item: Item): void {
-    this.finished.add(nameOf(item))
-    // Stay silent during log replay. A sender that is still waiting for these items will ask again.
+  finish(item: BroadcastItem): void {
+    this.finished.add(getItemId(item))
+    // Send no delivery notices during log replay. A sender that is still waiting for one will ask again.
     if (!this.isReadingLog) this.options.stability.noteDelivered(this.options.name, item)
   }
 
-  private nextItem(stamp: Json, message: Json): Item {
+  private nextItem(stamp: Json, message: Json): BroadcastItem {
     const { incarnation } = this.options
-    const item: Item = { incarnation, number: ++this.sent, stamp, message }
-    this.known.add(nameOf(item))
+    const item: BroadcastItem = { incarnation, number: ++this.sent, stamp, message }
+    this.known.add(getItemId(item))
     return item
   }
 
-  private send(item: Item, then: () => void): void {
+  private send(item: BroadcastItem, then: () => void): void {
     this.log(item, () => {
       this.take(item)
       this.dissemination.forward(item, this.options.self)
@@ -144,14 +144,14 @@ export class Channel {
     })
   }
 
-  private log(item: Item, then: () => void): void {
+  private log(item: BroadcastItem, then: () => void): void {
     const { disk, name } = this.options
     const append = (): void => disk.append(`log/${name}`, { item }, then)
-    if (this.has('GO2')) disk.append(`seen/${name}`, nameOf(item), append)
+    if (this.has('GO2')) disk.append(`seen/${name}`, getItemId(item), append)
     else append()
   }
 
-  private take(item: Item): void {
+  private take(item: BroadcastItem): void {
     this.items.push(item)
     this.order.take(item)
   }

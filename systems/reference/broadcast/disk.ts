@@ -5,7 +5,7 @@
  */
 import type { Storage } from '../../../harness/index.ts'
 
-export class Disk {
+export class GroupCommitDisk {
   private waiting: (() => void)[] = []
   private isSyncing = false
 

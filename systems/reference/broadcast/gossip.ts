@@ -6,14 +6,17 @@
 import type { Json } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Dissemination, DisseminationOptions } from './dissemination.ts'
-import type { Item } from './item.ts'
+import type { BroadcastItem } from './item.ts'
 
 /** How many nodes get a new item at once. */
 const FANOUT = 2
 const ANTI_ENTROPY_MS = 50
 const BATCH = 100
 
-/** Per incarnation: the end of the gapless prefix of known items, then the later ones. Items 1, 2, 3, 5 give [3, 5]. */
+/**
+ * A summary of the items that a node has. For each sender incarnation, it lists the end of the gapless prefix and then the
+ * later item numbers. For example, items 1, 2, 3 and 5 give [3, 5].
+ */
 type Digest = Readonly<Record<string, readonly [upTo: number, ...beyond: number[]]>>
 
 export class Gossip implements Dissemination {
@@ -21,7 +24,7 @@ export class Gossip implements Dissemination {
     this.tick()
   }
 
-  forward(item: Item, from: string): void {
+  forward(item: BroadcastItem, from: string): void {
     const { world } = this.options
     const candidates = peersOf(world).filter((name) => name !== from)
     for (let sent = 0; sent < FANOUT && candidates.length > 0; sent++) {
@@ -38,7 +41,9 @@ export class Gossip implements Dissemination {
     { type, items, digest, isAnswer }: Parameters<Required<Dissemination>['receive']>[1],
   ): void {
     if (type === 'digest') this.compare(src, digest as Digest, isAnswer === true)
-    else for (const item of items as unknown as readonly Item[]) this.options.receive(item, src)
+    else
+      for (const item of items as unknown as readonly BroadcastItem[])
+        this.options.receive(item, src)
   }
 
   private tick(): void {
@@ -55,20 +60,20 @@ export class Gossip implements Dissemination {
     world.send(name, { type: 'digest', channel, digest, isAnswer })
   }
 
-  /** Pushes the items that the other node lacks, and lets it do the same. */
+  /** Sends a peer the items that its digest lacks. If the peer began the exchange, also sends it this node's digest. */
   private compare(src: string, digest: Digest, isAnswer: boolean): void {
     const missing = this.options.items().filter((item) => !isIn(digest, item))
     if (missing.length > 0) this.sendItems(src, missing.slice(0, BATCH))
     if (!isAnswer) this.sendDigest(src, true)
   }
 
-  private sendItems(name: string, items: readonly Item[]): void {
+  private sendItems(name: string, items: readonly BroadcastItem[]): void {
     const { world, channel } = this.options
     world.send(name, { type: 'rumour', channel, items })
   }
 }
 
-const digestOf = (items: readonly Item[]): Digest => {
+const digestOf = (items: readonly BroadcastItem[]): Digest => {
   const numbers = new Map<string, number[]>()
   for (const { incarnation, number } of items) {
     const known = numbers.get(incarnation)
@@ -85,7 +90,7 @@ const digestOf = (items: readonly Item[]): Digest => {
   )
 }
 
-const isIn = (digest: Digest, { incarnation, number }: Item): boolean => {
+const isIn = (digest: Digest, { incarnation, number }: BroadcastItem): boolean => {
   const [upTo, ...beyond] = digest[incarnation] ?? [0]
   return number <= upTo || beyond.includes(number)
 }

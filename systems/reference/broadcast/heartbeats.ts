@@ -10,7 +10,7 @@ import { peersOf } from '../shared/world.ts'
 const HEARTBEAT_MS = 50
 const FAILED_TICKS = 5
 
-export class Heartbeats {
+export class HeartbeatDetector {
   private readonly detector: FailureDetector
   private readonly suspected = new Set<string>()
   private readonly listeners: ((node: string) => void)[] = []
@@ -23,7 +23,7 @@ export class Heartbeats {
     return this.suspected.has(node)
   }
 
-  /** Calls back when a node is suspected. The heartbeats begin with the first listener. */
+  /** Registers a listener for newly suspected nodes. The first listener starts the heartbeats. */
   onSuspicion(listener: (node: string) => void): void {
     if (this.listeners.push(listener) === 1) this.tick()
   }

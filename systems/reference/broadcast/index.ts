@@ -40,7 +40,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ broadcast: { model: 'eventual', says } }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts", 1994',
   first: 'node.ts',

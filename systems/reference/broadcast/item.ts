@@ -1,7 +1,7 @@
-/** The items that nodes broadcast: client messages, and control messages ("words") between order layers. */
+/** The items that nodes broadcast: client messages, and control messages between order layers. */
 import type { Json } from '../../../harness/index.ts'
 
-export interface Item {
+export interface BroadcastItem {
   /** The incarnation of its sender: a node that loses its disk begins a new one. */
   readonly incarnation: string
   /** The item's sequence number within its incarnation and channel, starting at 1. */
@@ -15,13 +15,15 @@ export interface Item {
 /** An item with its channel. */
 export interface Packet {
   readonly channel: string
-  readonly item: Item
+  readonly item: BroadcastItem
 }
 
-/** An ID that is unique within the item's channel. */
-export const nameOf = ({ incarnation, number }: Pick<Item, 'incarnation' | 'number'>): string =>
-  `${incarnation}/${number}`
+/** Returns an ID that is unique within the item's channel. */
+export const getItemId = ({
+  incarnation,
+  number,
+}: Pick<BroadcastItem, 'incarnation' | 'number'>): string => `${incarnation}/${number}`
 
-/** The node of an incarnation. */
-export const nodeOf = (incarnation: string): string =>
+/** Returns the name of the node that an incarnation belongs to: `n1` for `n1.5f3a`. */
+export const getIncarnationNode = (incarnation: string): string =>
   incarnation.slice(0, incarnation.lastIndexOf('.'))

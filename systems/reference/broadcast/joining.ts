@@ -6,14 +6,14 @@
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Channel } from './channel.ts'
-import type { Disk } from './disk.ts'
-import type { Item } from './item.ts'
+import type { GroupCommitDisk } from './disk.ts'
+import type { BroadcastItem } from './item.ts'
 
 const RETRY_MS = 100
 
 export interface JoiningOptions {
   readonly world: World
-  readonly disk: Disk
+  readonly disk: GroupCommitDisk
   readonly channels: readonly Channel[]
   readonly incarnation: string
   readonly onJoined: () => void
@@ -21,10 +21,10 @@ export interface JoiningOptions {
 
 interface ChannelState {
   readonly incarnations: readonly string[]
-  readonly items: readonly Item[]
+  readonly items: readonly BroadcastItem[]
 }
 
-export class Joining {
+export class JoinProtocol {
   private readonly missing: Set<string>
 
   constructor(private readonly options: JoiningOptions) {

@@ -6,7 +6,7 @@
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { nameOf, type Packet } from './item.ts'
+import { getItemId, type Packet } from './item.ts'
 
 const RESEND_MS = 100
 /** The maximum number of packets per message. */
@@ -17,12 +17,12 @@ export type PacketHandler = (packet: Packet, from: string, then: () => void) => 
 
 interface Unacknowledged {
   readonly packet: Packet
-  /** False until the next resend: a packet that was just sent gets time to arrive. */
+  /** False until the next resend timer fires, so that a packet that was just sent has time to arrive. */
   isDue: boolean
 }
 
-export class Links {
-  /** Node → packets by name. */
+export class PerfectLinks {
+  /** For each peer, the packets that it has not acknowledged, by packet ID. */
   private readonly unacknowledged: ReadonlyMap<string, Map<string, Unacknowledged>>
   private isTimerRunning = false
 
@@ -41,7 +41,7 @@ export class Links {
     this.startTimer()
   }
 
-  /** A message of type `packets` or `acknowledge`. */
+  /** Handles a message of type `packets` or `acknowledge`. */
   receive({ src, body }: Message): void {
     if (body.type === 'acknowledge') {
       for (const key of body.keys as readonly string[]) this.unacknowledged.get(src)!.delete(key)
@@ -79,4 +79,4 @@ export class Links {
   }
 }
 
-const keyOf = ({ channel, item }: Packet): string => `${channel}/${nameOf(item)}`
+const keyOf = ({ channel, item }: Packet): string => `${channel}/${getItemId(item)}`

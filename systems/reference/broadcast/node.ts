@@ -10,47 +10,47 @@ import { uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import { CausalOrder } from './causal.ts'
 import { Channel } from './channel.ts'
-import { Disk } from './disk.ts'
+import { GroupCommitDisk } from './disk.ts'
 import {
-  BestEffort,
+  BestEffortBroadcast,
   type Dissemination,
   type DisseminationOptions,
-  Eager,
-  Lazy,
+  EagerBroadcast,
+  LazyBroadcast,
 } from './dissemination.ts'
 import { Gossip } from './gossip.ts'
-import { Heartbeats } from './heartbeats.ts'
-import { Joining } from './joining.ts'
-import { Links } from './links.ts'
-import { FifoOrder, NoOrder, type Order } from './order.ts'
-import { Stability } from './stability.ts'
+import { HeartbeatDetector } from './heartbeats.ts'
+import { JoinProtocol } from './joining.ts'
+import { PerfectLinks } from './links.ts'
+import { FifoOrder, NoOrder, type OrderLayer } from './order.ts'
+import { StabilityTracker } from './stability.ts'
 import { TotalOrder } from './total.ts'
 
-/** How items reach all nodes, except in the channel `best-effort`. */
+/** The dissemination algorithms that the `spread` option selects from. The `best-effort` channel ignores the option. */
 export const disseminations: Readonly<
   Record<string, new (options: DisseminationOptions) => Dissemination>
-> = { eager: Eager, lazy: Lazy, gossip: Gossip }
+> = { eager: EagerBroadcast, lazy: LazyBroadcast, gossip: Gossip }
 
 const guarantees = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
 type Guarantee = (typeof guarantees)[number]
 
 const INCARNATION = 'incarnation'
-/** Set when the node has all items that the others had when its incarnation began. */
+/** The storage key of a flag that is set once the node has fetched all items from its peers and joined the cluster. */
 const JOINED = 'joined'
 
 export interface NodeOptions {
   readonly bug: Bug | 'none'
-  /** One of `disseminations`. */
+  /** The dissemination algorithm: `eager`, `lazy` or `gossip`. */
   readonly spread: string
 }
 
 export class BroadcastNode implements Program {
-  private readonly disk: Disk
-  private readonly links: Links
-  private readonly stability: Stability
-  private readonly heartbeats: Heartbeats
+  private readonly disk: GroupCommitDisk
+  private readonly links: PerfectLinks
+  private readonly stability: StabilityTracker
+  private readonly heartbeats: HeartbeatDetector
   private readonly channels: ReadonlyMap<string, Channel>
-  private readonly joining: Joining
+  private readonly joining: JoinProtocol
   private readonly atMostOnce: AtMostOnce
   private readonly incarnation: string
   private isMember = false
@@ -60,17 +60,17 @@ export class BroadcastNode implements Program {
     private readonly options: NodeOptions,
   ) {
     const { storage } = world
-    this.disk = new Disk(storage)
+    this.disk = new GroupCommitDisk(storage)
     this.incarnation = (storage.get(INCARNATION) as string | undefined) ?? uniqueName(world)
-    this.links = new Links(world, options.bug, ({ channel, item }, from, then) =>
+    this.links = new PerfectLinks(world, options.bug, ({ channel, item }, from, then) =>
       this.channels.get(channel)!.receive(item, from, then),
     )
-    this.stability = new Stability(world, (channel, name) =>
+    this.stability = new StabilityTracker(world, (channel, name) =>
       this.channels.get(channel)!.isFinished(name),
     )
-    this.heartbeats = new Heartbeats(world)
+    this.heartbeats = new HeartbeatDetector(world)
     this.channels = new Map(guarantees.map((name) => [name, this.openChannel(name)]))
-    this.joining = new Joining({
+    this.joining = new JoinProtocol({
       world,
       disk: this.disk,
       channels: [...this.channels.values()],
@@ -122,7 +122,7 @@ export class BroadcastNode implements Program {
   private openChannel(name: Guarantee): Channel {
     const { world, incarnation, disk, stability, links, heartbeats } = this
     const { bug, spread } = this.options
-    const Layer = name === 'best-effort' ? BestEffort : disseminations[spread]!
+    const Layer = name === 'best-effort' ? BestEffortBroadcast : disseminations[spread]!
     const shared = { bug, incarnation }
     return new Channel({
       ...shared,
@@ -144,7 +144,7 @@ export class BroadcastNode implements Program {
     })
   }
 
-  private createOrder(name: Guarantee, channel: Channel): Order {
+  private createOrder(name: Guarantee, channel: Channel): OrderLayer {
     const { world, incarnation, stability } = this
     const { bug } = this.options
     const deliver = channel.deliver.bind(channel)
@@ -156,9 +156,9 @@ export class BroadcastNode implements Program {
       incarnation,
       bug,
       deliver,
-      broadcastWord: (word) => channel.broadcastWord(word),
+      broadcastControl: (control) => channel.broadcastControl(control),
       whenStable: (item, then) => stability.whenStable(name, item, then),
-      finish: (word) => channel.finish(word),
+      finish: (control) => channel.finish(control),
     })
   }
 }

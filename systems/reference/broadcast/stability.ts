@@ -5,7 +5,7 @@
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
-import { type Item, nameOf, nodeOf } from './item.ts'
+import { type BroadcastItem, getIncarnationNode, getItemId } from './item.ts'
 
 const RETRY_MS = 100
 
@@ -16,7 +16,7 @@ interface Waiting {
   readonly then: () => void
 }
 
-export class Stability {
+export class StabilityTracker {
   private readonly waiting = new Map<string, Waiting>()
   private isAsking = false
 
@@ -26,20 +26,20 @@ export class Stability {
   ) {}
 
   /** Calls back when a majority has delivered an item of this node. */
-  whenStable(channel: string, item: Item, then: () => void): void {
-    const name = nameOf(item)
+  whenStable(channel: string, item: BroadcastItem, then: () => void): void {
+    const name = getItemId(item)
     this.waiting.set(`${channel}/${name}`, { channel, name, deliveredBy: new Set(), then })
     if (!this.isAsking) this.askLater()
   }
 
-  noteDelivered(channel: string, item: Item): void {
-    const names = [nameOf(item)]
-    const sender = nodeOf(item.incarnation)
+  noteDelivered(channel: string, item: BroadcastItem): void {
+    const names = [getItemId(item)]
+    const sender = getIncarnationNode(item.incarnation)
     if (sender === this.world.self) this.count(sender, channel, names)
     else this.world.send(sender, { type: 'delivered', channel, names })
   }
 
-  /** A message of type `delivered` or `is_delivered`. */
+  /** Handles a delivery notice (`delivered`) or a request for one (`is_delivered`). */
   receive({ src, body }: Message): void {
     const channel = body.channel as string
     const names = body.names as readonly string[]

@@ -14,14 +14,14 @@
  */
 import type { Json, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
-import { type Item, nameOf, nodeOf } from './item.ts'
-import type { Deliver, Order, Stamped } from './order.ts'
+import { type BroadcastItem, getIncarnationNode, getItemId } from './item.ts'
+import type { DeliverCallback, OrderLayer, OrderMetadata } from './order.ts'
 
 /** A control message from the sequencer. */
-type Word =
+type ControlMessage =
   /** Starts a new epoch, and lists the earlier epochs in order. */
   | { readonly kind: 'epoch'; readonly past: readonly Epoch[] }
-  /** A sequence number, counted from 1 in each incarnation, and the name of its message. */
+  /** Assigns a sequence number to the message with the ID `of`. Each incarnation of the sequencer counts from 1. */
   | { readonly kind: 'sequence'; readonly sequence: number; readonly of: string }
 
 /** An incarnation of the sequencer, and its last valid sequence number. */
@@ -33,19 +33,19 @@ export interface TotalOptions {
   readonly world: Pick<World, 'self' | 'nodes' | 'after'>
   readonly incarnation: string
   readonly bug: Bug | 'none'
-  readonly deliver: Deliver
-  readonly broadcastWord: (word: Json) => void
+  readonly deliver: DeliverCallback
+  readonly broadcastControl: (control: Json) => void
   /** Calls back when a majority has processed one of this node's items. */
-  readonly whenStable: (item: Item, then: () => void) => void
+  readonly whenStable: (item: BroadcastItem, then: () => void) => void
   /** Marks a control message as processed. */
-  readonly finish: (word: Item) => void
+  readonly finish: (control: BroadcastItem) => void
 }
 
-export class TotalOrder implements Order {
-  private readonly messages = new Map<string, Item>()
-  private readonly delivered = new Set<Item>()
+export class TotalOrder implements OrderLayer {
+  private readonly messages = new Map<string, BroadcastItem>()
+  private readonly delivered = new Set<BroadcastItem>()
   /** Sequence-number assignments, keyed by incarnation and sequence number. */
-  private readonly sequences = new Map<string, Item>()
+  private readonly sequences = new Map<string, BroadcastItem>()
   private epochs: readonly Epoch[] = []
   /** The index of the epoch being delivered, and the last sequence number delivered in it. */
   private currentEpoch = 0
@@ -54,7 +54,7 @@ export class TotalOrder implements Order {
   private readonly incarnations = new Set<string>()
   // Used by the sequencer only: the messages that have a sequence number, and the last number assigned.
   private readonly sequenced = new Set<string>()
-  private lastGiven = 0
+  private lastAssigned = 0
   private hasBegunEpoch = false
   private isSequencing = false
 
@@ -63,22 +63,22 @@ export class TotalOrder implements Order {
     this.onIncarnation(options.incarnation)
   }
 
-  stamp(): Stamped {
+  stamp(): OrderMetadata {
     return { stamp: null }
   }
 
-  take(item: Item): void {
+  take(item: BroadcastItem): void {
     const { options } = this
     if (item.message !== null) {
-      this.messages.set(nameOf(item), item)
+      this.messages.set(getItemId(item), item)
       if (options.bug === 'GO6') options.world.after(GO6_WAIT_MS, () => this.deliverOnce(item))
       this.deliverNext()
       if (this.isSequencing) this.sequence(item)
-    } else if (item.incarnation !== options.incarnation) this.receiveWord(item)
+    } else if (item.incarnation !== options.incarnation) this.receiveControl(item)
     else {
-      this.noteOwnWord(wordOf(item))
+      this.noteOwnControl(getControlMessage(item))
       options.finish(item)
-      options.whenStable(item, () => this.receiveWord(item))
+      options.whenStable(item, () => this.receiveControl(item))
     }
   }
 
@@ -91,15 +91,17 @@ export class TotalOrder implements Order {
   }
 
   onIncarnation(incarnation: string): void {
-    if (nodeOf(incarnation) === this.options.world.nodes[0]) this.incarnations.add(incarnation)
+    if (getIncarnationNode(incarnation) === this.options.world.nodes[0])
+      this.incarnations.add(incarnation)
   }
 
-  private receiveWord(item: Item): void {
-    const word = wordOf(item)
-    if (word.kind === 'sequence') this.sequences.set(`${item.incarnation}/${word.sequence}`, item)
+  private receiveControl(item: BroadcastItem): void {
+    const control = getControlMessage(item)
+    if (control.kind === 'sequence')
+      this.sequences.set(`${item.incarnation}/${control.sequence}`, item)
     else {
-      if (word.past.length >= this.epochs.length)
-        this.epochs = [...word.past, [item.incarnation, Number.POSITIVE_INFINITY]]
+      if (control.past.length >= this.epochs.length)
+        this.epochs = [...control.past, [item.incarnation, Number.POSITIVE_INFINITY]]
       this.options.finish(item)
     }
     this.deliverNext()
@@ -126,64 +128,71 @@ export class TotalOrder implements Order {
     }
   }
 
-  private deliverOnce(message: Item): void {
+  private deliverOnce(message: BroadcastItem): void {
     if (this.delivered.has(message)) return
     this.delivered.add(message)
     this.options.deliver(message)
   }
 
-  /** Once the sequencer has a new incarnation, only its epoch message says which earlier sequence numbers are valid. */
+  /**
+   * Whether every known incarnation of the sequencer appears in `epochs`. If one is missing, delivery must wait: only its
+   * epoch message says which earlier sequence numbers are valid.
+   */
   private isLatestEpochKnown(): boolean {
     const known = new Set(this.epochs.map(([incarnation]) => incarnation))
     return [...this.incarnations].every((incarnation) => known.has(incarnation))
   }
 
-  private messageOf(sequence: Item | undefined): Item | undefined {
-    const word = sequence && wordOf(sequence)
-    return word?.kind === 'sequence' ? this.messages.get(word.of) : undefined
+  private messageOf(sequence: BroadcastItem | undefined): BroadcastItem | undefined {
+    const control = sequence && getControlMessage(sequence)
+    return control?.kind === 'sequence' ? this.messages.get(control.of) : undefined
   }
 
-  private sequence(message: Item): void {
-    const of = nameOf(message)
-    if (!this.sequenced.has(of)) this.say({ kind: 'sequence', sequence: this.lastGiven + 1, of })
+  private sequence(message: BroadcastItem): void {
+    const of = getItemId(message)
+    if (!this.sequenced.has(of))
+      this.announce({ kind: 'sequence', sequence: this.lastAssigned + 1, of })
   }
 
   private beginEpoch(): void {
     const past = this.epochs.map((epoch, n) =>
-      n === this.epochs.length - 1 ? this.endOf(epoch) : epoch,
+      n === this.epochs.length - 1 ? this.closeEpoch(epoch) : epoch,
     )
-    // Incarnations that ended before they had begun an epoch.
+    // Also list the incarnations that lost their disk before they began an epoch. They have no valid sequence numbers.
     const known = new Set([this.options.incarnation, ...past.map(([incarnation]) => incarnation)])
     const others = [...this.incarnations].filter((incarnation) => !known.has(incarnation))
-    this.say({ kind: 'epoch', past: [...past, ...others.map((one): Epoch => [one, 0])] })
+    this.announce({ kind: 'epoch', past: [...past, ...others.map((one): Epoch => [one, 0])] })
   }
 
-  /** Ends an epoch before the first missing sequence number or message. No node has it, so none has delivered past it. */
-  private endOf([incarnation]: Epoch): Epoch {
+  /**
+   * Ends an epoch just before the first sequence number or message that is missing here. This node has collected the items
+   * of all nodes, so no node can have delivered past that gap.
+   */
+  private closeEpoch([incarnation]: Epoch): Epoch {
     let last = 0
     while (this.messageOf(this.sequences.get(`${incarnation}/${last + 1}`)) !== undefined) last++
     return [incarnation, last]
   }
 
-  private say(word: Word): void {
-    this.noteOwnWord(word)
-    this.options.broadcastWord(word)
+  private announce(control: ControlMessage): void {
+    this.noteOwnControl(control)
+    this.options.broadcastControl(control)
   }
 
   /** Records a control message that this node is broadcasting, or broadcast before a restart. */
-  private noteOwnWord(word: Word): void {
-    if (word.kind === 'sequence') {
-      this.sequenced.add(word.of)
-      this.lastGiven = Math.max(this.lastGiven, word.sequence)
+  private noteOwnControl(control: ControlMessage): void {
+    if (control.kind === 'sequence') {
+      this.sequenced.add(control.of)
+      this.lastAssigned = Math.max(this.lastAssigned, control.sequence)
       return
     }
     this.hasBegunEpoch = true
-    for (const [incarnation, last] of word.past)
+    for (const [incarnation, last] of control.past)
       for (let sequence = 1; sequence <= last; sequence++)
         this.sequenced.add(
-          nameOf(this.messageOf(this.sequences.get(`${incarnation}/${sequence}`))!),
+          getItemId(this.messageOf(this.sequences.get(`${incarnation}/${sequence}`))!),
         )
   }
 }
 
-const wordOf = ({ stamp }: Item): Word => stamp as Word
+const getControlMessage = ({ stamp }: BroadcastItem): ControlMessage => stamp as ControlMessage

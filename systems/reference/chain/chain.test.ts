@@ -6,14 +6,14 @@ import { TestWorld } from '../shared/testing/test-world.ts'
 import { PING_MS } from './messages.ts'
 import { Server } from './server.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('chain', TIME_LIMIT_S)
 
 describe('a chain', () => {
   test.for(['tail', 'any'])(
-    'reads at %s: the correct build keeps its promises',
+    'keeps its promises in the correct build with reads=%s',
     { timeout: 60_000 },
     async (reads) => {
       expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 12)).toEqual([])
@@ -21,7 +21,7 @@ describe('a chain', () => {
   )
 })
 
-// Found by a hunt: the master added a server that then lost its new state in a power failure, which caused stale reads.
+// Regression: the master added a server that then lost its new state in a power failure, which caused stale reads.
 test('a joining server reports its new state to the master only once that state is durable', () => {
   const syncs: (() => void)[] = []
   const world = new TestWorld('n1', (then) => syncs.push(then))

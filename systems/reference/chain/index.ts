@@ -41,7 +41,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'chain replication and CRAQ',
-  // The last server that has everything may be the one that loses its disk.
+  // No disk may be lost, because a single server may be the only one with all acknowledged updates.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 6] },
   options: {
@@ -73,7 +73,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'van Renesse and Schneider, "Chain Replication", 2004',
   first: 'server.ts',

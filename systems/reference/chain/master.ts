@@ -16,7 +16,7 @@ export class Master implements Program {
   /** The last durable configuration. Only this one is announced to servers. */
   private announced: Configuration | undefined
   private readonly detector: FailureDetector
-  /** Servers without state. */
+  /** Servers that have no copy of the data, because they are new or have lost their disk. */
   private readonly empty = new Set<string>()
 
   constructor(
@@ -44,7 +44,7 @@ export class Master implements Program {
     else this.empty.delete(server)
     const { epoch, chain, joiner } = this.configuration
     if (server === joiner && since === epoch) this.decide([...chain, joiner], null)
-    this.tell(server, { run, question })
+    this.sendConfiguration(server, { run, question })
   }
 
   private tick(): void {
@@ -73,13 +73,13 @@ export class Master implements Program {
   }
 
   private announce(configuration: Configuration): void {
-    // Syncs may end out of order.
+    // Ignore a configuration that is older than the announced one, because disk syncs can complete out of order.
     if (this.announced !== undefined && this.announced.epoch > configuration.epoch) return
     this.announced = configuration
-    for (const server of this.servers) this.tell(server)
+    for (const server of this.servers) this.sendConfiguration(server)
   }
 
-  private tell(server: string, asked?: Pick<Ping, 'run' | 'question'>): void {
+  private sendConfiguration(server: string, asked?: Pick<Ping, 'run' | 'question'>): void {
     const { announced: configuration } = this
     if (configuration === undefined) return
     // While a newer configuration is being written, do not confirm that a server is still in the chain.

@@ -21,24 +21,27 @@ export interface Ping {
   readonly question: number
 }
 
-/** The master's answer; without `run` and `question` when the configuration is about to change. */
+/**
+ * The master's reply to a ping. While a new configuration is being written, the reply omits `run` and `question`, so that it
+ * confirms no reads.
+ */
 export interface CurrentConfiguration extends Pick<Ping, 'run' | 'question'> {
   readonly configuration: Configuration
 }
 
-export interface Updates {
+export interface UpdatesMessage {
   readonly epoch: number
-  /** Index of the update before the first of these. */
+  /** The index of the update that precedes `updates` in the log. */
   readonly prevIndex: number
   readonly updates: readonly (Request | null)[]
 }
 
-export interface State {
+export interface StateTransfer {
   readonly epoch: number
   readonly index: number
   readonly state: unknown
 }
 
-/** All servers that updates pass through, in order. */
-export const pathOf = ({ chain, joiner }: Configuration): readonly string[] =>
+/** Lists the servers that an update passes through: the chain from head to tail, then the joining server, if any. */
+export const listUpdatePath = ({ chain, joiner }: Configuration): readonly string[] =>
   joiner === null ? chain : [...chain, joiner]

@@ -25,7 +25,7 @@ export class PendingReads {
     this.reads.push({ message, key, question, isConfirmed: false, hasAskedTail: false })
   }
 
-  /** Confirms the reads that arrived before this ping: the master replied that the configuration still holds. */
+  /** Confirms the reads that arrived before ping number `question` was sent. Called when the master has answered that ping. */
   confirm(question: number): void {
     for (const read of this.reads) if (read.question <= question) read.isConfirmed = true
   }

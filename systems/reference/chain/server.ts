@@ -23,10 +23,10 @@ import type { Bug } from './bugs.ts'
 import {
   type Configuration,
   type CurrentConfiguration,
+  listUpdatePath,
   PING_MS,
-  pathOf,
-  type State,
-  type Updates,
+  type StateTransfer,
+  type UpdatesMessage,
 } from './messages.ts'
 import { PendingReads } from './pending-reads.ts'
 
@@ -39,16 +39,16 @@ const BATCH = 64
 
 export class Server implements Program {
   private readonly store = new Store()
-  /** Applies an update when it is committed. */
+  /** The update log and the store. An update is applied to the store only once it is committed. */
   private readonly machine: LoggedMachine<Request | null, Result>
   private configuration: Configuration
   /** The epoch of the last durable configuration. */
-  private entered = 0
+  private durableEpoch = 0
   /** The last update that was sent to the successor in this epoch. */
   private sent = 0
   /** The index at which retransmission to the successor starts in this epoch. */
   private resendFrom = 0
-  /** The epoch of the last durable state transfer. Pings report this, so the master never relies on an unsynced state. */
+  /** The epoch of the last state transfer that is synced to disk. Pings report it, so the master never relies on unsynced state. */
   private stored: number
   private committedAtLastTick = 0
   private readonly waiting: WaitingClients
@@ -94,7 +94,7 @@ export class Server implements Program {
   }
 
   private get path(): readonly string[] {
-    return pathOf(this.configuration)
+    return listUpdatePath(this.configuration)
   }
 
   private get position(): number {
@@ -103,10 +103,10 @@ export class Server implements Program {
 
   /** Whether this server has the state that its position requires, and both state and configuration are durable. */
   private get isActive(): boolean {
-    const { configuration, entered, world, machine } = this
+    const { configuration, durableEpoch, world, machine } = this
     const { epoch, chain, joiner } = configuration
     const { since } = machine.log.snapshot
-    if (entered !== epoch || !machine.hasState || this.stored !== since) return false
+    if (durableEpoch !== epoch || !machine.hasState || this.stored !== since) return false
     const hasJoined = joiner === world.self && since === epoch
     return chain.includes(world.self) || hasJoined
   }
@@ -129,14 +129,14 @@ export class Server implements Program {
 
   private receiveConfiguration({ configuration, run, question }: CurrentConfiguration): void {
     const { epoch, chain, joiner } = configuration
-    if (epoch === this.configuration.epoch && this.entered === epoch) {
+    if (epoch === this.configuration.epoch && this.durableEpoch === epoch) {
       if (run === this.run) this.reads.confirm(question)
       this.answerReads()
     }
     if (epoch <= this.configuration.epoch) return
     this.configuration = configuration
     this.world.storage.put('configuration', configuration)
-    // The very first server starts empty; it serves when the master has heard from it.
+    // The first server of a new cluster has no predecessor to copy from, so it starts with an empty store.
     if (chain.length === 0 && joiner === this.world.self)
       this.install({ epoch, index: 0, state: new Store().snapshot() })
     if (!this.isHead) this.waiting.giveUp()
@@ -150,7 +150,7 @@ export class Server implements Program {
     this.machine.sync(() => {
       if (this.configuration.epoch !== epoch) return
       const { synced, applied } = this.machine
-      this.entered = epoch
+      this.durableEpoch = epoch
       // Updates in flight to a failed node are sent again to its successor (section 3.2).
       this.resendFrom = this.has('CR4') ? synced + 1 : applied + 1
       this.sent = this.resendFrom - 1
@@ -211,8 +211,8 @@ export class Server implements Program {
   }
 
   private receiveUpdates({ src, body }: Message): void {
-    const { epoch, prevIndex, updates } = body as unknown as Updates
-    if (epoch !== this.configuration.epoch || this.entered !== epoch) return
+    const { epoch, prevIndex, updates } = body as unknown as UpdatesMessage
+    if (epoch !== this.configuration.epoch || this.durableEpoch !== epoch) return
     if (this.path[this.position - 1] !== src) return
     const { log } = this.machine
     const isGap = prevIndex > log.lastIndex && !this.has('CR4')
@@ -241,8 +241,8 @@ export class Server implements Program {
   }
 
   /**
-   * Sends the state with all locally durable updates, committed or not: a member must have every update that was ever
-   * committed, and a restarted server does not know which were.
+   * Sends a joining server the state, including updates that are durable here but not known to be committed. The joiner
+   * needs every committed update, and after a restart this server does not know which ones were committed.
    */
   private sendState(joiner: string): void {
     const { log, applied, synced: index } = this.machine
@@ -259,9 +259,9 @@ export class Server implements Program {
   }
 
   private receiveState({ body }: Message): void {
-    const state = body as unknown as State
+    const state = body as unknown as StateTransfer
     const { epoch } = state
-    if (epoch !== this.configuration.epoch || this.entered !== epoch) return
+    if (epoch !== this.configuration.epoch || this.durableEpoch !== epoch) return
     // Accept one state per epoch: a late duplicate would overwrite a log that has grown since.
     const hasState = this.machine.log.snapshot.since === epoch
     if (this.configuration.joiner !== this.world.self || hasState) return
@@ -273,7 +273,7 @@ export class Server implements Program {
     })
   }
 
-  private install({ epoch, index, state }: State): void {
+  private install({ epoch, index, state }: StateTransfer): void {
     this.machine.install({ since: epoch, index, state })
     this.waiting.clear()
     this.machine.sync(() => {
@@ -286,8 +286,8 @@ export class Server implements Program {
   }
 
   /**
-   * The tail has all updates up to `index`: the head answers its clients, and the other servers pass the acknowledgement
-   * upstream.
+   * Applies the updates up to `index`, which the tail has. The head then answers its clients; any other server passes the
+   * acknowledgement to its predecessor.
    */
   private commit(index: number): void {
     const { machine } = this
@@ -298,7 +298,7 @@ export class Server implements Program {
     machine.compact(this.options.snapshotAfter)
   }
 
-  /** Tells the predecessor what is committed. */
+  /** Sends the predecessor the index of the last committed update. */
   private acknowledge(): void {
     const { epoch } = this.configuration
     const predecessor = this.path[this.position - 1]

@@ -12,15 +12,15 @@
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { join, type Replicated } from './lattice.ts'
+import { type CrdtObject, joinObjects } from './lattice.ts'
 
 const SYNC_MS = 150
-/** How many changes are kept. */
-const KEPT = 40
-/** New changes are sent at once to nodes that lack at most this many. */
-const NEAR = 10
+/** How many recent changes a node keeps. A peer that needs older ones gets the whole state. */
+const KEPT_CHANGES = 40
+/** A peer that lacks at most this many changes gets each new change at once. Other peers wait for the periodic sync. */
+const MAX_EAGER_LAG = 10
 
-export type Objects = Readonly<Record<string, Replicated>>
+export type ObjectsByKey = Readonly<Record<string, CrdtObject>>
 
 interface Peer {
   incarnation: string | null
@@ -32,16 +32,16 @@ export interface DeltaSyncOptions {
   readonly bug: Bug | 'none'
   readonly run: string
   readonly incarnation: string
-  readonly allObjects: () => Objects
+  readonly allObjects: () => ObjectsByKey
   /** Merges the objects, and calls back when they are durable. */
-  readonly receive: (objects: Objects, then: () => void) => void
-  /** Called when a peer has acknowledged all changes up to this one. */
+  readonly receive: (objects: ObjectsByKey, then: () => void) => void
+  /** Called when a peer has acknowledged all changes up to the number `change`. */
   readonly onReplicated: (change: number) => void
 }
 
 export class DeltaSync {
   private readonly peers: ReadonlyMap<string, Peer>
-  private changes: { readonly number: number; readonly objects: Objects }[] = []
+  private changes: { readonly number: number; readonly objects: ObjectsByKey }[] = []
   private lastChange = 0
 
   constructor(
@@ -54,18 +54,18 @@ export class DeltaSync {
     this.tick()
   }
 
-  /** @returns the number of the change */
-  noteChange(objects: Objects): number {
-    this.changes = [...this.changes.slice(1 - KEPT), { number: ++this.lastChange, objects }]
+  /** Records a change to send to the peers, and returns its sequence number. */
+  noteChange(objects: ObjectsByKey): number {
+    this.changes = [...this.changes.slice(1 - KEPT_CHANGES), { number: ++this.lastChange, objects }]
     return this.lastChange
   }
 
   sendToNearPeers(): void {
     for (const [name, peer] of this.peers)
-      if (this.lastChange - peer.acknowledged <= NEAR) this.send(name, peer)
+      if (this.lastChange - peer.acknowledged <= MAX_EAGER_LAG) this.send(name, peer)
   }
 
-  /** A message of type `changes` or `acknowledge`. */
+  /** Handles a message of type `changes` or `acknowledge`. */
   receive({ src, body }: Message): void {
     const peer = this.peers.get(src)!
     if (peer.incarnation !== body.incarnation) {
@@ -88,19 +88,19 @@ export class DeltaSync {
   private send(name: string, { acknowledged, incarnation: receiver }: Peer): void {
     const { incarnation, run, bug, allObjects } = this.options
     const firstKept = this.changes[0]?.number ?? this.lastChange + 1
-    const isWhole = (acknowledged + 1 < firstKept || acknowledged === 0) && bug !== 'CD8'
-    const objects = isWhole ? allObjects() : this.changesAfter(acknowledged)
-    const meantFor = isWhole ? null : receiver
+    const isFullState = (acknowledged + 1 < firstKept || acknowledged === 0) && bug !== 'CD8'
+    const objects = isFullState ? allObjects() : this.changesAfter(acknowledged)
+    const meantFor = isFullState ? null : receiver
     const message = { type: 'changes', incarnation, run, meantFor, upTo: this.lastChange }
     this.world.send(name, { objects, ...message })
   }
 
-  private changesAfter(change: number): Objects {
-    const all: Record<string, Replicated> = {}
+  private changesAfter(change: number): ObjectsByKey {
+    const all: Record<string, CrdtObject> = {}
     for (const { number, objects } of this.changes)
       if (number > change)
         for (const [key, object] of Object.entries(objects))
-          all[key] = join(all[key], object, 'none')
+          all[key] = joinObjects(all[key], object, 'none')
     return all
   }
 
@@ -109,6 +109,6 @@ export class DeltaSync {
     const acknowledge = (change: unknown): void =>
       this.world.send(src, { type: 'acknowledge', incarnation, run: run!, upTo: change })
     if (meantFor !== null && meantFor !== incarnation) acknowledge(0)
-    else receive(objects as Objects, () => acknowledge(upTo))
+    else receive(objects as ObjectsByKey, () => acknowledge(upTo))
   }
 }

@@ -36,7 +36,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'CRDT store with delta synchronization',
   sizes: { default: 3, allowed: [3, 4, 5] },
   options: {},
-  // An update is acknowledged when two nodes have it.
+  // One disk may be lost, because an update is acknowledged only when two nodes have it.
   spareDisks: 1,
   program: (world, { bug }) => new CrdtNode(world, bug),
   ready: async (cluster) => void (await askStatuses(cluster)),
@@ -44,7 +44,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ crdt: { model: 'eventual', says } }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Almeida et al., "Delta State Replicated Data Types", 2018',
   first: 'types.ts',

@@ -7,22 +7,22 @@
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 
-/** Actor → its running total. Totals only grow, so the larger one is the more recent. */
-export type Counts = Readonly<Record<string, number>>
+/** Each actor's running total. Totals only grow, so a join keeps the larger one. */
+export type ActorCounts = Readonly<Record<string, number>>
 export type Stamp = readonly [time: number, actor?: string]
 
 export interface CountsState {
   readonly kind: 'counts'
-  readonly up: Counts
-  readonly down: Counts
+  readonly up: ActorCounts
+  readonly down: ActorCounts
 }
 
 export interface DotsState {
   readonly kind: 'dots'
   /** Dot (the unique tag of one add) → the element that it added. */
-  readonly adds: Readonly<Record<string, Added>>
+  readonly adds: Readonly<Record<string, AddedElement>>
   readonly removed: Readonly<Record<string, true>>
-  /** Update ID → a value to remove whether or not its adds were observed. Only CD4 uses this. */
+  /** Used only by seeded bug CD4. Maps the ID of a remove to a value whose adds it deletes, even adds that it has not observed. */
   readonly purges: Readonly<Record<string, Json>>
 }
 
@@ -32,32 +32,36 @@ export interface StampsState {
   readonly entries: Readonly<Record<string, { readonly stamp: Stamp; readonly value: Json }>>
 }
 
-export type State = CountsState | DotsState | StampsState
+export type CrdtState = CountsState | DotsState | StampsState
 
-export interface Added {
+export interface AddedElement {
   readonly id: number
   readonly value: Json
 }
 
-/** An object, or a delta of one. */
-export interface Replicated {
-  /** Ids of updates, sorted. */
+/** The state of a CRDT object, or a delta to join into it. */
+export interface CrdtObject {
+  /** The sorted IDs of the updates that the state includes. */
   readonly updates: readonly number[]
-  readonly state: State
+  readonly state: CrdtState
 }
 
-export const join = (a: Replicated | undefined, b: Replicated, bug: Bug | 'none'): Replicated => {
+export const joinObjects = (
+  a: CrdtObject | undefined,
+  b: CrdtObject,
+  bug: Bug | 'none',
+): CrdtObject => {
   if (a === undefined) return b
   const updates = [...new Set([...a.updates, ...b.updates])].sort((x, y) => x - y)
   return { updates, state: joinStates(a.state, b.state, bug) }
 }
 
-export const includes = (a: Replicated | undefined, b: Replicated): boolean => {
+export const includesUpdates = (a: CrdtObject | undefined, b: CrdtObject): boolean => {
   const known = new Set(a?.updates)
   return b.updates.every((id) => known.has(id))
 }
 
-const joinStates = (a: State, b: State, bug: Bug | 'none'): State => {
+const joinStates = (a: CrdtState, b: CrdtState, bug: Bug | 'none'): CrdtState => {
   if (a.kind === 'counts' && b.kind === 'counts') {
     const combine = bug === 'CD1' ? (x: number, y: number) => x + y : Math.max
     const [up, down] = [joinCounts(a.up, b.up, combine), joinCounts(a.down, b.down, combine)]
@@ -75,7 +79,11 @@ const joinStates = (a: State, b: State, bug: Bug | 'none'): State => {
   throw new Error(`${a.kind} and ${b.kind} in one object`)
 }
 
-const joinCounts = (a: Counts, b: Counts, combine: (x: number, y: number) => number): Counts => {
+const joinCounts = (
+  a: ActorCounts,
+  b: ActorCounts,
+  combine: (x: number, y: number) => number,
+): ActorCounts => {
   const counts = { ...a }
   for (const [actor, n] of Object.entries(b)) counts[actor] = combine(counts[actor] ?? 0, n)
   return counts

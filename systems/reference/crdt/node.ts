@@ -8,9 +8,9 @@ import { AtMostOnce } from '../shared/connection.ts'
 import { refuse, reply } from '../shared/replies.ts'
 import { removeMatching, uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { DeltaSync, type Objects } from './delta-sync.ts'
-import { includes, join, type Replicated, type Stamp } from './lattice.ts'
-import { applyUpdate, isType, readObject, type Update, type UpdateContext } from './types.ts'
+import { DeltaSync, type ObjectsByKey } from './delta-sync.ts'
+import { type CrdtObject, includesUpdates, joinObjects, type Stamp } from './lattice.ts'
+import { applyUpdate, isDataType, readObject, type Update, type UpdateContext } from './types.ts'
 
 /** CD5 forgets removed dots after this time, ms; the correct build never does. */
 const FORGET_MS = 400
@@ -19,7 +19,7 @@ const KEYS = 'keys'
 const INCARNATION = 'incarnation'
 
 export class CrdtNode implements Program {
-  private readonly objects = new Map<string, Replicated>()
+  private readonly objects = new Map<string, CrdtObject>()
   private readonly sync: DeltaSync
   private readonly atMostOnce: AtMostOnce
   private readonly author: UpdateContext
@@ -36,7 +36,7 @@ export class CrdtNode implements Program {
     const { storage, self } = world
     const run = uniqueName(world)
     for (const key of storage.entries(KEYS) as readonly string[]) {
-      const object = storage.get(`object/${key}`) as Replicated | undefined
+      const object = storage.get(`object/${key}`) as CrdtObject | undefined
       if (object === undefined) continue
       this.objects.set(key, object)
       this.noteStamps(object)
@@ -75,7 +75,7 @@ export class CrdtNode implements Program {
     const type = key.split('/')[0]!
     const object = this.objects.get(key)
     this.latest = Math.max(this.latest, (body.latest as number | undefined) ?? 0)
-    if (!isType(type)) refuse(world, message, 'not-supported', `unknown data type ${type}`)
+    if (!isDataType(type)) refuse(world, message, 'not-supported', `unknown data type ${type}`)
     else if (body.type === 'read')
       this.answer(message, { type: 'read_ok', value: readObject(type, object, bug) })
     else {
@@ -100,19 +100,19 @@ export class CrdtNode implements Program {
       answer()
   }
 
-  /** Objects with new updates count as local changes too, so that they propagate to other peers. */
-  private receiveObjects(objects: Objects, then: () => void): void {
+  /** Merges a peer's objects. Objects with new updates are also recorded as local changes, so that they reach the other peers. */
+  private receiveObjects(objects: ObjectsByKey, then: () => void): void {
     const all = Object.entries(objects)
-    const fresh = all.filter(([key, object]) => !includes(this.objects.get(key), object))
+    const fresh = all.filter(([key, object]) => !includesUpdates(this.objects.get(key), object))
     if (fresh.length > 0) this.sync.noteChange(Object.fromEntries(fresh))
     for (const [key, object] of this.bug === 'CD1' ? all : fresh) this.put(key, object)
     this.world.storage.sync(then)
   }
 
-  private put(key: string, delta: Replicated): void {
+  private put(key: string, delta: CrdtObject): void {
     const { storage } = this.world
     if (!this.objects.has(key)) storage.append(KEYS, key)
-    const object = join(this.objects.get(key), delta, this.bug)
+    const object = joinObjects(this.objects.get(key), delta, this.bug)
     this.objects.set(key, object)
     storage.put(`object/${key}`, object)
     this.noteStamps(delta)
@@ -122,7 +122,7 @@ export class CrdtNode implements Program {
     }
   }
 
-  private noteStamps({ state }: Replicated): void {
+  private noteStamps({ state }: CrdtObject): void {
     if (state.kind === 'stamps')
       for (const { stamp } of Object.values(state.entries))
         this.latest = Math.max(this.latest, stamp[0])

@@ -4,12 +4,19 @@
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
-import type { Added, CountsState, DotsState, Replicated, Stamp, State } from './lattice.ts'
+import type {
+  AddedElement,
+  CountsState,
+  CrdtObject,
+  CrdtState,
+  DotsState,
+  Stamp,
+} from './lattice.ts'
 
-/** The replica that makes an update. */
+/** What an update needs from the replica that executes it. */
 export interface UpdateContext {
   readonly bug: Bug | 'none'
-  /** Unique to this process: a restarted node gets a new name. */
+  /** The replica's ID in counters and dots. A node gets a new ID at every restart. */
   readonly actor: string
   /** Returns a new dot, the globally unique tag of one add. */
   nextDot(): string
@@ -17,7 +24,7 @@ export interface UpdateContext {
   nextStamp(): Stamp
 }
 
-/** An update as a client asks for it. */
+/** A client's update request. */
 export interface Update {
   readonly f: string
   readonly id: number
@@ -26,37 +33,37 @@ export interface Update {
 }
 
 interface Change {
-  /** The delta. */
-  readonly state: State
-  /** Returned to the client: the updates that this one observed and removed, or its timestamp. */
+  /** The delta that the update joins into the object's state. */
+  readonly state: CrdtState
+  /** Extra fields for the client's reply: the IDs of the updates that were observed and removed, or the update's timestamp. */
   readonly details?: Readonly<Record<string, Json>>
 }
 
 interface DataType {
-  change(state: State | undefined, update: Update, author: UpdateContext): Change
-  read(state: State | undefined, bug: Bug | 'none'): Json
+  change(state: CrdtState | undefined, update: Update, author: UpdateContext): Change
+  read(state: CrdtState | undefined, bug: Bug | 'none'): Json
 }
 
 export const applyUpdate = (
   type: string,
-  before: Replicated | undefined,
+  before: CrdtObject | undefined,
   update: Update,
   author: UpdateContext,
-): { readonly delta: Replicated; readonly details: Json } => {
+): { readonly delta: CrdtObject; readonly details: Json } => {
   const { state, details = {} } = types[type]!.change(before?.state, update, author)
   return { delta: { updates: [update.id], state }, details }
 }
 
 export const readObject = (
   type: string,
-  object: Replicated | undefined,
+  object: CrdtObject | undefined,
   bug: Bug | 'none',
 ): Json => ({
   updates: object?.updates ?? [],
   state: types[type]!.read(object?.state, bug),
 })
 
-export const isType = (type: string): boolean => Object.hasOwn(types, type)
+export const isDataType = (type: string): boolean => Object.hasOwn(types, type)
 
 const counter: DataType = {
   change(state, { f, value }, { actor, bug }) {
@@ -74,11 +81,11 @@ const counter: DataType = {
   },
 }
 
-const countsOf = (state: State | undefined): CountsState =>
+const countsOf = (state: CrdtState | undefined): CountsState =>
   state?.kind === 'counts' ? state : { kind: 'counts', up: {}, down: {} }
 
 /** CD2: a counter built on a last-writer-wins register. */
-const writeSum = (state: State | undefined, amount: number, actor: string): Change => {
+const writeSum = (state: CrdtState | undefined, amount: number, actor: string): Change => {
   const { stamp, value } = (state?.kind === 'stamps' && state.entries['']) || {
     stamp: [0],
     value: 0,
@@ -94,31 +101,31 @@ const writeSum = (state: State | undefined, amount: number, actor: string): Chan
 const orSet: DataType = {
   change(state, { f, id, value = null }, { bug, nextDot }) {
     if (f === 'add') return { state: dotsDelta({ [nextDot()]: { id, value } }) }
-    const observed = presentIn(state).filter(([, added]) => added.value === value)
+    const observed = listLiveDots(state).filter(([, added]) => added.value === value)
     const delta = dotsDelta({}, observed)
     const purges = bug === 'CD4' ? { [id]: value } : {}
     return { state: { ...delta, purges }, details: observedIds(observed) }
   },
-  read: (state) => [...new Set(presentIn(state).map(([, { value }]) => value))],
+  read: (state) => [...new Set(listLiveDots(state).map(([, { value }]) => value))],
 }
 
 /** Multi-value register. A write replaces the writes that it has observed; concurrent ones survive (RR-7506, section 3.2.2). */
 const mvRegister: DataType = {
   change(state, { id, value = null }, { nextDot }) {
-    const observed = presentIn(state)
+    const observed = listLiveDots(state)
     const delta = dotsDelta({ [nextDot()]: { id, value } }, observed)
     return { state: delta, details: observedIds(observed) }
   },
   read(state, bug) {
-    const values = presentIn(state).map(([, { value }]) => value)
+    const values = listLiveDots(state).map(([, { value }]) => value)
     return bug === 'CD7' ? values.slice(0, 1) : values
   },
 }
 
-type Dots = readonly (readonly [dot: string, Added])[]
+type Dots = readonly (readonly [dot: string, AddedElement])[]
 
 /** The elements that were added and not removed. */
-const presentIn = (state: State | undefined): Dots =>
+const listLiveDots = (state: CrdtState | undefined): Dots =>
   state?.kind === 'dots'
     ? Object.entries(state.adds).filter(([dot]) => state.removed[dot] === undefined)
     : []
@@ -132,7 +139,7 @@ const dotsDelta = (adds: DotsState['adds'], removed: Dots = []): DotsState => ({
 
 const observedIds = (dots: Dots) => ({ observed: dots.map(([, { id }]) => id) })
 
-/** The last update of an entry wins (RR-7506, section 3.2.1). */
+/** Last-writer-wins map: each entry keeps the update with the latest timestamp (RR-7506, section 3.2.1). */
 const lwwMap: DataType = {
   change(_, { f, entry = '', value = null }, { nextStamp }) {
     const stamp = nextStamp()
@@ -143,13 +150,13 @@ const lwwMap: DataType = {
   read: (state) => Object.fromEntries(entriesOf(state)),
 }
 
-/** A map with one entry. */
+/** Last-writer-wins register, implemented as a last-writer-wins map with a single entry. */
 const lwwRegister: DataType = {
   change: lwwMap.change,
   read: (state) => entriesOf(state)[0]?.[1] ?? null,
 }
 
-const entriesOf = (state: State | undefined): readonly (readonly [string, Json])[] =>
+const entriesOf = (state: CrdtState | undefined): readonly (readonly [string, Json])[] =>
   Object.entries(state?.kind === 'stamps' ? state.entries : {}).flatMap(([entry, { value }]) =>
     value === null ? [] : [[entry, value] as const],
   )

@@ -8,25 +8,25 @@ import type { QuorumCalls } from '../shared/quorum-calls.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Replica } from './replica.ts'
 import type { Ring } from './ring.ts'
-import { type Objects, type Stored, versionTag } from './versions.ts'
+import { type ObjectsByKey, type VersionedObject, versionTag } from './versions.ts'
 
 /** The average pause between two comparisons, and between two handoffs, ms. */
 const PERIOD_MS = 4000
 const TIMEOUT_MS = 400
 
-/** Key → version. */
+/** The version tag of each key. */
 type Tags = Readonly<Record<string, string>>
-type Hint = readonly [key: string, stored: Stored]
+type Hint = readonly [key: string, stored: VersionedObject]
 
 export interface ExchangeOptions {
-  /** No timeout if absent. */
+  /** How long to wait for the peer, ms. By default the exchange never times out. */
   readonly timeoutMs?: number
   /** Whether the peer also sends its hinted writes. A node that has lost its disk sets this. */
   readonly withHints?: boolean
 }
 
 export class AntiEntropy {
-  /** Node → the hinted writes that it was given, as key and version. */
+  /** For each node, the hinted writes that it has acknowledged, as key and version tag. */
   private readonly handedOver = new Map<string, Set<string>>()
 
   constructor(
@@ -61,7 +61,7 @@ export class AntiEntropy {
           const stored = this.replica.all.get(key)
           return stored === undefined ? [] : [[key, stored] as const]
         })
-        this.replica.put(objects as Objects, () =>
+        this.replica.put(objects as ObjectsByKey, () =>
           this.store(asked.length === 0 ? [] : [peer], asked, then, timeout),
         )
       },
@@ -72,7 +72,7 @@ export class AntiEntropy {
   /** Replies with the objects whose versions differ from the peer's, and the keys that this node wants in return. */
   receiveCompare({ src, body }: Message, reply: (body: Body) => void): void {
     const tags = body.tags as Tags
-    const objects: Record<string, Stored> = {}
+    const objects: Record<string, VersionedObject> = {}
     const hinted = body.withHints === true ? this.replica.hinted : []
     for (const [key, stored] of [...hinted, ...this.replica.all])
       if (this.ring.isHome(src, key) && tags[key] !== versionTag(stored)) objects[key] = stored
@@ -84,7 +84,7 @@ export class AntiEntropy {
     this.replica.sync(() => reply({ type: 'compare_ok', objects, wanted }))
   }
 
-  /** The versions of all objects that either node should have. */
+  /** Returns the version tags of the objects for which this node or `peer` is a home replica. */
   private tagsFor(peer: string): Tags {
     const isShared = (key: string): boolean =>
       this.ring.isHome(peer, key) || this.ring.isHome(this.world.self, key)

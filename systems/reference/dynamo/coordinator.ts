@@ -17,7 +17,14 @@ import type { QuorumCall, QuorumCalls } from '../shared/quorum-calls.ts'
 import { refuse, reply } from '../shared/replies.ts'
 import type { Bug } from './bugs.ts'
 import type { Ring } from './ring.ts'
-import { dominates, merge, mergeClocks, type Objects, type Stored, versionTag } from './versions.ts'
+import {
+  dominates,
+  merge,
+  mergeClocks,
+  type ObjectsByKey,
+  type VersionedObject,
+  versionTag,
+} from './versions.ts'
 
 /** Read and write quorums, out of N = 3 replicas. */
 const R = 2
@@ -35,8 +42,8 @@ export interface CoordinatorOptions {
 export class Coordinator {
   /** The counter of the last stamp that this coordinator issued. */
   private lastCount = 0
-  /** This coordinator's last write to each cart. Its next write must include it, even if the replicas do not return it. */
-  private readonly carts = new Map<string, Stored>()
+  /** This coordinator's last write to each cart. The next write must supersede that one, even if no replica returns it. */
+  private readonly carts = new Map<string, VersionedObject>()
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
   constructor(
@@ -61,7 +68,7 @@ export class Coordinator {
   private read(message: Message, key: string): void {
     this.fetch(message, key, (replies) => {
       const latest = mergeReplies(replies)
-      const values = valuesOf(latest) as Json
+      const values = toClientValues(latest) as Json
       const answer = (): void => reply(this.world, message, { type: 'read_ok', values })
       if (this.has('DY1') || this.has('DY2')) answer()
       else this.readRepair(message, key, { latest, replies }, answer)
@@ -83,7 +90,7 @@ export class Coordinator {
     })
   }
 
-  private store(message: Message, key: string, stored: Stored): void {
+  private store(message: Message, key: string, stored: VersionedObject): void {
     this.ask(message, 'timeout', {
       targets: this.ring.homes(key),
       body: () => ({ type: 'store', objects: { [key]: stored } }),
@@ -105,13 +112,13 @@ export class Coordinator {
   private readRepair(
     message: Message,
     key: string,
-    { latest, replies }: { readonly latest: Objects; readonly replies: Replies },
+    { latest, replies }: { readonly latest: ObjectsByKey; readonly replies: Replies },
     done: () => void,
   ): void {
     const homes = this.ring.homes(key)
     const missing = new Map(
       homes.map((home) => {
-        const known = (replies.get(home)?.objects ?? {}) as Objects
+        const known = (replies.get(home)?.objects ?? {}) as ObjectsByKey
         const lacks = Object.entries(latest).filter(
           ([one, it]) => known[one] !== it && versionTag(known[one]) !== versionTag(it),
         )
@@ -145,7 +152,7 @@ export class Coordinator {
   }
 
   /** Builds a version that supersedes all known siblings and adds one item. */
-  private withItem(known: readonly (Stored | undefined)[], item: Json): Stored {
+  private withItem(known: readonly (VersionedObject | undefined)[], item: Json): VersionedObject {
     const siblings = known.flatMap((one) => (one?.kind === 'siblings' ? one.siblings : []))
     const items = new Set(siblings.flatMap(({ value }) => value as readonly Json[]))
     const clock = mergeClocks(siblings.map((one) => one.clock))
@@ -155,7 +162,7 @@ export class Coordinator {
   }
 
   /** Stores a cart on the first reachable nodes of its preference list (section 4.6). */
-  private storeCart(message: Message, key: string, cart: Stored): void {
+  private storeCart(message: Message, key: string, cart: VersionedObject): void {
     const store = { type: 'store', objects: { [key]: cart } }
     const hint = { type: 'hint', key, object: cart }
     const homes = this.ring.homes(key)
@@ -174,7 +181,7 @@ export class Coordinator {
     })
   }
 
-  /** Calls replicas, and refuses the request with `error` when too few answer. */
+  /** Sends a request to replicas and waits for a quorum. If too few answer, the client gets `error`. */
   private ask(
     message: Message,
     error: 'timeout' | 'temporarily-unavailable',
@@ -188,16 +195,16 @@ export class Coordinator {
 /** Replies to `fetch`, by node. */
 type Replies = ReadonlyMap<string, Body>
 
-const mergeReplies = (replies: Replies): Objects => {
-  const merged: Record<string, Stored> = {}
+const mergeReplies = (replies: Replies): ObjectsByKey => {
+  const merged: Record<string, VersionedObject> = {}
   for (const { objects } of replies.values())
-    for (const [key, stored] of Object.entries(objects as Objects))
+    for (const [key, stored] of Object.entries(objects as ObjectsByKey))
       merged[key] = merge(merged[key], stored, dominates)
   return merged
 }
 
-/** What clients see: a key's value, or the items of all its siblings. Tombstones are left out. */
-const valuesOf = (objects: Objects): Readonly<Record<string, Json>> =>
+/** Converts stored objects to the values that clients see. Siblings are merged, and tombstones are left out. */
+const toClientValues = (objects: ObjectsByKey): Readonly<Record<string, Json>> =>
   Object.fromEntries(
     Object.entries(objects).flatMap(([key, stored]): [string, Json][] => {
       if (stored.kind === 'latest') return stored.value === null ? [] : [[key, stored.value]]

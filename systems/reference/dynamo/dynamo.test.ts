@@ -9,9 +9,9 @@ import {
 import type { Bug } from './bugs.ts'
 import { Replica } from './replica.ts'
 import { Ring } from './ring.ts'
-import { dominates, merge, type Stored } from './versions.ts'
+import { dominates, merge, type VersionedObject } from './versions.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
 const target = huntFactory('dynamo', TIME_LIMIT_S)
@@ -27,17 +27,17 @@ describe('dynamo', () => {
       { at: 0.5, for: 2, fault: 'partition', plan: halves },
       { at: 2.6, for: 0.5, fault: 'kill', plan: { targets: 'all' } },
     ]
-    const played = async (bug: Bug | 'none') => {
+    const runWithBug = async (bug: Bug | 'none') => {
       const hunted = target({ bug }, { workload: 'set', nodes: 5, timeLimitS: 4 })
       return simulateRun({ ...drawRun(hunted, 1), schedule: { episodes } })
     }
-    expect((await played('DY3')).proof?.anomaly.type).toBe('lost')
-    expect((await played('none')).outcome).toBe('valid')
+    expect((await runWithBug('DY3')).proof?.anomaly.type).toBe('lost')
+    expect((await runWithBug('none')).outcome).toBe('valid')
   })
 })
 
-describe('versions', () => {
-  const cart = (clock: Readonly<Record<string, number>>, ...value: number[]): Stored => ({
+describe('merging versions', () => {
+  const cart = (clock: Readonly<Record<string, number>>, ...value: number[]): VersionedObject => ({
     kind: 'siblings',
     siblings: [{ clock, value }],
   })
@@ -50,8 +50,8 @@ describe('versions', () => {
   })
 
   test('the latest stamp wins in any order of arrival, ties are broken by actor', () => {
-    const one: Stored = { kind: 'latest', stamp: [1, 'a'], value: 1 }
-    const two: Stored = { kind: 'latest', stamp: [1, 'b'], value: 2 }
+    const one: VersionedObject = { kind: 'latest', stamp: [1, 'a'], value: 1 }
+    const two: VersionedObject = { kind: 'latest', stamp: [1, 'b'], value: 2 }
     expect(merge(one, two, dominates)).toBe(two)
     expect(merge(two, one, dominates)).toBe(two)
   })
@@ -62,12 +62,16 @@ test('all keys of a partition share the same three home replicas', () => {
   expect(ring.homes('cells/0/17')).toHaveLength(3)
   expect(ring.homes('cells/0/17')).toEqual(ring.homes('cells/0'))
   expect([...ring.homes('cart/1'), ...ring.fallbacks('cart/1')].toSorted()).toEqual([
-    ...['n1', 'n2', 'n3', 'n4', 'n5'],
+    'n1',
+    'n2',
+    'n3',
+    'n4',
+    'n5',
   ])
 })
 
 test('a restarted replica answers no read before its objects are durable', () => {
-  const stored: Stored = { kind: 'latest', stamp: [1, 'a'], value: 7 }
+  const stored: VersionedObject = { kind: 'latest', stamp: [1, 'a'], value: 7 }
   const syncs: (() => void)[] = []
   const storage = {
     get: (name: string) => (name === 'object/k' ? stored : undefined),

@@ -16,8 +16,8 @@ import { DynamoNode } from './node.ts'
 /** A set is spread over many carts, each an object of its own. */
 const PARTITIONS = 6
 const CARTS_PER_PARTITION = 16
-/** The partition in which each element of the removable set is an object of its own. */
-const CELLS = 'cells/0'
+/** The partition that holds the removable set. Each element is stored as a separate object. */
+const REMOVABLE_SET_PARTITION = 'cells/0'
 
 export const openReadWrite = connectedClient<ReadWriteCall>(
   async ({ f, key: register, value }, request) => {
@@ -45,11 +45,11 @@ export const openSet = connectedClient<SetCall>(async ({ f, value }, request) =>
 
 export const openRemovableSet = connectedClient<RemovableSetCall>(async ({ f, value }, request) => {
   if (f === 'read') {
-    const body = await request({ type: 'read', key: CELLS })
+    const body = await request({ type: 'read', key: REMOVABLE_SET_PARTITION })
     return Object.values(valuesIn(body)) as readonly number[]
   }
   const kept = f === 'add' ? value : null
-  await request({ type: 'write', key: `${CELLS}/${value}`, value: kept })
+  await request({ type: 'write', key: `${REMOVABLE_SET_PARTITION}/${value}`, value: kept })
   return value
 })
 
@@ -81,10 +81,10 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Dynamo-style quorum store',
-  // With fewer nodes there would be only one fallback, but W = 2.
+  // Five nodes are the minimum: with three home replicas down, a write still needs W = 2 fallback nodes.
   sizes: { default: 5, allowed: [5, 6] },
   options: {},
-  // A write is acknowledged when two nodes have it.
+  // One disk may be lost, because a write is acknowledged only when two nodes have it.
   spareDisks: 1,
   program: (world, { bug }) => new DynamoNode(world, bug),
   ready,
@@ -92,7 +92,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ 'read-write': strict, set: sloppy, 'removable-set': withRemoves }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'DeCandia et al., "Dynamo", 2007',
   first: 'coordinator.ts',

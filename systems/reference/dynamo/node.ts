@@ -13,7 +13,7 @@ import type { Bug } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import { Replica } from './replica.ts'
 import { Ring } from './ring.ts'
-import type { Objects, Stored } from './versions.ts'
+import type { ObjectsByKey, VersionedObject } from './versions.ts'
 
 const INCARNATION = 'incarnation'
 
@@ -59,9 +59,9 @@ export class DynamoNode implements Program {
           answer({ type: 'fetch_ok', objects })
         })
     } else if (type === 'store')
-      this.replica.put(body.objects as Objects, () => answer({ type: 'store_ok' }))
+      this.replica.put(body.objects as ObjectsByKey, () => answer({ type: 'store_ok' }))
     else if (type === 'hint') {
-      const object = body.object as Stored
+      const object = body.object as VersionedObject
       this.replica.putHint(body.key as string, object, () => answer({ type: 'hint_ok' }))
     } else if (type === 'compare') this.antiEntropy.receiveCompare(message, answer)
     else if (type === 'join') this.receiveJoin(message, answer)

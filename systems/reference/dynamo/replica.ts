@@ -5,12 +5,12 @@
 import type { Storage, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 import {
+  type ClockComparison,
   dominates,
-  isLarger,
+  hasLargerSum,
   merge,
-  type Objects,
-  type Stored,
-  type Supersedes,
+  type ObjectsByKey,
+  type VersionedObject,
   versionTag,
 } from './versions.ts'
 
@@ -23,21 +23,21 @@ export class Replica {
   private readonly objects: ObjectFile
   private readonly hints: ObjectFile
   /** The durable version of each object, which would survive a power failure. */
-  private readonly safe = new Map<string, Stored>()
+  private readonly durable = new Map<string, VersionedObject>()
   /** Objects written since the last sync began. */
-  private unsynced: Map<string, Stored>
-  /** The objects of each sync in flight. */
-  private syncing: ReadonlyMap<string, Stored>[] = []
+  private unsynced: Map<string, VersionedObject>
+  /** For each disk sync in flight, the objects that it will make durable. */
+  private syncing: ReadonlyMap<string, VersionedObject>[] = []
   private syncs = 0
   private isLoaded = false
   private readonly awaitingLoad: (() => void)[] = []
-  private readonly supersedes: Supersedes
+  private readonly supersedes: ClockComparison
 
   constructor(
     private readonly world: World,
     private readonly bug: Bug | 'none',
   ) {
-    this.supersedes = bug === 'DY5' ? isLarger : dominates
+    this.supersedes = bug === 'DY5' ? hasLargerSum : dominates
     this.objects = new ObjectFile(world.storage, 'object')
     this.hints = new ObjectFile(world.storage, 'hint')
     for (const [key, stored] of this.objects.all) this.expireTombstone(key, stored)
@@ -57,26 +57,26 @@ export class Replica {
   }
 
   /** Reads the durable version of a key, or of all keys of a partition. */
-  read(key: string): Objects {
-    const single = this.safe.get(key)
+  read(key: string): ObjectsByKey {
+    const single = this.durable.get(key)
     if (single !== undefined) return { [key]: single }
     const prefix = `${key}/`
-    const objects: Record<string, Stored> = {}
-    for (const [one, stored] of this.safe) if (one.startsWith(prefix)) objects[one] = stored
+    const objects: Record<string, VersionedObject> = {}
+    for (const [one, stored] of this.durable) if (one.startsWith(prefix)) objects[one] = stored
     return objects
   }
 
-  get all(): ReadonlyMap<string, Stored> {
+  get all(): ReadonlyMap<string, VersionedObject> {
     return this.objects.all
   }
 
   /** Hinted writes held for other nodes. */
-  get hinted(): ReadonlyMap<string, Stored> {
+  get hinted(): ReadonlyMap<string, VersionedObject> {
     return this.hints.all
   }
 
   /** Merges objects in, and calls back when they are durable. */
-  put(objects: Objects, then: () => void): void {
+  put(objects: ObjectsByKey, then: () => void): void {
     for (const [key, stored] of Object.entries(objects))
       if (this.merge(this.objects, key, stored, true)) {
         this.unsynced.set(key, this.all.get(key)!)
@@ -86,13 +86,13 @@ export class Replica {
   }
 
   /** Stores a hinted write, and calls back when it is durable. */
-  putHint(key: string, stored: Stored, then: () => void): void {
+  putHint(key: string, stored: VersionedObject, then: () => void): void {
     this.merge(this.hints, key, stored, this.bug !== 'DY3')
     this.sync(then)
   }
 
   /** Drops a hint that all home replicas have received, unless it has changed since. */
-  dropHint(key: string, stored: Stored): void {
+  dropHint(key: string, stored: VersionedObject): void {
     if (versionTag(this.hinted.get(key)) === versionTag(stored)) this.hints.drop(key)
   }
 
@@ -114,13 +114,13 @@ export class Replica {
       this.syncing = this.syncing.filter((batch) => !covered.includes(batch))
       for (const batch of covered)
         for (const [key, stored] of batch)
-          this.safe.set(key, merge(this.safe.get(key), stored, this.supersedes))
+          this.durable.set(key, merge(this.durable.get(key), stored, this.supersedes))
       then()
     })
   }
 
-  /** @returns whether the object has changed */
-  private merge(file: ObjectFile, key: string, stored: Stored, toDisk: boolean): boolean {
+  /** Merges a version into `file`, and returns whether the stored object changed. */
+  private merge(file: ObjectFile, key: string, stored: VersionedObject, toDisk: boolean): boolean {
     const before = file.all.get(key)
     const after = merge(before, stored, this.supersedes)
     if (versionTag(before) === versionTag(after)) return false
@@ -128,19 +128,19 @@ export class Replica {
     return true
   }
 
-  private expireTombstone(key: string, stored: Stored): void {
+  private expireTombstone(key: string, stored: VersionedObject): void {
     if (stored.kind !== 'latest' || stored.value !== null) return
     this.world.after(this.bug === 'DY6' ? SHORT_TOMBSTONE_MS : TOMBSTONE_MS, () => {
       if (versionTag(this.all.get(key)) !== versionTag(stored)) return
       this.objects.drop(key)
-      this.safe.delete(key)
+      this.durable.delete(key)
     })
   }
 }
 
 /** Stores each object under its own name, plus a log of all keys ever written, to find them after a restart. */
 class ObjectFile {
-  readonly all = new Map<string, Stored>()
+  readonly all = new Map<string, VersionedObject>()
   /** Whether there are writes since the last sync began. */
   isDirty = false
   private readonly keys: Set<string>
@@ -151,12 +151,12 @@ class ObjectFile {
   ) {
     this.keys = new Set(storage.entries(name) as readonly string[])
     for (const key of this.keys) {
-      const stored = storage.get(`${name}/${key}`) as Stored | null | undefined
+      const stored = storage.get(`${name}/${key}`) as VersionedObject | null | undefined
       if (stored) this.all.set(key, stored)
     }
   }
 
-  put(key: string, stored: Stored, toDisk: boolean): void {
+  put(key: string, stored: VersionedObject, toDisk: boolean): void {
     this.all.set(key, stored)
     if (toDisk) this.write(key, stored)
   }

@@ -12,7 +12,7 @@ import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Bug } from './bugs.ts'
 import { SharedStorage } from './shared-storage.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('fault-tolerant-pair', TIME_LIMIT_S)
@@ -51,11 +51,11 @@ describe('the correct build', () => {
 })
 
 describe('a seeded bug', () => {
-  /** Any of these anomalies may come first. */
-  const disorder = ['nonlinearizable', 'stale-read']
+  /** The checker may report either of these anomalies first. */
+  const expectedAnomalies = ['nonlinearizable', 'stale-read']
 
   test.for(['none', 'FT5'])(
-    '%s: restarting the shared storage while a host is down causes a violation only with FT5',
+    'with bug=%s, restarting the shared storage while a host is down causes a violation only with FT5',
     async (bug) => {
       const kill = (target: string, at: number, seconds: number): PlannedEpisode => {
         return { at, for: seconds, fault: 'kill', plan: { targets: [target] } }
@@ -64,13 +64,13 @@ describe('a seeded bug', () => {
       const episodes = [kill('n1', 1, 1), kill('s1', 1.6, 0.2)]
       const { proof } = await simulateRun({ ...run, rate: 100, schedule: { episodes } })
       if (bug === 'none') expect(proof?.anomaly.summary).toBeUndefined()
-      else expect(disorder).toContain(proof?.anomaly.type)
+      else expect(expectedAnomalies).toContain(proof?.anomaly.type)
     },
   )
 })
 
 describe('the shared storage', () => {
-  test('awards each pair to the first host that asks, and forgets that on restart only with FT5', () => {
+  test('lets the first host win each test-and-set, and forgets the winner on restart only with FT5', () => {
     const disk = new SimDisk()
     const start = (bug: Bug | 'none') => {
       const sent: Body[] = []

@@ -18,13 +18,19 @@ import { redirect, reply, replyResult, replyUnknown } from '../shared/replies.ts
 import type { Result } from '../shared/store.ts'
 import type { LogOptions } from '../shared/system.ts'
 import type { Bug } from './bugs.ts'
-import type { Assignment, Clone, Input, LogMessage, Winner } from './messages.ts'
+import type {
+  CloneMessage,
+  LoggedInput,
+  LogMessage,
+  RoleAssignment,
+  TestAndSetReply,
+} from './messages.ts'
 
 export interface HostOptions extends LogOptions<Bug> {
   readonly otherHost: string
   readonly sharedStorage: string
   /** This host's role on its first start. */
-  readonly first: Assignment
+  readonly first: RoleAssignment
 }
 
 const HEARTBEAT_MS = 30
@@ -33,18 +39,18 @@ const FAILED_TICKS = 6
 const BATCH = 64
 
 export class Host implements Program {
-  private assignment: Assignment
+  private assignment: RoleAssignment
   /** The next assignment, which takes effect once it is durable. */
-  private next: Assignment | undefined
+  private next: RoleAssignment | undefined
   private readonly vm = new StoreWithLocks()
-  private readonly machine: LoggedMachine<Input, Result>
+  private readonly machine: LoggedMachine<LoggedInput, Result>
   private readonly leases: LockLeases
   private readonly detector: FailureDetector
   /** On the primary, the last input that the backup has acknowledged. Undefined until the backup has the state. */
   private mirrored: number | undefined
   /** Whether this host has requested the test-and-set for this pair. If so, it retries until it learns the winner. */
   private hasAskedStorage = false
-  /** Replies held back by the output rule, keyed by the log index of their input. */
+  /** Replies that wait until the backup has their input (the paper's output rule), keyed by the input's log index. */
   private readonly outputs = new Map<
     number,
     { readonly client: Message; readonly result: Result }
@@ -59,7 +65,7 @@ export class Host implements Program {
     const { storage } = world
     const { first, otherHost } = options
     const machine = {
-      apply: ({ request, choice }: Input) =>
+      apply: ({ request, choice }: LoggedInput) =>
         vm.apply(request, this.has('FT3') ? world.random() : choice),
       snapshot: () => vm.snapshot(),
       restore: (state: unknown) => vm.restore(state),
@@ -71,7 +77,7 @@ export class Host implements Program {
       storage.put('assignment', first)
       this.machine.install({ since: first.pair, index: 0, state: vm.snapshot() })
     }
-    this.assignment = storage.get('assignment') as Assignment
+    this.assignment = storage.get('assignment') as RoleAssignment
     const { lastIndex } = this.machine.log
     this.machine.applyUpTo(this.isLive ? lastIndex : lastIndex - 1)
     if (this.isLive) this.leases.startLeases()
@@ -83,10 +89,10 @@ export class Host implements Program {
     const { src, body } = message
     if (body.type === 'request') this.serve(message)
     else if (body.type === 'log') this.receiveLog(body as unknown as LogMessage)
-    else if (body.type === 'clone') this.receiveClone(body as unknown as Clone)
+    else if (body.type === 'clone') this.receiveClone(body as unknown as CloneMessage)
     else if (body.type === 'logged') this.receiveLogged(body.pair as number, body.index as number)
     else if (body.type === 'idle') this.recruit(src)
-    else if (body.type === 'winner') this.receiveWinner(body as unknown as Winner)
+    else if (body.type === 'winner') this.receiveWinner(body as unknown as TestAndSetReply)
     else if (body.type === 'status') {
       const { role } = this.assignment
       const isReady = role === 'primary' ? this.mirrored !== undefined : role !== 'halted'
@@ -115,7 +121,7 @@ export class Host implements Program {
     else redirect(this.world, message, this.options.otherHost)
   }
 
-  /** Logs an input and executes it. The output waits for the output rule. */
+  /** Logs an input and executes it. The reply is held back until the input is durable and the backup, if any, has it. */
   private input(request: LockOrStoreRequest, client?: Message): void {
     if (!this.isLive) return
     const choice = this.world.random()
@@ -149,18 +155,18 @@ export class Host implements Program {
   }
 
   /** Tells waiting clients that their outcome is unknown: the other host may or may not have their inputs. */
-  private giveUpOutputs(): void {
+  private abandonOutputs(): void {
     for (const { client } of this.outputs.values()) replyUnknown(this.world, client)
     this.outputs.clear()
   }
 
-  /** Sends the backup the state or the inputs that it lacks, but only those that are durable on this host. */
+  /** Sends the backup the whole state if it has none, or else its missing inputs. Only durable inputs are sent. */
   private mirror(): void {
     const { mirrored, machine } = this
     const { pair } = this.assignment
     if (mirrored === undefined) {
       const clone = { pair, index: machine.applied, state: this.vm.snapshot() }
-      this.sendSafely('primary', { type: 'clone', ...clone })
+      this.sendWhenDurable('primary', { type: 'clone', ...clone })
       return
     }
     const inputs = machine.log.from(mirrored + 1, BATCH, machine.synced)
@@ -168,7 +174,7 @@ export class Host implements Program {
   }
 
   /** Sends a message once the log is durable, unless this host's pair or role has changed by then. */
-  private sendSafely(role: Assignment['role'], body: Message['body']): void {
+  private sendWhenDurable(role: RoleAssignment['role'], body: Message['body']): void {
     const { pair } = this.assignment
     this.world.storage.sync(() => {
       if (this.assignment.pair === pair && this.assignment.role === role)
@@ -179,10 +185,10 @@ export class Host implements Program {
   private receiveLogged(pair: number, index: number): void {
     if (this.assignment.role !== 'primary' || pair !== this.assignment.pair) return
     this.detector.heartbeat(this.options.otherHost)
-    const isNews = index > (this.mirrored ?? -1)
+    const isProgress = index > (this.mirrored ?? -1)
     this.mirrored = Math.max(this.mirrored ?? 0, index)
     this.releaseOutputs()
-    if (isNews && this.mirrored < this.machine.synced) this.mirror()
+    if (isProgress && this.mirrored < this.machine.synced) this.mirror()
   }
 
   /** The backup logs the inputs and replays them. */
@@ -193,7 +199,7 @@ export class Host implements Program {
     const { lastIndex } = log
     if (prevIndex <= lastIndex)
       for (const input of inputs.slice(lastIndex - prevIndex)) log.append(input)
-    // The last input is replayed with the next one: the backup stays behind the primary.
+    // The backup stays one input behind the primary: it replays the last input only when the next one arrives.
     this.machine.applyUpTo(log.lastIndex - 1)
     this.machine.compact(this.options.snapshotAfter)
     this.acknowledge()
@@ -201,7 +207,7 @@ export class Host implements Program {
 
   private acknowledge(): void {
     const { pair } = this.assignment
-    this.sendSafely('backup', { type: 'logged', pair, index: this.machine.log.lastIndex })
+    this.sendWhenDurable('backup', { type: 'logged', pair, index: this.machine.log.lastIndex })
   }
 
   // ------------------------------------------------------------ failures (section 2.3)
@@ -213,13 +219,13 @@ export class Host implements Program {
     else this.world.send(this.options.sharedStorage, { type: 'test-and-set', pair })
   }
 
-  private receiveWinner({ pair, winner }: Winner): void {
+  private receiveWinner({ pair, winner }: TestAndSetReply): void {
     const { role } = this.assignment
     if (pair !== this.assignment.pair || role === 'alone' || role === 'halted') return
     if (winner === this.world.self) this.goLive()
     else {
       this.become({ pair, role: 'halted' }, () => {})
-      this.giveUpOutputs()
+      this.abandonOutputs()
     }
   }
 
@@ -243,20 +249,20 @@ export class Host implements Program {
     })
   }
 
-  private receiveClone({ pair, index, state }: Clone): void {
+  private receiveClone({ pair, index, state }: CloneMessage): void {
     const { assignment, next } = this
     if (pair === assignment.pair && assignment.role === 'backup') this.acknowledge()
     if (pair <= Math.max(assignment.pair, next?.pair ?? 0)) return
     this.machine.install({ since: pair, index, state })
-    this.giveUpOutputs()
+    this.abandonOutputs()
     this.become({ pair, role: 'backup' }, () => {
       this.detector.heartbeat(this.options.otherHost)
       this.acknowledge()
     })
   }
 
-  /** Acts in a new role once that is durable. A host that halts does so at once. */
-  private become(assignment: Assignment, then: () => void): void {
+  /** Writes a new role to disk, and takes it up once it is durable. The `halted` role takes effect at once. */
+  private become(assignment: RoleAssignment, then: () => void): void {
     const { pair, role } = assignment
     if (this.next?.pair === pair && this.next.role === role) return
     this.next = assignment

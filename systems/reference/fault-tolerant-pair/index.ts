@@ -51,7 +51,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim, lock: claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper:
     'Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010',

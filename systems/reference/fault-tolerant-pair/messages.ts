@@ -2,35 +2,35 @@
 import type { LockOrStoreRequest } from '../shared/locks.ts'
 
 /** A log entry: an input of the virtual machine, and the nondeterministic choice made while executing it. */
-export interface Input {
+export interface LoggedInput {
   readonly request: LockOrStoreRequest
-  /** In [0, 1): which of the waiting clients gets a lock that becomes free. */
+  /** A random number in [0, 1) that selects which waiting client gets a released lock. */
   readonly choice: number
 }
 
-/** A host's role. Each new backup starts a new pair, with the next number. */
-export interface Assignment {
+/** A host's role within a pair. Pairs are numbered, and each new backup starts the next pair. */
+export interface RoleAssignment {
   readonly pair: number
-  /** `alone` has won the test-and-set of its pair, `halted` has lost it. */
+  /** After a failure, the host that wins the test-and-set runs `alone`, and the loser is `halted`. */
   readonly role: 'primary' | 'backup' | 'alone' | 'halted'
 }
 
-/** New log entries from the primary; without any it is a heartbeat. */
+/** New log entries from the primary. A message without entries serves as a heartbeat. */
 export interface LogMessage {
   readonly pair: number
   readonly prevIndex: number
-  readonly inputs: readonly Input[]
+  readonly inputs: readonly LoggedInput[]
 }
 
-/** The state of the virtual machine after an input, for the backup of a new pair. */
-export interface Clone {
+/** A copy of the virtual machine's state as of log index `index`. The primary sends it to a new backup. */
+export interface CloneMessage {
   readonly pair: number
   readonly index: number
   readonly state: unknown
 }
 
 /** The answer to a test-and-set. */
-export interface Winner {
+export interface TestAndSetReply {
   readonly pair: number
   readonly winner: string
 }

@@ -9,7 +9,7 @@ import type { Bug } from './bugs.ts'
 const FILE = 'winners'
 
 export class SharedStorage implements Program {
-  /** Pair → host. */
+  /** For each pair number, the host that won the test-and-set. */
   private winners: Readonly<Record<number, string>>
 
   constructor(

@@ -11,7 +11,7 @@ import type { ServiceClient } from '../shared/replicated-service.ts'
 import type { Task, Tasks } from '../shared/tasks.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { type Action, LEASE_MS, type Mode, type Result } from './shared-state.ts'
+import { LEASE_MS, type LockMode, type PetalAction, type Result } from './shared-state.ts'
 
 type Block = { readonly version: number; readonly data: Json }
 type LogRecord = { readonly sequence: number; readonly blocks: Readonly<Record<string, Block>> }
@@ -26,7 +26,7 @@ export class Cache {
   private readonly lease: string
   private readonly blocks = new Map<
     string,
-    { readonly mode: Mode; block: Block; isDirty: boolean }
+    { readonly mode: LockMode; block: Block; isDirty: boolean }
   >()
   /** The blocks of the current operation, whose locks must not be released. */
   private readonly pinned = new Set<string>()
@@ -34,8 +34,8 @@ export class Cache {
   private commands = 0
   private records = 0
   renewedAt = Number.NEGATIVE_INFINITY
-  /** Set when the lock service has sent a wake-up, so the server must contact it. */
-  isCalled = false
+  /** Set when the lock service has sent a wake-up message. The server must then renew its lease to learn what is wanted. */
+  hasWakeUp = false
 
   constructor(
     private readonly world: World,
@@ -46,17 +46,17 @@ export class Cache {
     this.lease = uniqueName(world)
   }
 
-  private request(action: Action): Task<Result> {
+  private request(action: PetalAction): Task<Result> {
     return this.service.call<Result>({
       type: action.f,
       command: { lease: this.lease, number: ++this.commands, ...action },
     })
   }
 
-  /** @throws LeaseExpired */
-  private *send(action: Action): Task<Result> {
+  /** Sends a command to Petal and the lock service, which also renews the lease. Throws `LeaseExpired` if the lease has expired. */
+  private *send(action: PetalAction): Task<Result> {
     const sentAt = this.world.steady()
-    this.isCalled = false
+    this.hasWakeUp = false
     this.last = yield* this.request(action)
     if (this.last.isExpired) {
       for (const [address, { block, isDirty }] of this.bug === 'FR3' ? this.blocks : [])
@@ -68,15 +68,15 @@ export class Cache {
   }
 
   /** Renews the lease, releases the locks that others want, and recovers dead servers. */
-  *doDuties(): Task {
-    // After one renewal, the lease only has to be valid: a slow network must not keep the server renewing.
+  *maintainLease(): Task {
+    // After one renewal, renew again only if the lease is about to expire. Otherwise a slow network could keep this loop running.
     const begun = this.world.steady()
-    const mostAgeMs = () => (this.renewedAt < begun ? RENEW_MS : 0.9 * LEASE_MS)
+    const maxAgeMs = () => (this.renewedAt < begun ? RENEW_MS : 0.9 * LEASE_MS)
     for (;;) {
       const lock = this.last?.revoked.find((name) => !this.pinned.has(name))
       if (lock !== undefined) yield* this.release(lock)
       else if (this.last?.recover) yield* this.recover(this.last.recover)
-      else if (this.isCalled || this.world.steady() - this.renewedAt >= mostAgeMs())
+      else if (this.hasWakeUp || this.world.steady() - this.renewedAt >= maxAgeMs())
         yield* this.send({ f: 'renew' })
       else return
     }
@@ -93,8 +93,8 @@ export class Cache {
   ): Task<Record<string, Json>> {
     for (const address of [...addresses].sort())
       yield* this.acquire(address, change ? 'write' : 'read')
-    // Without a valid lease, the cache may be stale.
-    yield* this.doDuties()
+    // Make sure that the lease is still valid, because otherwise the cached blocks may be stale.
+    yield* this.maintainLease()
     const data = Object.fromEntries(
       addresses.map((address) => [address, this.blocks.get(address)!.block.data]),
     )
@@ -104,14 +104,14 @@ export class Cache {
     return data
   }
 
-  private *acquire(lock: string, mode: Mode): Task {
+  private *acquire(lock: string, mode: LockMode): Task {
     this.pinned.add(lock)
     const held = this.blocks.get(lock)?.mode
     if (held === mode || held === 'write') return
     // To upgrade, the server gives up its read lock, so the cached block may become stale.
     this.blocks.delete(lock)
     yield* this.send({ f: 'acquire', lock, mode })
-    for (yield* this.doDuties(); this.last!.isWaiting; yield* this.doDuties())
+    for (yield* this.maintainLease(); this.last!.isWaiting; yield* this.maintainLease())
       yield* this.tasks.idle(RENEW_MS)
     this.blocks.set(lock, { mode, block: yield* this.readBlock(lock), isDirty: false })
   }
@@ -121,7 +121,10 @@ export class Cache {
     return (contents[0] as Block | null) ?? { version: 0, data: null }
   }
 
-  /** The log is written at once, as the paper's optional synchronous mode does, so an acknowledged operation is durable. */
+  /**
+   * Logs the changed blocks and marks them dirty in the cache. The log record is written synchronously (an option in the
+   * paper), so an acknowledged operation is durable.
+   */
   private *update(changed: readonly (readonly [string, Json])[]): Task {
     const blocks = Object.fromEntries(
       changed.map(([address, data]) => [

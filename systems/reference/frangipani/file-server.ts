@@ -18,7 +18,7 @@ type Entries = Readonly<Record<string, number>> | null
 /** The directories of each volume. */
 const DIRECTORIES = ['a', 'b']
 /** A request is refused after waiting this long in the queue, ms. */
-const PATIENCE_MS = 1500
+const QUEUE_TIMEOUT_MS = 1500
 
 export class FileServer implements Program {
   private readonly tasks: Tasks
@@ -46,10 +46,10 @@ export class FileServer implements Program {
       tasks.answer(message, { isReady: world.steady() - cache.renewedAt < LEASE_MS })
       return
     }
-    if (message.body.type === 'Wake') cache.isCalled = true
+    if (message.body.type === 'Wake') cache.hasWakeUp = true
     else if (this.requests.admits(message)) {
       queue.push(message)
-      world.after(PATIENCE_MS, () => {
+      world.after(QUEUE_TIMEOUT_MS, () => {
         for (const late of removeMatching(queue, (one) => one === message))
           refuse(world, late, 'temporarily-unavailable', 'the server is busy')
       })
@@ -62,7 +62,7 @@ export class FileServer implements Program {
     for (;;) {
       let request: Message | undefined
       try {
-        yield* this.cache.doDuties()
+        yield* this.cache.maintainLease()
         request = this.queue.shift()
         if (request === undefined) yield* this.tasks.idle(RENEW_MS)
         else this.tasks.answer(request, { value: yield* this.execute(request.body) })
@@ -74,7 +74,10 @@ export class FileServer implements Program {
     }
   }
 
-  /** An entry without its inode is listed as file -1. Inodes never change, so they can be read afterwards. */
+  /**
+   * Lists the files of a volume. An entry whose inode is missing gets the number -1. Inodes never change, so a second
+   * transaction can read them.
+   */
   private *list(volume: string): Task<Json> {
     const directories = yield* this.cache.transact(DIRECTORIES.map((name) => `${volume}/${name}`))
     const entries = Object.values(directories).flatMap((block) =>

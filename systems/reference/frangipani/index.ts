@@ -7,7 +7,7 @@ import {
 } from '../../../harness/index.ts'
 import { requireLeaders } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
-import { backEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { FileServer } from './file-server.ts'
 import { PetalServer } from './petal.ts'
@@ -28,11 +28,11 @@ const claim = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Frangipani: coherent write-back caches and per-server logs on a shared virtual disk',
-  // Petal's replicas never change.
+  // No disk may be lost, because Petal's Raft membership is fixed and a replica cannot rejoin.
   spareDisks: 0,
   sizes: { default: 6, allowed: [5, 6] },
   options: {},
-  members: (nodes) => [...servers(nodes - 3), ...backEnds('p', 'petal', 3)],
+  members: (nodes) => [...servers(nodes - 3), ...declareBackEnds('p', 'petal', 3)],
   program: (world, { bug }, { role }, peers) =>
     new (role === 'petal' ? PetalServer : FileServer)(world, namesWithRole(peers, 'petal'), bug),
   ready: requireLeaders(1),
@@ -41,7 +41,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ directory: claim, 'read-write': claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Thekkath et al., "Frangipani", 1997',
   first: 'cache.ts',

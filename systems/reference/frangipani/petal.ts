@@ -11,7 +11,7 @@ export class PetalServer implements Program {
   private readonly tasks: Tasks
   private readonly shared: SharedState
   private readonly service: ReplicatedService<Command, Result>
-  /** By lease: the number of its last command, and when this leader first saw it. */
+  /** For each lease, the number of its last command, and when this leader first saw that number. */
   private readonly seen = new Map<string, { readonly number: number; readonly at: number }>()
 
   constructor(
@@ -32,9 +32,9 @@ export class PetalServer implements Program {
 
   private *execute(command: Command): Task<Answer> {
     const result = yield* this.service.execute(command)
-    // The wake-up is only a hint, because every reply repeats a server's duties. A lease's name starts with its server's
-    // name.
-    for (const lease of this.shared.listConcerned(command))
+    // Wake the file servers that hold the lock. A lost wake-up is harmless, because every reply lists the locks to release.
+    // The part of a lease's name before the dot is the server's name.
+    for (const lease of this.shared.listLeasesToWake(command))
       this.world.send(lease.split('.')[0]!, { type: 'Wake' })
     return result
   }

@@ -9,18 +9,18 @@ import type { Bug } from './bugs.ts'
 
 export const LEASE_MS = 500
 
-export type Mode = 'read' | 'write'
+export type LockMode = 'read' | 'write'
 
-export type Action =
+export type PetalAction =
   | { readonly f: 'renew' | 'expire' }
-  | { readonly f: 'acquire'; readonly lock: string; readonly mode: Mode }
+  | { readonly f: 'acquire'; readonly lock: string; readonly mode: LockMode }
   | { readonly f: 'release'; readonly lock: string }
   | { readonly f: 'read'; readonly addresses: readonly string[] }
   | { readonly f: 'write'; readonly address: string; readonly content: Json }
   | { readonly f: 'recovered'; readonly dead: string }
 
-/** Each command renews its lease. A lease has one command in flight at a time, and their numbers increase. */
-export type Command = Action & { readonly lease: string; readonly number: number }
+/** A file server's command, which also renews its lease. Each lease has one command in flight, and command numbers increase. */
+export type Command = PetalAction & { readonly lease: string; readonly number: number }
 
 export interface Result {
   readonly isExpired: boolean
@@ -33,23 +33,23 @@ export interface Result {
   readonly recover: string | null
 }
 
-interface Claim {
+interface LockRequest {
   readonly lease: string
-  readonly mode: Mode
+  readonly mode: LockMode
 }
 
 interface State {
   readonly disk: Record<string, Json>
   readonly leases: Record<string, { number: number; state: 'live' | 'expired' | 'recovered' }>
   /** Each lock's queue: the holders, followed by the waiters. */
-  readonly locks: Record<string, readonly Claim[]>
+  readonly locks: Record<string, readonly LockRequest[]>
   /** The locks that have waiters. */
   contended: readonly string[]
 }
 
-/** Whether the claim at this queue position holds the lock: one writer or many readers, first come, first served. */
-const holds = (queue: readonly Claim[], place: number): boolean =>
-  place === 0 || queue.slice(0, place + 1).every(({ mode }) => mode === 'read')
+/** Whether the request at `position` in a lock's queue is granted. Either one writer or many readers hold a lock, in FIFO order. */
+const holds = (queue: readonly LockRequest[], position: number): boolean =>
+  position === 0 || queue.slice(0, position + 1).every(({ mode }) => mode === 'read')
 
 export class SharedState implements StateMachine<Command, Result> {
   state: State = { disk: {}, leases: {}, locks: {}, contended: [] }
@@ -61,7 +61,7 @@ export class SharedState implements StateMachine<Command, Result> {
     leases[command.lease] ??= { number: 0, state: 'live' }
     const lease = leases[command.lease]!
     const mayAct = lease.state === 'live' || (this.bug === 'FR3' && command.f === 'write')
-    // The expiry takes the number of the lease's next command, so it fails if the lease was renewed meanwhile.
+    // An `expire` command uses the lease's next command number, so it is ignored if the lease was renewed in the meantime.
     if (mayAct && command.number > lease.number) {
       lease.number = command.number
       this.execute(command)
@@ -107,21 +107,21 @@ export class SharedState implements StateMachine<Command, Result> {
     for (const name of this.state.contended) {
       const queue = locks[name]!
 
-      const place = queue.findIndex((claim) => claim.lease === lease)
-      if (place >= 0 && holds(queue, place)) revoked.push(name)
-      else if (place >= 0) isWaiting = true
+      const position = queue.findIndex((claim) => claim.lease === lease)
+      if (position >= 0 && holds(queue, position)) revoked.push(name)
+      else if (position >= 0) isWaiting = true
     }
-    // The oldest live lease recovers all others, so no two servers ever replay the same log.
+    // Only the oldest live lease is asked to recover an expired one, so two servers never replay the same log at once.
     const oldest = (state: string) =>
       Object.keys(leases).find((name) => leases[name]!.state === state) ?? null
     return { isWaiting, revoked, recover: oldest('live') === lease ? oldest('expired') : null }
   }
 
-  /** The other leases to wake after a command: the lock's holders, which have just got it or may have to release it. */
-  listConcerned(command: Command): readonly string[] {
+  /** Lists the other leases that hold the command's lock. Their servers have just been granted the lock or may have to release it. */
+  listLeasesToWake(command: Command): readonly string[] {
     const queue = ('lock' in command && this.state.locks[command.lock]) || []
-    return queue.flatMap(({ lease }, place) =>
-      lease !== command.lease && holds(queue, place) ? lease : [],
+    return queue.flatMap(({ lease }, position) =>
+      lease !== command.lease && holds(queue, position) ? lease : [],
     )
   }
 

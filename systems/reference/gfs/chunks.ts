@@ -5,7 +5,7 @@
 import type { Bug } from './bugs.ts'
 
 export const MASTER = 'm1'
-/** Tiny, so that short runs cross the boundaries of chunks. */
+/** The size of a chunk, in cells. It is tiny so that even short runs cross chunk boundaries. */
 export const CHUNK_CELLS = 32
 export const LEASE_MS = 600
 
@@ -14,17 +14,17 @@ export interface GfsOptions {
   readonly variant: 'paper' | 'strict'
 }
 
-/** GF4 is a bug of the strict variant, and the others are bugs of the paper's. */
+/** Whether the strict variant runs. A seeded bug overrides the option: GF4 needs the strict variant, all others the paper's. */
 export const isStrict = ({ bug, variant }: Readonly<Record<keyof GfsOptions, string>>): boolean =>
   bug === 'none' ? variant === 'strict' : bug === 'GF4'
 
 export type Cells = readonly (number | null)[]
 
 /** The master's description of a chunk. Version 0 means that the chunk was never written. */
-export interface Location {
+export interface ChunkLocation {
   readonly handle: number
   readonly version: number
-  /** With a lease, the first one is the primary. */
+  /** The chunkservers that store the chunk. If a lease has been granted, the first one is the primary. */
   readonly replicas: readonly string[]
 }
 
@@ -33,13 +33,16 @@ export interface MutationRequest {
   readonly handle: number
   readonly version: number
   readonly client: string
-  /** The numbers of the client's operation and of this attempt. Both only increase. */
+  /** Sequence numbers of the client's operation and of this attempt at it. Both only increase. */
   readonly operation: number
   readonly attempt: number
   readonly offset?: number
 }
 
-/** A mutation as the primary has ordered it. An append at `CHUNK_CELLS` did not fit, and pads the chunk. */
+/**
+ * A write or append with the offset that the primary chose. The offset `CHUNK_CELLS` marks an append that did not fit and
+ * only pads the chunk.
+ */
 export interface Mutation {
   readonly client: string
   readonly operation: number
@@ -50,7 +53,7 @@ export interface Mutation {
 export interface Chunk {
   readonly version: number
   readonly cells: Cells
-  /** By lease: the serial number of the last mutation. */
+  /** For each lease, the serial number of the last mutation applied under it. */
   readonly serials: Readonly<Record<string, number>>
   /** For duplicate detection: each client's last operation, and its offset. */
   readonly done: Readonly<Record<string, readonly [operation: number, offset: number]>>

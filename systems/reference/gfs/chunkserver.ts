@@ -5,7 +5,7 @@
  * The strict variant detects duplicates, prepares a mutation everywhere before it commits it, and reads at the primary only.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
-import { type Answer, allOf, Mutex, type Task, Tasks } from '../shared/tasks.ts'
+import { type Answer, Mutex, runConcurrently, type Task, Tasks } from '../shared/tasks.ts'
 import { uniqueName } from '../shared/world.ts'
 import {
   applyMutation,
@@ -21,30 +21,30 @@ import {
 } from './chunks.ts'
 
 /** A primary's state for one version of a chunk. */
-interface Primacy {
+interface PrimaryState {
   readonly order: Mutex
-  /** Each client's last attempt. A late copy of an earlier one must not undo later mutations. */
+  /** Each client's latest attempt number. Earlier attempts are rejected, so that a late duplicate cannot undo later mutations. */
   readonly attempts: Map<string, number>
   secondaries: readonly string[]
   until: number
   serial: number
   /** Set when a mutation or a lease extension has failed. The master must then choose replicas again. */
-  isGivenUp: boolean
+  isAbandoned: boolean
 }
 
-interface Ordered extends Required<MutationRequest> {
+interface OrderedMutation extends Required<MutationRequest> {
   readonly lease: string
   readonly serial: number
 }
 
 const HEARTBEAT_MS = 100
-const BUFFERED = 200
+const MAX_BUFFERED_PUSHES = 200
 
 export class Chunkserver implements Program {
   private readonly tasks: Tasks
   private readonly run: string
   private readonly isStrict: boolean
-  private readonly primacies = new Map<string, Primacy>()
+  private readonly primaryStates = new Map<string, PrimaryState>()
   /** Pushed data, by client and attempt. */
   private readonly buffer = new Map<string, Cells>()
 
@@ -63,12 +63,12 @@ export class Chunkserver implements Program {
   }
 
   private *handle(body: Body): Task<Answer> {
-    const request = body as Body & Ordered
+    const request = body as Body & OrderedMutation
     switch (body.type) {
       case 'Push':
         return yield* this.push(request)
       case 'Mutate':
-        return yield* this.primacyOf(request).order.run(this.mutate(request))
+        return yield* this.getPrimaryState(request).order.run(this.mutate(request))
       case 'Apply':
         return yield* this.apply(request)
       case 'Read':
@@ -119,7 +119,7 @@ export class Chunkserver implements Program {
         }))?.chunk
       : this.load(request)
     if (from === undefined || this.isStale(from, least as number)) return undefined
-    // The old primary may have committed what is prepared here.
+    // Apply any prepared mutation before moving to the new version, because the old primary may have committed it.
     if (this.load(request).version < version)
       this.save(handle, { ...applyMutation(from, from.prepared), version, serials: {} })
     yield* this.tasks.sync()
@@ -128,7 +128,7 @@ export class Chunkserver implements Program {
 
   private *push({ client, attempt, data, chain }: Body): Task<Answer> {
     this.buffer.set(`${client}/${attempt}`, data as Cells)
-    if (this.buffer.size > BUFFERED) this.buffer.delete(this.buffer.keys().next().value!)
+    if (this.buffer.size > MAX_BUFFERED_PUSHES) this.buffer.delete(this.buffer.keys().next().value!)
     const [next, ...rest] = chain as readonly string[]
     if (next === undefined) return {}
     return (
@@ -142,8 +142,8 @@ export class Chunkserver implements Program {
     return this.isStale(chunk, request.version) ? undefined : { cells: chunk.cells }
   }
 
-  /** In the strict variant this is the first phase. The next mutation implies the commit of the one before. */
-  private *apply(ordered: Ordered): Task<Answer> {
+  /** Applies a mutation that the primary has ordered. The strict variant only prepares it, and commits the previous mutation. */
+  private *apply(ordered: OrderedMutation): Task<Answer> {
     const { handle, version, client, operation, attempt, offset, lease, serial } = ordered
     const chunk = this.load(ordered)
     const data = this.buffer.get(`${client}/${attempt}`)
@@ -161,56 +161,56 @@ export class Chunkserver implements Program {
 
   // ------------------------------------------------------------ the primary
 
-  private primacyOf({ handle, version }: MutationRequest): Primacy {
+  private getPrimaryState({ handle, version }: MutationRequest): PrimaryState {
     const name = `${handle}/${version}`
-    if (!this.primacies.has(name))
-      this.primacies.set(name, {
+    if (!this.primaryStates.has(name))
+      this.primaryStates.set(name, {
         order: new Mutex(),
         attempts: new Map(),
         secondaries: [],
         until: -1,
         serial: 0,
-        isGivenUp: false,
+        isAbandoned: false,
       })
-    return this.primacies.get(name)!
+    return this.primaryStates.get(name)!
   }
 
   /** The primary measures its lease from when it sent the request, so the lease expires here before it does at the master. */
   private *holdsLease(request: MutationRequest): Task<boolean> {
     const { handle, version } = request
-    const primacy = this.primacyOf(request)
+    const primaryState = this.getPrimaryState(request)
     const askedAt = this.world.steady()
-    if (askedAt > primacy.until && !primacy.isGivenUp) {
-      const lease = yield* this.tasks.call<Primacy>(MASTER, {
+    if (askedAt > primaryState.until && !primaryState.isAbandoned) {
+      const lease = yield* this.tasks.call<PrimaryState>(MASTER, {
         type: 'ExtendLease',
         handle,
         version,
         run: this.run,
       })
-      if (lease === undefined) primacy.isGivenUp = true
+      if (lease === undefined) primaryState.isAbandoned = true
       else {
-        primacy.secondaries = lease.secondaries
-        primacy.until = this.options.bug === 'GF2' ? Infinity : askedAt + 0.9 * LEASE_MS
+        primaryState.secondaries = lease.secondaries
+        primaryState.until = this.options.bug === 'GF2' ? Infinity : askedAt + 0.9 * LEASE_MS
       }
     }
     return (
-      !primacy.isGivenUp &&
-      this.world.steady() <= primacy.until &&
+      !primaryState.isAbandoned &&
+      this.world.steady() <= primaryState.until &&
       this.load(request).version === version
     )
   }
 
   private *mutate(request: MutationRequest): Task<Answer> {
     const { handle, version, client, operation, attempt } = request
-    const primacy = this.primacyOf(request)
+    const primaryState = this.getPrimaryState(request)
     const data = this.buffer.get(`${client}/${attempt}`)
     if (
       !(yield* this.holdsLease(request)) ||
       !data ||
-      attempt <= (primacy.attempts.get(client) ?? 0)
+      attempt <= (primaryState.attempts.get(client) ?? 0)
     )
       return undefined
-    primacy.attempts.set(client, attempt)
+    primaryState.attempts.set(client, attempt)
     const { cells, done } = this.load(request)
     if (this.isStrict && this.options.bug !== 'GF4' && done[client]?.[0] === operation)
       return { offset: done[client][1] }
@@ -224,15 +224,17 @@ export class Chunkserver implements Program {
       attempt,
       offset,
       lease: this.run,
-      serial: ++primacy.serial,
+      serial: ++primaryState.serial,
     }
-    const answers = yield* allOf([
+    const answers = yield* runConcurrently([
       this.apply(ordered),
-      ...primacy.secondaries.map((name) => this.tasks.call(name, { type: 'Apply', ...ordered })),
+      ...primaryState.secondaries.map((name) =>
+        this.tasks.call(name, { type: 'Apply', ...ordered }),
+      ),
     ])
     const chunk = this.load(request)
     if (chunk.version !== version || (answers.includes(undefined) && this.options.bug !== 'GF5')) {
-      primacy.isGivenUp = true
+      primaryState.isAbandoned = true
       return undefined
     }
     if (this.isStrict) this.save(handle, applyMutation(chunk, chunk.prepared))

@@ -1,24 +1,31 @@
 /** The client library. It asks the master where chunks are, caches that, and talks to the chunkservers (sections 2.4, 3.1). */
 import type { Client, ClientContext, FileCall } from '../../../harness/index.ts'
 import { Connections } from '../shared/client.ts'
-import { type Cells, CHUNK_CELLS, isStrict, LEASE_MS, type Location, MASTER } from './chunks.ts'
+import {
+  type Cells,
+  CHUNK_CELLS,
+  type ChunkLocation,
+  isStrict,
+  LEASE_MS,
+  MASTER,
+} from './chunks.ts'
 
 /** How long chunk locations are cached, and thus how long a client may read from a stale replica (section 2.7.1), ms. */
 export const CACHE_MS = 400
 
-type Located = Location & { readonly index: number }
+type IndexedLocation = ChunkLocation & { readonly index: number }
 
 export class GfsClient implements Client<FileCall> {
   private readonly connections: Connections
   private readonly name: string
   private readonly isStrict: boolean
-  /** By file and index of the chunk. */
-  private readonly primaries = new Map<string, Location>()
+  /** Cached chunk locations with their primaries, by file and chunk index. */
+  private readonly primaries = new Map<string, ChunkLocation>()
   private readonly files = new Map<
     string,
-    { readonly askedAt: number; readonly chunks: readonly Located[] }
+    { readonly askedAt: number; readonly chunks: readonly IndexedLocation[] }
   >()
-  /** By file: the index of the first chunk that may have room. */
+  /** For each file, the index of the first chunk that may have room for an append. */
   private readonly ends = new Map<string, number>()
   private operation = 0
   private attempt = 0
@@ -66,9 +73,9 @@ export class GfsClient implements Client<FileCall> {
   }
 
   private async mutate(
-    { handle, version, replicas }: Location,
+    { handle, version, replicas }: ChunkLocation,
     data: Cells,
-    place: object,
+    offsetField: object,
     signal: AbortSignal,
   ) {
     const { connections, name: client, operation } = this
@@ -78,7 +85,7 @@ export class GfsClient implements Client<FileCall> {
       return undefined
     return connections.call<{ offset: number }>(
       primary,
-      { type: 'Mutate', handle, version, client, operation, attempt, ...place },
+      { type: 'Mutate', handle, version, client, operation, attempt, ...offsetField },
       signal,
     )
   }
@@ -88,7 +95,7 @@ export class GfsClient implements Client<FileCall> {
     file: string,
     index: number,
     signal: AbortSignal,
-    ask: (chunk: Location) => Promise<T | undefined>,
+    ask: (chunk: ChunkLocation) => Promise<T | undefined>,
   ): Promise<T> {
     const { connections, primaries } = this
     const name = `${file}/${index}`
@@ -97,7 +104,7 @@ export class GfsClient implements Client<FileCall> {
       const request = { type: 'FindPrimary', file, index, failed: known?.version ?? 0 }
       const chunk =
         (nth === 0 && known) ||
-        (await connections.call<Location>(MASTER, request, signal, LEASE_MS))
+        (await connections.call<ChunkLocation>(MASTER, request, signal, LEASE_MS))
       if (chunk === undefined) return undefined
       primaries.set(name, chunk)
       return ask(chunk)
@@ -107,7 +114,7 @@ export class GfsClient implements Client<FileCall> {
   private async read(file: string, nth: number, signal: AbortSignal): Promise<Cells | undefined> {
     const chunks = await this.locate(file, nth > 0 || this.isStrict, signal)
     if (chunks === undefined) return undefined
-    const readAt = (replica: string | undefined, { handle, version }: Location) =>
+    const readAt = (replica: string | undefined, { handle, version }: ChunkLocation) =>
       replica === undefined
         ? undefined
         : this.connections.call<{ cells: Cells }>(
@@ -135,11 +142,11 @@ export class GfsClient implements Client<FileCall> {
     file: string,
     mustAsk: boolean,
     signal: AbortSignal,
-  ): Promise<readonly Located[] | undefined> {
+  ): Promise<readonly IndexedLocation[] | undefined> {
     const askedAt = this.context.cluster.uptimeMs()
     const cached = mustAsk ? undefined : this.files.get(file)
     if (cached && askedAt - cached.askedAt < CACHE_MS) return cached.chunks
-    const answer = await this.connections.call<{ chunks: Located[] }>(
+    const answer = await this.connections.call<{ chunks: IndexedLocation[] }>(
       MASTER,
       { type: 'Locate', file },
       signal,

@@ -18,7 +18,7 @@ const strict = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Google File System: chunks with versions and leases, atomic record append',
-  // A chunk may be down to one current replica.
+  // No disk may be lost, because a chunk may have only one up-to-date replica.
   spareDisks: 0,
   sizes: { default: 5, allowed: [4, 5] },
   options: {
@@ -40,7 +40,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: (options) => ({ file: isStrict(options) ? strict : paper }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Ghemawat et al., "The Google File System", 2003',
   first: 'client.ts',

@@ -6,7 +6,7 @@
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { SnapshotLog } from '../shared/logged-machine.ts'
 import { type Answer, Mutex, type Task, Tasks } from '../shared/tasks.ts'
-import { type GfsOptions, isStrict, LEASE_MS, type Location } from './chunks.ts'
+import { type ChunkLocation, type GfsOptions, isStrict, LEASE_MS } from './chunks.ts'
 
 /** A record of the operation log: the whole state of one chunk. */
 interface ChunkRecord {
@@ -14,11 +14,11 @@ interface ChunkRecord {
   readonly file: string
   readonly index: number
   readonly version: number
-  /** The highest version that any replica may have. */
+  /** The highest version that the master has tried to assign. No replica can have a higher one. */
   readonly tried: number
 }
 
-interface Lease extends Location {
+interface Lease extends ChunkLocation {
   until: number
   /** The primary process that holds the lease. A restarted primary cannot extend it, because it has lost its serial numbers. */
   holder?: string
@@ -32,7 +32,7 @@ const DEAD_MS = 400
 export class Master implements Program {
   private readonly tasks: Tasks
   private readonly log: SnapshotLog<ChunkRecord>
-  /** By handle. */
+  /** The latest record of each chunk, indexed by chunk handle. */
   private readonly chunks: ChunkRecord[]
   private readonly leases = new Map<number, Lease>()
   private readonly grants = new Map<number, Mutex>()
@@ -112,7 +112,7 @@ export class Master implements Program {
     return { secondaries: lease.replicas.slice(1) }
   }
 
-  /** Creates the chunk if it is new. `failed` is the version at which the client's last request failed. */
+  /** Returns a chunk's lease, and creates the chunk if it is new. `failed` is the version at which the client's last request failed. */
   private findPrimary({ file, index, failed }: Body): Task<Answer> {
     const { handle } =
       this.chunks.find((chunk) => chunk.file === file && chunk.index === index) ??
@@ -130,11 +130,11 @@ export class Master implements Program {
   private *ensureLease(handle: number, failed: unknown, askedAt: number): Task<Answer> {
     const old = this.leases.get(handle)
     const alive = this.listAlive()
-    const isWhole =
+    const isFullyReplicated =
       old?.replicas.length === Math.min(REPLICAS, Math.max(1, alive.length)) &&
       old.replicas.every((name) => alive.includes(name))
-    if (old && old.version !== failed && isWhole) return { ...old }
-    // The client has given up by now.
+    if (old && old.version !== failed && isFullyReplicated) return { ...old }
+    // Grant no lease if the request has waited so long that its client has given up.
     if (this.world.steady() - askedAt > DEAD_MS) return undefined
     const lease = yield* this.replaceLease(handle, old)
     if (lease === undefined) return undefined
@@ -148,7 +148,7 @@ export class Master implements Program {
     const [oldPrimary = '', ...others] = old?.replicas ?? []
     if (this.options.bug === 'GF2' && others.length > 0 && !this.listAlive().includes(oldPrimary))
       return { handle, version: old!.version, replicas: others, until: 0 }
-    // From here on, the old lease is not extended.
+    // Clear the old lease's replicas, so that its primary can no longer extend it.
     if (old) this.leases.set(handle, { ...old, replicas: [] })
     const chunk = this.record({ ...this.chunks[handle]!, tried: this.chunks[handle]!.tried + 1 })
     yield* tasks.sync()

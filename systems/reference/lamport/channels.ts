@@ -6,20 +6,20 @@
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import type { Counts, Requests, TimestampedRequest } from './requests.ts'
+import type { RequestCounts, RequestQueue, TimestampedRequest } from './requests.ts'
 
 /** The interval between retransmissions of unacknowledged requests, ms. */
 const RESEND_MS = 40
-/** Requests that come within this time share a message, ms. */
-const GATHER_MS = 2
+/** How long a node waits so that it can batch several requests into one message, ms. */
+const BATCH_DELAY_MS = 2
 const BATCH = 64
 
 interface RequestsMessage {
-  /** How many of the sender's requests come before these. */
+  /** The number of the sender's requests that precede `requests`. */
   readonly after: number
   readonly requests: readonly TimestampedRequest[]
-  /** The requests that the sender has on disk. `made` is the number of its own. */
-  readonly acknowledged: Counts
+  /** How many requests from each node the sender has on disk. `made` counts the sender's own requests. */
+  readonly acknowledged: RequestCounts
   readonly made: number
 }
 
@@ -30,15 +30,15 @@ interface Progress {
   arrivedAtLastResend: number
 }
 
-export class Channels {
-  /** Node → the requests that it is known to have on disk. */
-  private readonly acknowledged: Map<string, Counts>
+export class FifoChannels {
+  /** For each node, how many requests from every node it has acknowledged. */
+  private readonly acknowledged: Map<string, RequestCounts>
   private readonly progress: Map<string, Progress>
   private isGathering = false
 
   constructor(
     private readonly world: World,
-    private readonly requests: Requests,
+    private readonly requests: RequestQueue,
     private readonly bug: Bug | 'none',
   ) {
     const none = Object.fromEntries(world.nodes.map((name) => [name, 0]))
@@ -56,11 +56,11 @@ export class Channels {
   }
 
   /** Tells the peers that these requests are durable here, and sends them this node's new requests. */
-  acknowledge(counts: Counts): void {
+  acknowledge(counts: RequestCounts): void {
     this.noteAcknowledged(this.world.self, counts)
     if (this.isGathering) return
     this.isGathering = true
-    this.world.after(GATHER_MS, () => {
+    this.world.after(BATCH_DELAY_MS, () => {
       this.isGathering = false
       for (const name of this.progress.keys()) this.send(name)
     })
@@ -101,7 +101,7 @@ export class Channels {
     this.world.after(RESEND_MS, () => this.resend())
   }
 
-  private noteAcknowledged(name: string, counts: Counts): void {
+  private noteAcknowledged(name: string, counts: RequestCounts): void {
     const before = this.acknowledged.get(name)!
     const latest = Object.entries(counts).map(([node, n]) => [node, Math.max(n, before[node]!)])
     this.acknowledged.set(name, Object.fromEntries(latest))

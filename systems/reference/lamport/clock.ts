@@ -18,7 +18,7 @@ export class LamportClock {
     this.time = (storage.get(FILE) as number | undefined) ?? 0
   }
 
-  /** The time of the next event here (rule IR1). */
+  /** Advances the clock and returns the timestamp for a local event (rule IR1). */
   tick(): number {
     this.set(this.time + 1)
     return this.time
@@ -35,7 +35,7 @@ export class LamportClock {
   }
 }
 
-/** When a request was made, by the clock of its node. */
+/** A Lamport timestamp: the logical time of a request, and the node that made it. */
 export interface Timestamp {
   readonly time: number
   readonly node: string

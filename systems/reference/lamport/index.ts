@@ -29,7 +29,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'state machine replication with Lamport clocks',
   sizes: { default: 3, allowed: [2, 3, 5] },
   options: { 'snapshot-after': snapshotOption(3, 20, 1000) },
-  // Each node has a role of its own: no other can replace it, and its disk must not be lost.
+  // Each node gets a unique role, because no other node can replace it and its disk must not be lost.
   members: (nodes) =>
     Array.from({ length: nodes }, (_, n) => {
       return { name: `n${n + 1}`, role: `process-${n + 1}`, serves: true }
@@ -40,7 +40,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: store, set: store, lock }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Lamport, "Time, Clocks, and the Ordering of Events", 1978',
   first: 'node.ts',

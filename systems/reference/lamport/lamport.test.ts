@@ -11,11 +11,11 @@ import {
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { LockOrStoreRequest } from '../shared/locks.ts'
 import type { Bug } from './bugs.ts'
-import { Channels } from './channels.ts'
+import { FifoChannels } from './channels.ts'
 import { isBefore, LamportClock } from './clock.ts'
-import { Requests, type TimestampedRequest } from './requests.ts'
+import { RequestQueue, type TimestampedRequest } from './requests.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('lamport', TIME_LIMIT_S)
@@ -46,7 +46,7 @@ describe('the correct build', () => {
   })
 })
 
-describe('a clock', () => {
+describe('a Lamport clock', () => {
   const clock = (disk: SimDisk, bug: Bug | 'none' = 'none') =>
     new LamportClock(
       disk.storage((then) => then()),
@@ -97,8 +97,8 @@ describe('a channel', () => {
       random: () => 0,
       log: () => {},
     }
-    const requests = new Requests(storage, nodes, null)
-    const channels = new Channels(world, requests, bug)
+    const requests = new RequestQueue(storage, nodes, null)
+    const channels = new FifoChannels(world, requests, bug)
     const passTime = (): void => {
       for (const timer of timers.splice(0)) timer()
     }
@@ -107,7 +107,7 @@ describe('a channel', () => {
     return { requests, channels, sent, passTime, take }
   }
 
-  test('accepts each request once and in order', () => {
+  test('accepts each request exactly once and in the sender’s order', () => {
     const { requests, take } = node()
     const body = { acknowledged: { n1: 0, n2: 2 }, made: 2 }
     const [first, second] = [stamped(1, 'n2'), stamped(2, 'n2')]
@@ -150,7 +150,7 @@ describe('a channel', () => {
 })
 
 test('after a restart, a node sends none of its requests before they are synced', () => {
-  const requests = new Requests(
+  const requests = new RequestQueue(
     new SimDisk().storage((then) => then()),
     ['n1'],
     null,

@@ -16,17 +16,17 @@ import { LockLeases, type LockOrStoreRequest, StoreWithLocks } from '../shared/l
 import { reply, WaitingClients } from '../shared/replies.ts'
 import type { LogOptions } from '../shared/system.ts'
 import type { Bug } from './bugs.ts'
-import { Channels } from './channels.ts'
+import { FifoChannels } from './channels.ts'
 import { isBefore, LamportClock, type Timestamp } from './clock.ts'
-import { Requests } from './requests.ts'
+import { RequestQueue } from './requests.ts'
 
 export class LamportNode implements Program {
   private readonly clock: LamportClock
   private readonly machine = new StoreWithLocks()
-  private readonly requests: Requests
-  private readonly channels: Channels
+  private readonly requests: RequestQueue
+  private readonly channels: FifoChannels
   private readonly leases: LockLeases
-  /** Clients of this node, by the number of the request among this node's. */
+  /** Clients that wait for a result, keyed by their request's position among this node's requests. */
   private readonly waiting: WaitingClients
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
@@ -37,9 +37,9 @@ export class LamportNode implements Program {
     const { storage, nodes } = world
     this.waiting = new WaitingClients(world)
     this.clock = new LamportClock(storage, options.bug)
-    this.requests = new Requests(storage, nodes, this.machine.snapshot())
+    this.requests = new RequestQueue(storage, nodes, this.machine.snapshot())
     this.machine.restore(this.requests.state)
-    this.channels = new Channels(world, this.requests, options.bug)
+    this.channels = new FifoChannels(world, this.requests, options.bug)
     this.leases = new LockLeases(world, this.machine, (request) => this.makeRequest(request))
     this.leases.startLeases()
     this.sync()
@@ -83,7 +83,7 @@ export class LamportNode implements Program {
     })
   }
 
-  /** Executes the first requests as long as all nodes have acknowledged them (rule 5). */
+  /** Executes requests in timestamp order, and stops at the first one that some node has not acknowledged (rule 5). */
   private execute(): void {
     const { requests, channels, machine } = this
     const { self } = this.world
@@ -98,7 +98,7 @@ export class LamportNode implements Program {
       this.leases.startLeases()
       if (isOwn) this.waiting.answer(number, result)
     }
-    // Compact only requests that no peer still needs from this node.
+    // Compact the log only when all peers have this node's executed requests, because a compacted request cannot be resent.
     const allHaveOwn = channels.isAcknowledged(self, requests.executedOf(self))
     if (requests.executedSinceSnapshot > this.options.snapshotAfter && allHaveOwn)
       requests.compact(machine.snapshot())

@@ -7,20 +7,20 @@ import type { LockOrStoreRequest } from '../shared/locks.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
 import type { Timestamp } from './clock.ts'
 
-/** A request, the node that made it, and when. */
+/** A client's request with its Lamport timestamp. */
 export interface TimestampedRequest extends Timestamp {
   readonly request: LockOrStoreRequest
 }
 
-/** Node → the length of a prefix of its requests. */
-export type Counts = Readonly<Record<string, number>>
+/** For each node, a number n that stands for that node's first n requests. */
+export type RequestCounts = Readonly<Record<string, number>>
 
-/** `index` counts all requests that the state includes. */
+/** A snapshot of the state. `counts` says how many requests from each node it includes, and `index` is their total. */
 interface RequestsSnapshot extends Snapshot {
-  readonly counts: Counts
+  readonly counts: RequestCounts
 }
 
-export class Requests {
+export class RequestQueue {
   private readonly log: SnapshotLog<TimestampedRequest, RequestsSnapshot>
   /** Node → its requests since the snapshot. */
   private readonly known: Map<string, TimestampedRequest[]>
@@ -48,21 +48,21 @@ export class Requests {
     return this.log.snapshot.counts[node]! + this.known.get(node)!.length
   }
 
-  counts(): Counts {
+  counts(): RequestCounts {
     return Object.fromEntries([...this.known.keys()].map((name) => [name, this.count(name)]))
   }
 
-  /** @returns how many requests of that node are known now */
+  /** Logs a request, and returns how many requests from the same node are now known. */
   append(stamped: TimestampedRequest): number {
     this.known.get(stamped.node)!.push(stamped)
     this.log.append(stamped)
     return this.count(stamped.node)
   }
 
-  /** At most `limit` requests of a node: those after the first `from`, up to `to`. */
+  /** Returns at most `limit` of a node's requests, from position `from` (counted from 0) up to but excluding `to`. */
   from(node: string, from: number, to: number, limit: number): readonly TimestampedRequest[] {
     const inSnapshot = this.log.snapshot.counts[node]!
-    // After a restart `to` is 0 until the first sync, and `slice` would count a negative end from the back.
+    // Check `to` explicitly: it is 0 after a restart until the first sync, and `slice` would count a negative end from the back.
     if (from < inSnapshot || to <= from) return []
     return this.known.get(node)!.slice(from - inSnapshot, Math.min(from + limit, to) - inSnapshot)
   }
@@ -79,7 +79,7 @@ export class Requests {
     return first && { stamped: first, number: this.executedOf(first.node) + 1 }
   }
 
-  /** The next request of a node has been executed. */
+  /** Records that the oldest pending request from `node` has been executed. */
   noteExecuted(node: string): void {
     this.executed.set(node, this.executedOf(node) + 1)
   }

@@ -13,9 +13,9 @@ import type {
 import { onSet, type Perform } from '../../shared/clients.ts'
 import { Connections } from '../shared/client.ts'
 import type { Command } from '../shared/store.ts'
-import { IDS } from './replica.ts'
+import { ID_LIST_KEY } from './replica.ts'
 
-interface Positioned {
+interface PositionedReply {
   readonly value: Json
   /** The length of the log that the answer reflects. */
   readonly position: number
@@ -24,7 +24,7 @@ interface Positioned {
 class Session {
   readonly connections: Connections
   private readonly name: string
-  /** The client's own replica is the first. */
+  /** The replicas to try, starting with the client's own node. */
   private readonly servers: readonly string[]
   private readonly memory: Map<string, unknown>
   private leader = 0
@@ -44,8 +44,9 @@ class Session {
     return (this.memory.get('position') as number | undefined) ?? 0
   }
 
-  private remember({ value, position }: Positioned): Json {
-    // A failover may discard an asynchronous write, and then no replica would ever reach its position.
+  private remember({ value, position }: PositionedReply): Json {
+    // Track the log position only with synchronous replication. A failover may discard an asynchronous write, and reads
+    // would then wait for a position that no replica has.
     if (this.context.options.replication === 'synchronous')
       this.memory.set('position', Math.max(this.position, position))
     return value
@@ -56,7 +57,11 @@ class Session {
     const request = { client: this.name, number: ++this.writes, command }
     const answer = await connections.retry((nth) => {
       if (nth > 0) this.leader = (this.leader + 1) % servers.length
-      return connections.call<Positioned>(servers[this.leader]!, { type: 'Write', request }, signal)
+      return connections.call<PositionedReply>(
+        servers[this.leader]!,
+        { type: 'Write', request },
+        signal,
+      )
     })
     return this.remember(answer)
   }
@@ -67,7 +72,7 @@ class Session {
     const answer = await connections.retry((nth) => {
       const position = reads === 'position' && !(bug === 'LF3' && nth > 0) ? this.position : 0
       const server = servers[reads === 'sticky' ? 0 : nth % servers.length]!
-      return connections.call<Positioned>(server, { type: 'Read', key, position }, signal)
+      return connections.call<PositionedReply>(server, { type: 'Read', key, position }, signal)
     })
     return this.remember(answer)
   }
@@ -96,6 +101,6 @@ export const clients = {
   ),
   id: sessionClient<IdCall>(
     (session) => async (_, signal) =>
-      Number(await session.write({ f: 'append', key: IDS, value: 0 }, signal)),
+      Number(await session.write({ f: 'append', key: ID_LIST_KEY, value: 0 }, signal)),
   ),
 }

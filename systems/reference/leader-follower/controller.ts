@@ -12,7 +12,7 @@ export const CONTROLLER = 'm1'
 export const PING_MS = 100
 const FAILED_TICKS = 4
 
-export interface Roles {
+export interface RoleAssignment {
   readonly epoch: number
   readonly leader: string
   readonly standby: string
@@ -21,7 +21,7 @@ export interface Roles {
 export class Controller implements Program {
   private readonly tasks: Tasks
   private readonly detector: FailureDetector
-  private roles: Roles
+  private roles: RoleAssignment
   /** The last epoch whose leader has reported that its standby has all committed writes. */
   private caughtUp = 0
 
@@ -32,7 +32,7 @@ export class Controller implements Program {
   ) {
     this.tasks = new Tasks(world)
     this.detector = new FailureDetector(servers, FAILED_TICKS)
-    this.roles = (world.storage.get('roles') as Roles | undefined) ?? {
+    this.roles = (world.storage.get('roles') as RoleAssignment | undefined) ?? {
       epoch: 1,
       leader: servers[0]!,
       standby: servers[1]!,

@@ -30,7 +30,7 @@ const lossy = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'single-leader replication with synchronous and asynchronous followers',
-  // A replica that comes back empty keeps its role.
+  // No disk may be lost, because a replica that restarts empty would keep its role as leader or standby.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 5] },
   options: {
@@ -65,7 +65,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
       : { session: byReads[reads], set: durable, id: durable },
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5',
   first: 'replica.ts',

@@ -7,7 +7,7 @@ import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { type Request, Store } from '../shared/store.ts'
 import { type Answer, startTask, type Task, Tasks, waitFor } from '../shared/tasks.ts'
 import type { Bug } from './bugs.ts'
-import { CONTROLLER, PING_MS, type Roles } from './controller.ts'
+import { CONTROLLER, PING_MS, type RoleAssignment } from './controller.ts'
 
 interface Entry {
   readonly epoch: number
@@ -15,7 +15,7 @@ interface Entry {
 }
 
 interface Shipment {
-  readonly roles: Roles
+  readonly roles: RoleAssignment
   /** The length of the log before these entries, and the epoch of the entry that precedes them. */
   readonly from: number
   readonly fromEpoch: number
@@ -28,8 +28,8 @@ export interface ReplicaOptions {
   readonly replication: 'synchronous' | 'asynchronous'
 }
 
-/** The list whose length is the last id. */
-export const IDS = 'ids'
+/** The key of the list that generates IDs. Each new ID appends an element, and the ID is the list's new length. */
+export const ID_LIST_KEY = 'ids'
 const BATCH = 200
 /** How long an asynchronous follower may lag when nothing is wrong, ms. */
 const LAG_MS = 30
@@ -38,7 +38,7 @@ export class Replica implements Program {
   private readonly tasks: Tasks
   private readonly log: Entry[]
   private store = new Store()
-  private roles: Roles
+  private roles: RoleAssignment
   /** The lengths of the committed prefix of the log, and of the applied prefix that readers see. */
   private committed: number
   private applied = 0
@@ -57,7 +57,7 @@ export class Replica implements Program {
     const { storage } = world
     this.tasks = new Tasks(world)
     this.log = [...storage.entries('log')] as Entry[]
-    this.roles = (storage.get('roles') as Roles | undefined) ?? {
+    this.roles = (storage.get('roles') as RoleAssignment | undefined) ?? {
       epoch: 0,
       leader: '',
       standby: '',
@@ -90,7 +90,7 @@ export class Replica implements Program {
     this.hasStarted = true
     this.startShipping()
     for (;;) {
-      const answer = yield* this.tasks.call<{ roles: Roles }>(CONTROLLER, {
+      const answer = yield* this.tasks.call<{ roles: RoleAssignment }>(CONTROLLER, {
         type: 'Ping',
         caughtUp: this.caughtUp,
       })
@@ -99,7 +99,7 @@ export class Replica implements Program {
     }
   }
 
-  private adopt(roles: Roles): void {
+  private adopt(roles: RoleAssignment): void {
     if (roles.epoch <= this.roles.epoch) return
     this.roles = roles
     this.world.storage.put('roles', roles)
@@ -112,7 +112,7 @@ export class Replica implements Program {
     return this.log.push(entry)
   }
 
-  /** The position is on disk before readers see it, so a restart never takes a replica back in time. */
+  /** Commits the log up to `length`. The commit position is synced before readers see it, so reads never go back after a restart. */
   private commit(length: number): void {
     if (length <= this.committed) return
     this.committed = length
@@ -139,7 +139,7 @@ export class Replica implements Program {
 
   private write(client: Message, request: Request): void {
     const { bug, replication } = this.options
-    if (bug === 'LF5' && request.command.key === IDS) {
+    if (bug === 'LF5' && request.command.key === ID_LIST_KEY) {
       this.giveUnloggedId(client, request)
       return
     }
@@ -152,7 +152,8 @@ export class Replica implements Program {
 
   private giveUnloggedId(client: Message, request: Request): void {
     const id =
-      32 * this.log.filter((entry) => entry.request.command.key === IDS).length + this.unloggedIds
+      32 * this.log.filter((entry) => entry.request.command.key === ID_LIST_KEY).length +
+      this.unloggedIds
     this.unloggedIds = (this.unloggedIds + 1) % 32
     if (this.unloggedIds === 0) this.append({ epoch: this.roles.epoch, request })
     this.tasks.answer(client, { value: id, position: 0 })
@@ -167,7 +168,7 @@ export class Replica implements Program {
       if (follower !== this.world.self) startTask(this.ship(follower, this.roles))
   }
 
-  private *ship(follower: string, roles: Roles): Task {
+  private *ship(follower: string, roles: RoleAssignment): Task {
     const { tasks, log, world } = this
     const inherited = log.length
     let from = this.committed
@@ -180,8 +181,8 @@ export class Replica implements Program {
         entries,
         committed: this.committed,
       }
-      // A follower must not have entries, or an epoch, that the leader could lose in a power failure. The first shipment
-      // of an epoch always has an entry.
+      // Sync before shipping, so that no follower has entries or an epoch that the leader could lose in a power failure.
+      // This also covers a new epoch, because its first shipment always has an entry.
       if (entries.length > 0) yield* tasks.sync()
       const answer = yield* tasks.call<{ length: number; matches: boolean }>(follower, {
         type: 'Ship',
@@ -193,7 +194,7 @@ export class Replica implements Program {
         yield* tasks.sleep(LAG_MS)
         continue
       }
-      // Until the standby has the whole inherited log, it may lack writes that were committed with an earlier standby.
+      // Commit only once the standby has every entry from before this epoch. Until then it may lack committed writes.
       if (answer.matches && from >= inherited) {
         this.caughtUp = roles.epoch
         this.commit(from)
@@ -229,7 +230,10 @@ export class Replica implements Program {
     return { matches: true, length }
   }
 
-  /** Discards an old leader's writes that the new one does not have. With asynchronous replication they were acknowledged. */
+  /**
+   * Truncates the log to drop an old leader's writes that the new leader lacks. With asynchronous replication, these writes
+   * may have been acknowledged.
+   */
   private discardFrom(length: number): void {
     this.log.length = length
     this.world.storage.truncate('log', length)

@@ -24,7 +24,7 @@ const openLock = async ({ cluster, node }: ClientContext): Promise<Client<LockCa
   const owner = cluster.messages!.name()
   const ask = async (body: Body, signal: AbortSignal): Promise<Body> =>
     throwIfError(await conversation.request(body, signal, NO_TIMEOUT_MS))
-  /** Lock → token. */
+  /** The fencing token of each lock that this client holds. */
   const held = new Map<string, number>()
   return {
     invoke: async (call, signal) => {
@@ -45,7 +45,7 @@ const openLock = async ({ cluster, node }: ClientContext): Promise<Client<LockCa
   }
 }
 
-/** The lease of a failed leader must expire, and clients must find the next leader. */
+/** The time allowed for recovery, ms: a failed leader's lease must expire, and clients must find the next leader. */
 const PROGRESS_MS = 3000
 
 const claims: Readonly<Record<'set' | 'lock' | 'leader', Claim>> = {
@@ -91,7 +91,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => claims,
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Gray and Cheriton, "Leases", 1989',
   first: 'leader-lease.ts',

@@ -17,14 +17,14 @@ export class LeaderLease {
 
   constructor(
     private readonly world: World,
-    private readonly lastsMs: number,
+    private readonly durationMs: number,
     private readonly onExpired: () => void,
   ) {}
 
-  /** @returns the number of the next ping */
+  /** Starts the lease timer for a ping that is about to be sent, and returns the ping's number. */
   ping(): number {
     const number = ++this.last
-    this.world.after(this.lastsMs, () => {
+    this.world.after(this.durationMs, () => {
       this.expired = number
       if (this.confirmed === number) this.onExpired()
     })

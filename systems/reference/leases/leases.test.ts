@@ -7,7 +7,7 @@ import { LockService } from './lock-service.ts'
 import { Server } from './server.ts'
 import { StorageNode } from './storage.ts'
 
-/** In seconds; long enough for a few faults. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('leases', TIME_LIMIT_S)
@@ -23,7 +23,7 @@ describe('leases', () => {
   })
 })
 
-/** Sends a node a message, and returns its first answer. */
+/** Sends a message to a node, and returns the node's first reply. */
 const ask = (
   world: TestWorld,
   program: LockService | StorageNode,
@@ -74,8 +74,8 @@ describe('the lock service', () => {
     expect(acquire(world, restarted, 'two')).toMatchObject({ token: 2 })
   })
 
-  // Found by a hunt: the second answer overtook the first, and the client believed that it still held the lock.
-  test('confirms a release that arrives twice, also after a restart', () => {
+  // Regression: the second answer overtook the first, and the client believed that it still held the lock.
+  test('acknowledges a duplicate release, even after a restart', () => {
     const world = new TestWorld('k1')
     const keeper = started(world)
     acquire(world, keeper, 'one')
@@ -108,8 +108,7 @@ describe('the lock service', () => {
     expect(ping('n1/2')).toMatchObject({ leader: { term: 2, owner: 'n1/2' } })
   })
 
-  // Found by a hunt: after a slow disk recovered, the second grant became durable before the first, and servers were told of
-  // a leader that had no lease.
+  // Regression: the second grant became durable before the first, and the service announced a leader that had no lease.
   test('announces the latest leader even if grants become durable out of order', () => {
     const syncs: (() => void)[] = []
     const world = new TestWorld('k1', (then) => syncs.push(then))
@@ -127,8 +126,7 @@ describe('the lock service', () => {
   })
 })
 
-// Found by a hunt: late replies to pings from before a restart had larger numbers, so the new process ignored the replies to
-// its own pings.
+// Regression: late replies from before a restart had larger ping numbers, so the new process ignored all current replies.
 test('a server ignores the lock service’s replies to pings from before its restart', () => {
   const world = new TestWorld('n1')
   const server = new Server(world, { lockService: 'k1', storage: 's1' })
@@ -156,7 +154,7 @@ describe('the storage', () => {
     state,
   })
 
-  test('refuses tokens that are older than the latest, also for reads', () => {
+  test('refuses both reads and writes that carry an outdated fencing token', () => {
     const world = new TestWorld('k1')
     const storage = new StorageNode(world, 'none')
     expect(ask(world, storage, save(3, 1, 'a'))).toMatchObject({ type: 'saved' })
@@ -165,7 +163,7 @@ describe('the storage', () => {
     expect(ask(world, new StorageNode(world, 'none'), load(3))).toMatchObject({ type: 'fenced' })
   })
 
-  test('ignores late copies of a save', () => {
+  test('ignores a late duplicate of an earlier save', () => {
     const world = new TestWorld('k1')
     const storage = new StorageNode(world, 'none')
     for (const one of [save(3, 1, 'a'), save(3, 2, 'b'), save(3, 1, 'a')]) ask(world, storage, one)
@@ -175,8 +173,8 @@ describe('the storage', () => {
 
 test('a leader measures its lease from when it sent the last acknowledged ping', () => {
   const world = new TestWorld('k1')
-  let overs = 0
-  const lease = new LeaderLease(world, 100, () => overs++)
+  let expiries = 0
+  const lease = new LeaderLease(world, 100, () => expiries++)
   const first = lease.ping()
   world.pass(50)
   const second = lease.ping()
@@ -184,8 +182,8 @@ test('a leader measures its lease from when it sent the last acknowledged ping',
   world.pass(49)
   expect(lease.confirm(second)).toBe(true)
   world.pass(50)
-  expect(overs).toBe(0)
+  expect(expiries).toBe(0)
   world.pass(1)
-  expect(overs).toBe(1)
+  expect(expiries).toBe(1)
   expect(lease.confirm(second)).toBe(false)
 })

@@ -14,12 +14,12 @@ import { FailureDetector } from '../shared/failure-detector.ts'
 import { reply } from '../shared/replies.ts'
 import type { Bug } from './bugs.ts'
 import {
-  type Acquire,
+  type AcquireRequest,
   LEADER_LOCK,
   LEASE_MS,
   PING_MS,
   type Ping,
-  type Release,
+  type ReleaseRequest,
   type ReplyAddress,
 } from './messages.ts'
 
@@ -43,7 +43,7 @@ interface RunningLease {
   cancelExpiry: () => void
 }
 
-interface Stored {
+interface DurableState {
   readonly token: number
   readonly leases: readonly Lease[]
   readonly released: readonly (readonly [lock: string, token: number])[]
@@ -51,9 +51,9 @@ interface Stored {
 
 export class LockService implements Program {
   private lastToken: number
-  /** By lock. */
+  /** The latest lease of each lock, by lock name. */
   private readonly leases = new Map<string, RunningLease>()
-  /** Lock → the last released token. A release may be duplicated and its replies reordered, so both replies must succeed. */
+  /** The last released token of each lock. A duplicate release must succeed too, because its reply may reach the client first. */
   private readonly released: Map<string, number>
   /** The last durable leader lease. Only this one is announced to servers. */
   private announced: Lease | undefined
@@ -67,7 +67,7 @@ export class LockService implements Program {
     private readonly bug: Bug | 'none',
   ) {
     this.detector = new FailureDetector(servers, FAILED_TICKS)
-    const stored = world.storage.get('leases') as Stored | undefined
+    const stored = world.storage.get('leases') as DurableState | undefined
     this.lastToken = stored?.token ?? 0
     this.released = new Map(stored?.released)
     for (const lease of stored?.leases ?? []) this.start(lease)
@@ -112,7 +112,7 @@ export class LockService implements Program {
     return hasExpired
   }
 
-  /** Calls back when the lease is durable. */
+  /** Grants a lease with the next fencing token, and calls back when the lease is durable. */
   private grant(wanted: Omit<Lease, 'token'>, then: (lease: Lease) => void): void {
     const lease = { ...wanted, token: ++this.lastToken }
     this.start(lease)
@@ -131,7 +131,7 @@ export class LockService implements Program {
   }
 
   private acquire(server: string, message: Message): void {
-    const { asker, lock, owner, ttlMs } = message.body as unknown as Acquire
+    const { asker, lock, owner, ttlMs } = message.body as unknown as AcquireRequest
     const held = this.findHeld(lock)
     if (held !== undefined && held.lease.owner !== owner) {
       const refused = refusal(message, 'temporarily-unavailable', 'another client holds the lock')
@@ -142,9 +142,9 @@ export class LockService implements Program {
       )
   }
 
-  /** A release may be late, so it must carry the lease's token. */
+  /** Releases a lock only if the request has the current lease's token, so a late release cannot free the next holder's lock. */
   private release(server: string, message: Message): void {
-    const { asker, lock, token } = message.body as unknown as Release
+    const { asker, lock, token } = message.body as unknown as ReleaseRequest
     const confirm = (): void =>
       this.world.storage.sync(() => this.answer(server, asker, { type: 'release_ok' }))
     if (this.released.get(lock) === token) {

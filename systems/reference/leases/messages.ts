@@ -19,26 +19,26 @@ export interface Pong extends Ping {
   readonly leader: { readonly term: number; readonly owner: string; readonly server: string }
 }
 
-/** The client that a server passes an answer on to. */
+/** Identifies the client request that a server has forwarded, so that the server can route the reply back. */
 export interface ReplyAddress {
   readonly client: string
   readonly id: number
 }
 
-export interface Acquire {
+export interface AcquireRequest {
   readonly asker: ReplyAddress
   readonly lock: string
   readonly owner: string
   readonly ttlMs: number
 }
 
-export interface Release {
+export interface ReleaseRequest {
   readonly asker: ReplyAddress
   readonly lock: string
   readonly token: number
 }
 
-export interface Answer {
+export interface ForwardedReply {
   readonly asker: ReplyAddress
   readonly answer: Body
 }

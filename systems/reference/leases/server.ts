@@ -8,12 +8,18 @@ import { redirect, reply, replyResult, replyUnknown } from '../shared/replies.ts
 import { type Request, type Result, Store } from '../shared/store.ts'
 import { uniqueName } from '../shared/world.ts'
 import { LeaderLease } from './leader-lease.ts'
-import { type Answer, LEASE_MS, PING_MS, type Pong, type StorageRequest } from './messages.ts'
+import {
+  type ForwardedReply,
+  LEASE_MS,
+  PING_MS,
+  type Pong,
+  type StorageRequest,
+} from './messages.ts'
 
 /** How long the storage may take to answer before the leader asks again, ms. */
 const RETRY_MS = 60
 
-/** The client requests that the current load and save are for. */
+/** Client requests that the leader executes together, between one load and one save of the state. */
 interface Batch {
   readonly number: number
   readonly messages: readonly Message[]
@@ -34,7 +40,7 @@ export class Server implements Program {
   private leader: { readonly term: number; readonly server: string } | undefined
   /** The last ping that was answered. */
   private answered = 0
-  /** The term that this server leads in. */
+  /** The term in which this server is leader; undefined while it is not. */
   private term: number | undefined
   private batches = 0
   private queue: Message[] = []
@@ -54,13 +60,13 @@ export class Server implements Program {
     if (body.type === 'pong') this.receivePong(body as unknown as Pong)
     else if (body.type === 'loaded') this.execute(body as unknown as StorageRequest)
     else if (body.type === 'saved') {
-      if (this.isUnderWay(body)) this.finishBatch()
+      if (this.isCurrentBatch(body)) this.finishBatch()
     } else if (body.type === 'fenced') {
-      if (this.isUnderWay(body)) this.stepDown()
+      if (this.isCurrentBatch(body)) this.stepDown()
     } else if (body.type === 'request') this.serve(message)
-    else if (body.type === 'acquire' || body.type === 'release') this.passOn(message)
+    else if (body.type === 'acquire' || body.type === 'release') this.forwardToLockService(message)
     else if (body.type === 'answer') {
-      const { asker, answer } = body as unknown as Answer
+      const { asker, answer } = body as unknown as ForwardedReply
       this.world.send(asker.client, { ...answer, in_reply_to: asker.id })
     } else if (body.type === 'status') {
       const { term, server } = this.leader ?? {}
@@ -117,7 +123,7 @@ export class Server implements Program {
 
   private execute({ token, number, state }: StorageRequest): void {
     const { batch } = this
-    if (batch === undefined || !this.isUnderWay({ token, number }) || batch.results.length > 0)
+    if (batch === undefined || !this.isCurrentBatch({ token, number }) || batch.results.length > 0)
       return
     const store = new Store()
     if (state !== null) store.restore(state)
@@ -135,7 +141,7 @@ export class Server implements Program {
     this.startBatch()
   }
 
-  private isUnderWay({ token, number }: Readonly<Record<string, unknown>>): boolean {
+  private isCurrentBatch({ token, number }: Readonly<Record<string, unknown>>): boolean {
     return token === this.term && number === this.batch?.number
   }
 
@@ -146,7 +152,7 @@ export class Server implements Program {
     this.batch!.cancelRetry = this.world.after(RETRY_MS, () => this.askStorage(body))
   }
 
-  private passOn({ src, body }: Message): void {
+  private forwardToLockService({ src, body }: Message): void {
     const asker = { client: src, id: body.msg_id! }
     const { msg_id, ...rest } = body
     this.world.send(this.options.lockService, { ...rest, asker })

@@ -10,7 +10,7 @@ import type { Bug } from './bugs.ts'
 import type { StorageRequest } from './messages.ts'
 
 export class StorageNode implements Program {
-  /** The largest token, the last save with it, and the saved state; null when nothing was ever saved. */
+  /** The largest token seen, the number of the last save with that token, and the state (null before the first save). */
   private stored: StorageRequest
 
   constructor(

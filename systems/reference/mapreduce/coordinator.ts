@@ -18,16 +18,16 @@ import {
   PARTITIONS,
 } from './jobs.ts'
 
-export type Work = { readonly job: string } & (
+export type TaskAssignment = { readonly job: string } & (
   | { readonly kind: 'map'; readonly number: number; readonly text: string }
   | { readonly kind: 'reduce'; readonly number: number; readonly inputs: readonly MapOutput[] }
 )
 
-/** A task that has run this long gets a backup task if there is no other work. After `FAILED_MS` it counts as unassigned; ms. */
+/** After `BACKUP_MS`, a running task gets a backup task if there is no other work. After `FAILED_MS`, it counts as unassigned. */
 const BACKUP_MS = 80
 const FAILED_MS = 500
 /** While this many jobs are running, new ones are refused and their clients retry. */
-const MOST_RUNNING = 8
+const MAX_RUNNING_JOBS = 8
 
 export class Coordinator implements Program {
   private readonly tasks: Tasks
@@ -64,7 +64,8 @@ export class Coordinator implements Program {
   }
 
   private *submit(job: string, splits: readonly string[]): Task<Answer> {
-    if (!this.jobs.byName.has(job) && this.listRunning().length >= MOST_RUNNING) return undefined
+    if (!this.jobs.byName.has(job) && this.listRunning().length >= MAX_RUNNING_JOBS)
+      return undefined
     const journaling = this.service.execute({ f: 'submit', job, splits })
     if (this.bug === 'MR4') startTask(journaling)
     else if (!(yield* journaling)) return undefined
@@ -85,26 +86,29 @@ export class Coordinator implements Program {
 
   private assignTask(): object {
     const now = this.world.steady()
-    const nameOf = ({ job, kind, number }: Work): string => `${job}/${kind}/${number}`
+    const getTaskId = ({ job, kind, number }: TaskAssignment): string => `${job}/${kind}/${number}`
     const open = this.listRunning().flatMap(([name, job]) => listOpenTasks(name, job))
     const olderThan = (ms: number) =>
-      open.find((one) => now - (this.assigned.get(nameOf(one))?.at ?? -Infinity) > ms)
+      open.find((one) => now - (this.assigned.get(getTaskId(one))?.at ?? -Infinity) > ms)
     const work = olderThan(FAILED_MS) ?? olderThan(BACKUP_MS)
     if (work === undefined) return {}
-    const times = this.assigned.get(nameOf(work))?.times ?? 0
-    this.assigned.set(nameOf(work), { at: now, times: times + 1 })
+    const times = this.assigned.get(getTaskId(work))?.times ?? 0
+    this.assigned.set(getTaskId(work), { at: now, times: times + 1 })
     return { work, earlierAttempts: times }
   }
 }
 
-/** Reduce tasks begin when all map tasks are complete. */
-const listOpenTasks = (job: string, { splits, mapped, reduced }: Job): readonly Work[] => {
+/** Lists a job's unfinished map tasks or, once all of those are complete, its unfinished reduce tasks. */
+const listOpenTasks = (
+  job: string,
+  { splits, mapped, reduced }: Job,
+): readonly TaskAssignment[] => {
   const maps = splits
-    .map((text, number): Work => ({ job, kind: 'map', number, text }))
+    .map((text, number): TaskAssignment => ({ job, kind: 'map', number, text }))
     .filter(({ number }) => mapped.every(({ split }) => split !== number))
   if (maps.length > 0) return maps
   return Array.from(
     { length: PARTITIONS },
-    (_, number): Work => ({ job, kind: 'reduce', number, inputs: mapped }),
+    (_, number): TaskAssignment => ({ job, kind: 'reduce', number, inputs: mapped }),
   ).filter(({ number }) => !reduced.includes(number))
 }

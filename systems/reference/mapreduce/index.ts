@@ -1,7 +1,7 @@
 /** MapReduce: three replicas of the coordinator, and workers. */
 import type { JobCall } from '../../../harness/index.ts'
 import { findLeaders, forwardingClient, requireLeaders } from '../shared/client.ts'
-import { backEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import { Worker } from './worker.ts'
@@ -12,7 +12,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   spareDisks: 0,
   sizes: { default: 6, allowed: [5, 6] },
   options: {},
-  members: (nodes) => [...servers(3), ...backEnds('w', 'worker', nodes - 3)],
+  members: (nodes) => [...servers(3), ...declareBackEnds('w', 'worker', nodes - 3)],
   program: (world, { bug }, { role }, peers) =>
     new (role === 'worker' ? Worker : Coordinator)(world, namesWithRole(peers, 'server'), bug),
   ready: requireLeaders(1),
@@ -26,7 +26,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Dean and Ghemawat, "MapReduce", 2004',
   first: 'worker.ts',

@@ -8,7 +8,7 @@ import type { Bug } from './bugs.ts'
 /** The number of reduce tasks: R in the paper. */
 export const PARTITIONS = 2
 
-export type Line = readonly [word: string, count: number]
+export type WordCount = readonly [word: string, count: number]
 
 /** The intermediate files of a completed map task, on the local disk of a worker. */
 export interface MapOutput {
@@ -22,7 +22,7 @@ export interface Job {
   mapped: MapOutput[]
   /** The partitions whose output is committed. */
   readonly reduced: number[]
-  readonly files: Record<string, Line[]>
+  readonly files: Record<string, WordCount[]>
 }
 
 export type Command = { readonly job: string } & (
@@ -32,7 +32,7 @@ export type Command = { readonly job: string } & (
   | {
       readonly f: 'write'
       readonly file: string
-      readonly lines: readonly Line[]
+      readonly lines: readonly WordCount[]
       readonly appends: boolean
     }
   /** Renames a temporary file to the output of a partition. */
@@ -55,7 +55,7 @@ export class Jobs implements StateMachine<Command, object> {
     return {}
   }
 
-  /** Of several attempts of a task, the first that completes counts (section 3.3, "Semantics in the Presence of Failures"). */
+  /** Applies a command to a job. If several attempts of a task complete, only the first counts (section 3.3). */
   private update(job: Job, command: Command): void {
     const { files, mapped, reduced } = job
     if (command.f === 'lost')

@@ -1,14 +1,15 @@
 /** A worker: runs one map or reduce task at a time, and serves the output of its map tasks to other workers (section 3.1). */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { ServiceClient } from '../shared/replicated-service.ts'
-import { allOf, startTask, type Task, Tasks } from '../shared/tasks.ts'
+import { runConcurrently, startTask, type Task, Tasks } from '../shared/tasks.ts'
 import { fnv1a, uniqueName } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import type { Work } from './coordinator.ts'
-import { type Command, type Line, outputFile, PARTITIONS } from './jobs.ts'
+import type { TaskAssignment } from './coordinator.ts'
+import { type Command, outputFile, PARTITIONS, type WordCount } from './jobs.ts'
 
 /** The user's program: the word count of section 2.1. */
-const map = (text: string): readonly Line[] => (text.match(/\S+/g) ?? []).map((word) => [word, 1])
+const map = (text: string): readonly WordCount[] =>
+  (text.match(/\S+/g) ?? []).map((word) => [word, 1])
 const reduce = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0)
 
 const POLL_MS = 50
@@ -32,7 +33,7 @@ export class Worker implements Program {
   receive(message: Message): void {
     if (this.tasks.receive(message)) return
     const { type, attempt, partition } = message.body
-    const files = this.world.storage.get(String(attempt)) as readonly Line[][] | undefined
+    const files = this.world.storage.get(String(attempt)) as readonly WordCount[][] | undefined
     this.tasks.answer(
       message,
       type === 'status' ? {} : files && { lines: files[partition as number] },
@@ -42,7 +43,7 @@ export class Worker implements Program {
   private *work(): Task {
     for (;;) {
       const { work, earlierAttempts } = yield* this.coordinator.call<{
-        work?: Work
+        work?: TaskAssignment
         earlierAttempts: number
       }>({ type: 'GetTask' })
       yield* this.tasks.sleep(work === undefined ? POLL_MS : WORK_MS * this.world.random())
@@ -55,9 +56,12 @@ export class Worker implements Program {
     return this.coordinator.call({ type: 'Report', command })
   }
 
-  /** The output is not synced: if it is lost, the task runs again. */
-  private *runMap({ job, number, text }: Work & { readonly kind: 'map' }, salt: number): Task {
-    const files = Array.from({ length: PARTITIONS }, (): Line[] => [])
+  /** Runs a map task and stores its output on the local disk. The output is not synced, because a lost output is recomputed. */
+  private *runMap(
+    { job, number, text }: TaskAssignment & { readonly kind: 'map' },
+    salt: number,
+  ): Task {
+    const files = Array.from({ length: PARTITIONS }, (): WordCount[] => [])
     for (const line of map(text)) files[(fnv1a(line[0]) + salt) % PARTITIONS]!.push(line)
     const attempt = uniqueName(this.world)
     this.world.storage.put(attempt, files)
@@ -68,10 +72,14 @@ export class Worker implements Program {
     })
   }
 
-  private *runReduce({ job, number: partition, inputs }: Work & { readonly kind: 'reduce' }): Task {
-    const fetched = yield* allOf(
+  private *runReduce({
+    job,
+    number: partition,
+    inputs,
+  }: TaskAssignment & { readonly kind: 'reduce' }): Task {
+    const fetched = yield* runConcurrently(
       inputs.map(({ worker, attempt }) =>
-        this.tasks.call<{ lines: Line[] }>(worker, { type: 'Fetch', attempt, partition }),
+        this.tasks.call<{ lines: WordCount[] }>(worker, { type: 'Fetch', attempt, partition }),
       ),
     )
     const lost = inputs.filter((_, nth) => fetched[nth] === undefined && this.bug !== 'MR2')
@@ -80,7 +88,9 @@ export class Worker implements Program {
     const byWord = new Map<string, number[]>()
     for (const [word, count] of fetched.flatMap((file) => file?.lines ?? []))
       byWord.set(word, [...(byWord.get(word) ?? []), count])
-    const lines = [...byWord.keys()].sort().map((word): Line => [word, reduce(byWord.get(word)!)])
+    const lines = [...byWord.keys()]
+      .sort()
+      .map((word): WordCount => [word, reduce(byWord.get(word)!)])
     const appends = this.bug === 'MR1'
     const file = appends ? outputFile(partition) : `temporary-${uniqueName(this.world)}`
     yield* this.report({ f: 'write', job, file, lines, appends })

@@ -28,7 +28,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ session: claim, id: claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5',
   first: 'leader.ts',

@@ -29,7 +29,7 @@ const BATCH = 200
 export class Leader implements Program {
   private readonly tasks: Tasks
   private readonly requests: AtMostOnce
-  /** The applied writes of each leader, in the order of the nodes. */
+  /** The applied writes from each leader, indexed like `world.nodes`. */
   private readonly applied: Write[][]
   private readonly winners = new Map<string, Write>()
   /** Writes that have arrived but wait for their dependencies, by origin. */
@@ -113,7 +113,7 @@ export class Leader implements Program {
     if (rival === undefined || this.wins(write, rival)) this.winners.set(write.key, write)
   }
 
-  /** All leaders must pick the same winner, in whatever order the writes arrive ("Converging toward a consistent state"). */
+  /** Whether `write` beats `rival` under last write wins. The result must not depend on arrival order, or leaders would diverge. */
   private wins(write: Write, rival: Write): boolean {
     if (this.bug === 'ML1') return true
     if (write.time !== rival.time) return write.time > rival.time

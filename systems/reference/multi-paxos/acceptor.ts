@@ -5,17 +5,23 @@
 import type { Storage } from '../../../harness/index.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
 import type { Bug } from './bugs.ts'
-import { type Accepted, type Ballot, compareBallots, NO_BALLOT, type Value } from './messages.ts'
+import {
+  type AcceptedProposal,
+  type Ballot,
+  compareBallots,
+  NO_BALLOT,
+  type SlotValue,
+} from './messages.ts'
 
 export interface Proposal {
   readonly ballot: Ballot
-  readonly value: Value
+  readonly value: SlotValue
 }
 
 export class Acceptor {
   /** The acceptor rejects proposals with a lower ballot. */
   promised: Ballot
-  private readonly log: SnapshotLog<Accepted, Snapshot>
+  private readonly log: SnapshotLog<AcceptedProposal, Snapshot>
   private readonly accepted = new Map<number, Proposal>()
 
   constructor(
@@ -23,16 +29,16 @@ export class Acceptor {
     private readonly bug: Bug | 'none',
   ) {
     this.promised = (storage.get('promised') as Ballot | undefined) ?? NO_BALLOT
-    this.log = new SnapshotLog<Accepted, Snapshot>(storage, { index: 0, state: null })
+    this.log = new SnapshotLog<AcceptedProposal, Snapshot>(storage, { index: 0, state: null })
     for (const [slot, ballot, value] of this.log.entries) this.accepted.set(slot, { ballot, value })
   }
 
-  /** All slots up to its index are chosen. */
+  /** The latest snapshot. All slots up to its index are chosen. */
   get snapshot(): Snapshot {
     return this.log.snapshot
   }
 
-  /** Phase 1b. @returns false when it has promised a higher ballot */
+  /** Phase 1b: promises to reject lower ballots. Returns false if a higher ballot has already been promised. */
   promise(ballot: Ballot): boolean {
     const order = compareBallots(ballot, this.promised)
     if (order > 0) {
@@ -42,7 +48,7 @@ export class Acceptor {
     return order >= 0
   }
 
-  /** Phase 2b, for a ballot that it has promised. */
+  /** Phase 2b: accepts a proposal. The caller must first have promised the proposal's ballot. */
   accept(slot: number, { ballot, value }: Proposal): void {
     if (slot <= this.snapshot.index) return
     const before = this.accepted.get(slot)
@@ -55,13 +61,13 @@ export class Acceptor {
     return this.accepted.get(slot)
   }
 
-  from(first: number): readonly Accepted[] {
+  from(first: number): readonly AcceptedProposal[] {
     return [...this.accepted].flatMap(([slot, { ballot, value }]) =>
       slot >= first ? [[slot, ballot, value] as const] : [],
     )
   }
 
-  /** Replaces the slots up to `snapshot.index`. */
+  /** Stores a snapshot, and discards the accepted proposals up to its index. */
   trim(snapshot: Snapshot): void {
     for (const slot of this.accepted.keys()) if (slot <= snapshot.index) this.accepted.delete(slot)
     this.log.replace(snapshot, this.from(0))

@@ -21,7 +21,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Multi-Paxos key-value store',
-  // An acceptor that has lost its disk would break its promises (Lamport 2001, section 2.5).
+  // No disk may be lost, because an acceptor would forget its promises (Lamport 2001, section 2.5).
   spareDisks: 0,
   sizes: { default: 5, allowed: [1, 3, 5, 7] },
   options: { 'snapshot-after': snapshotOption(10, 100), 'election-ms': electionOption },
@@ -49,7 +49,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Lamport, "Paxos Made Simple", 2001',
   first: 'acceptor.ts',

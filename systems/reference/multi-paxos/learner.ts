@@ -5,14 +5,14 @@
 import type { Snapshot } from '../shared/logged-machine.ts'
 import { type Result, Store } from '../shared/store.ts'
 import type { Bug } from './bugs.ts'
-import type { Chosen, Value } from './messages.ts'
+import type { ChosenValues, SlotValue } from './messages.ts'
 
 export class Learner {
   /** The last slot that was executed. */
   applied = 0
   private readonly store = new Store()
   /** Chosen values since the last snapshot. */
-  private readonly chosen = new Map<number, Value>()
+  private readonly chosen = new Map<number, SlotValue>()
 
   /** @param onApplied receives the result of each slot; undefined for a no-op */
   constructor(
@@ -20,7 +20,7 @@ export class Learner {
     private readonly onApplied: (slot: number, result: Result | undefined) => void,
   ) {}
 
-  learn(slot: number, value: Value): void {
+  learn(slot: number, value: SlotValue): void {
     if (slot <= this.applied) return
     this.chosen.set(slot, value)
     if (this.bug === 'MP4') this.applied = slot - 1
@@ -41,7 +41,7 @@ export class Learner {
   }
 
   /** At most `count` executed values, starting at slot `first`. */
-  from(first: number, count: number): Chosen {
+  from(first: number, count: number): ChosenValues {
     const length = Math.max(0, Math.min(this.applied - first + 1, count))
     return { first, values: Array.from({ length }, (_, n) => this.chosen.get(first + n) ?? null) }
   }

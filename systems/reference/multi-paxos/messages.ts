@@ -21,13 +21,13 @@ export const compareBallots = (one: Ballot, other: Ballot): number => {
   return one.node < other.node ? -1 : 1
 }
 
-/** Null is a no-op that fills a gap in the log. */
-export type Value = Request | null
+/** The value of a log slot: a client's request, or null for a no-op that fills a gap. */
+export type SlotValue = Request | null
 
-export type Accepted = readonly [slot: number, ballot: Ballot, value: Value]
+export type AcceptedProposal = readonly [slot: number, ballot: Ballot, value: SlotValue]
 
-/** Phase 1a, for every slot from `first` on. */
-export interface Prepare {
+/** Phase 1a: a candidate asks for a promise that covers every slot from `first` on. */
+export interface PrepareRequest {
   readonly ballot: Ballot
   readonly first: number
 }
@@ -35,29 +35,29 @@ export interface Prepare {
 /** Phase 1b: the acceptor's last proposals from `first` on, and the snapshot that replaces earlier slots. */
 export interface PrepareReply {
   readonly ballot: Ballot
-  readonly accepted: readonly Accepted[]
+  readonly accepted: readonly AcceptedProposal[]
   readonly snapshot?: Snapshot
 }
 
 export interface Heartbeat {
   readonly ballot: Ballot
-  /** All slots up to this one are chosen. */
+  /** The leader's commit index: all slots up to this one are chosen. */
   readonly chosen: number
 }
 
-/** Phase 2a. */
-export interface Accept extends Heartbeat {
-  readonly proposals: readonly (readonly [slot: number, value: Value])[]
+/** Phase 2a: the leader asks the acceptors to accept a value in each of these slots. */
+export interface AcceptRequest extends Heartbeat {
+  readonly proposals: readonly (readonly [slot: number, value: SlotValue])[]
 }
 
-/** Phase 2b. */
+/** Phase 2b: an acceptor reports the slots in which it has accepted the leader's proposals. */
 export interface AcceptReply {
   readonly ballot: Ballot
   readonly slots: readonly number[]
 }
 
-/** Chosen values from the slot `first` on. */
-export interface Chosen {
+/** Consecutive chosen values, starting at slot `first`, for a learner that is catching up. */
+export interface ChosenValues {
   readonly first: number
-  readonly values: readonly Value[]
+  readonly values: readonly SlotValue[]
 }

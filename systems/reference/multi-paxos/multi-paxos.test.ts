@@ -10,11 +10,11 @@ import { TestWorld } from '../shared/testing/test-world.ts'
 import { Acceptor } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
 import { Learner } from './learner.ts'
-import { type Ballot, compareBallots, NO_BALLOT, type Value } from './messages.ts'
+import { type Ballot, compareBallots, NO_BALLOT, type SlotValue } from './messages.ts'
 import { PaxosNode } from './node.ts'
 import { Proposer } from './proposer.ts'
 
-/** Long enough for a few faults, s. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('multi-paxos', TIME_LIMIT_S)
@@ -29,13 +29,13 @@ describe('multi-paxos', () => {
       { at: 0.5, for: 1.5, fault: 'partition', plan: { shape: 'isolate', targets: ['n1'] } },
       { at: 1.4, for: 1, fault: 'kill', plan: { targets: ['n2', 'n3'] } },
     ]
-    const played = async (bug: Bug | 'none') => {
+    const runWithBug = async (bug: Bug | 'none') => {
       const hunted = target({ bug }, { workload: 'set', nodes: 3, timeLimitS: 4 })
-      // With this seed n1 leads at first.
+      // With seed 5, n1 is the first leader.
       return simulateRun({ ...drawRun(hunted, 5), schedule: { episodes } })
     }
-    expect((await played('MP1')).proof?.anomaly.type).toBe('lost')
-    expect((await played('none')).outcome).toBe('valid')
+    expect((await runWithBug('MP1')).proof?.anomaly.type).toBe('lost')
+    expect((await runWithBug('none')).outcome).toBe('valid')
   })
 })
 
@@ -52,7 +52,7 @@ test('a candidate sends prepare messages only after its ballot is synced to disk
   ])
 })
 
-const write = (number: number): Value => ({
+const write = (number: number): SlotValue => ({
   client: 'a',
   number,
   command: { f: 'write', key: 'x', value: number },

@@ -14,14 +14,14 @@ import { Acceptor } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
 import { Learner } from './learner.ts'
 import {
-  type Accept,
   type AcceptReply,
+  type AcceptRequest,
   type Ballot,
-  type Chosen,
+  type ChosenValues,
   compareBallots,
   type Heartbeat,
-  type Prepare,
   type PrepareReply,
+  type PrepareRequest,
 } from './messages.ts'
 import { Proposer } from './proposer.ts'
 
@@ -56,14 +56,14 @@ export class PaxosNode implements Program {
 
   receive(message: Message): void {
     const { body, src } = message
-    if (body.type === 'prepare') this.receivePrepare(src, body as unknown as Prepare)
+    if (body.type === 'prepare') this.receivePrepare(src, body as unknown as PrepareRequest)
     else if (body.type === 'promise') this.receivePromise(src, body as unknown as PrepareReply)
-    else if (body.type === 'accept') this.receiveAccept(src, body as unknown as Accept)
+    else if (body.type === 'accept') this.receiveAccept(src, body as unknown as AcceptRequest)
     else if (body.type === 'accepted') this.receiveAccepted(src, body as unknown as AcceptReply)
     else if (body.type === 'heartbeat') this.receiveHeartbeat(src, body as unknown as Heartbeat)
     else if (body.type === 'preempted') this.noteBallot(body.ballot as Ballot)
     else if (body.type === 'learn') this.sendChosen(src, body.first as number)
-    else if (body.type === 'chosen') this.receiveChosen(body as unknown as Chosen)
+    else if (body.type === 'chosen') this.receiveChosen(body as unknown as ChosenValues)
     else if (body.type === 'snapshot') this.install(body.snapshot as Snapshot)
     else if (body.type === 'request') this.serve(message)
     else if (body.type === 'status') this.replyStatus(message)
@@ -92,7 +92,7 @@ export class PaxosNode implements Program {
     })
   }
 
-  private receivePrepare(candidate: string, { ballot, first }: Prepare): void {
+  private receivePrepare(candidate: string, { ballot, first }: PrepareRequest): void {
     if (!this.promise(ballot, candidate)) return
     this.world.storage.sync(() => {
       const { promised, snapshot } = this.acceptor
@@ -104,7 +104,7 @@ export class PaxosNode implements Program {
     })
   }
 
-  /** Promises a ballot, and steps down if its own is lower. @returns false if this node has promised a higher ballot */
+  /** Promises a ballot, and steps down if this node's own ballot is lower. Returns false if a higher ballot was already promised. */
   private promise(ballot: Ballot, proposer: string): boolean {
     if (!this.acceptor.promise(ballot)) {
       this.send(proposer, { type: 'preempted', ballot: this.acceptor.promised })
@@ -140,16 +140,16 @@ export class PaxosNode implements Program {
 
   // ------------------------------------------------------------ phase 2
 
-  private sendAcceptToAll(proposals: Accept['proposals']): void {
+  private sendAcceptToAll(proposals: AcceptRequest['proposals']): void {
     for (const name of this.world.nodes) this.sendAccept(name, proposals)
   }
 
-  private sendAccept(name: string, proposals: Accept['proposals']): void {
+  private sendAccept(name: string, proposals: AcceptRequest['proposals']): void {
     const { ballot } = this.proposer
     this.send(name, { type: 'accept', ballot, chosen: this.learner.applied, proposals })
   }
 
-  /** Also resends to each acceptor the open proposals that it has not accepted yet. */
+  /** Sends heartbeats, and resends to each acceptor the pending proposals that it has not accepted yet. */
   private sendHeartbeats(): void {
     this.cancelTimer()
     const { ballot } = this.proposer
@@ -161,7 +161,7 @@ export class PaxosNode implements Program {
     this.cancelTimer = this.world.after(HEARTBEAT_MS, () => this.sendHeartbeats())
   }
 
-  private receiveAccept(leader: string, { ballot, chosen, proposals }: Accept): void {
+  private receiveAccept(leader: string, { ballot, chosen, proposals }: AcceptRequest): void {
     if (!this.promise(ballot, leader)) return
     for (const [slot, value] of proposals) this.acceptor.accept(slot, { ballot, value })
     this.learnUpTo(ballot, chosen)
@@ -179,7 +179,7 @@ export class PaxosNode implements Program {
     this.compact()
   }
 
-  /** Learns the chosen slots in which this node has accepted a proposal of the leader's ballot. */
+  /** Learns values up to slot `chosen` from this node's own acceptor. A value accepted with the leader's ballot is the chosen one. */
   private learnUpTo(ballot: Ballot, chosen: number): void {
     for (let slot = this.learner.applied + 1; slot <= chosen; slot++) {
       const proposal = this.acceptor.at(slot)
@@ -204,7 +204,7 @@ export class PaxosNode implements Program {
     else this.send(learner, { type: 'chosen', ...this.learner.from(first, BATCH) })
   }
 
-  private receiveChosen({ first, values }: Chosen): void {
+  private receiveChosen({ first, values }: ChosenValues): void {
     for (const [n, value] of values.entries()) this.learner.learn(first + n, value)
     this.compact()
   }

@@ -10,16 +10,16 @@
 import type { Proposal } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
 import {
-  type Accept,
+  type AcceptRequest,
   type Ballot,
   compareBallots,
   NO_BALLOT,
   type PrepareReply,
-  type Value,
+  type SlotValue,
 } from './messages.ts'
 
 interface OpenProposal {
-  readonly value: Value
+  readonly value: SlotValue
   readonly acceptedBy: Set<string>
 }
 
@@ -47,7 +47,7 @@ export class Proposer {
     this.open = new Map()
   }
 
-  /** @returns whether a majority has promised its ballot */
+  /** Records an acceptor's promise, and returns whether a majority has now promised. */
   receivePromise(by: string, { accepted }: PrepareReply): boolean {
     this.promisedBy.add(by)
     const isIgnored = this.bug === 'MP2' && by !== this.ballot.node
@@ -60,11 +60,11 @@ export class Proposer {
   }
 
   /** Ends phase 1. Any reported value may have been chosen, so all are proposed again, with no-ops in the gaps. */
-  lead(applied: number): Accept['proposals'] {
+  lead(applied: number): AcceptRequest['proposals'] {
     this.role = 'leader'
     this.nextSlot = applied + 1
     const last = Math.max(applied, ...this.reported.keys())
-    const proposals: (readonly [slot: number, value: Value])[] = []
+    const proposals: (readonly [slot: number, value: SlotValue])[] = []
     while (this.nextSlot <= last) {
       const value = this.reported.get(this.nextSlot)?.value ?? null
       proposals.push([this.propose(value), value])
@@ -73,27 +73,27 @@ export class Proposer {
   }
 
   /** Begins phase 2 of the next slot. @returns the slot */
-  propose(value: Value): number {
+  propose(value: SlotValue): number {
     this.open.set(this.nextSlot, { value, acceptedBy: new Set() })
     return this.nextSlot++
   }
 
-  /** @returns whether the proposal is chosen now */
+  /** Records that an acceptor has accepted the proposal in `slot`, and returns whether a majority now has. */
   receiveAccepted(slot: number, by: string): boolean {
     const open = this.open.get(slot)
     open?.acceptedBy.add(by)
     return open !== undefined && this.isMajority(open.acceptedBy)
   }
 
-  /** Closes a slot whose value is chosen. */
-  close(slot: number): Value {
+  /** Removes a chosen proposal from the pending ones, and returns its value. */
+  close(slot: number): SlotValue {
     const { value } = this.open.get(slot)!
     this.open.delete(slot)
     return value
   }
 
   /** At most `count` proposals that an acceptor has not accepted yet. */
-  unaccepted(by: string, count: number): Accept['proposals'] {
+  unaccepted(by: string, count: number): AcceptRequest['proposals'] {
     return [...this.open]
       .filter(([, { acceptedBy }]) => !acceptedBy.has(by))
       .slice(0, count)

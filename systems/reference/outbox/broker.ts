@@ -7,13 +7,13 @@ export const CONSUMER = 'consumer'
 /** The maximum number of messages per request. */
 export const BATCH = 64
 
-/** A change of an aggregate, and also the message that announces it. */
+/** A change to one entity (an aggregate, in Richardson's terms). The same object is published as the message. */
 export interface Change {
   readonly key: Key
   readonly id: number
 }
 
-export const idsOf = (changes: readonly Change[], key: Key): readonly number[] =>
+export const listChangeIds = (changes: readonly Change[], key: Key): readonly number[] =>
   changes.filter((change) => change.key === key).map(({ id }) => id)
 
 export class Broker implements Program {

@@ -9,7 +9,7 @@ import { Service } from './service.ts'
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'transactional outbox with a relay and an idempotent consumer',
-  // The databases are not replicated.
+  // No disk may be lost, because the databases are not replicated.
   spareDisks: 0,
   sizes: { default: 4, allowed: [3, 4] },
   options: {},
@@ -33,7 +33,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Richardson, "Microservices Patterns", 2018, section 3.3',
   first: 'service.ts',

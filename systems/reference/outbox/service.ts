@@ -6,9 +6,9 @@
 import type { DeliveryCall, Key, Message, Program, World } from '../../../harness/index.ts'
 import { redirect } from '../shared/replies.ts'
 import type { Request } from '../shared/store.ts'
-import { type Answer, allOf, startTask, type Task, Tasks } from '../shared/tasks.ts'
+import { type Answer, runConcurrently, startTask, type Task, Tasks } from '../shared/tasks.ts'
 import { fnv1a } from '../shared/world.ts'
-import { BATCH, BROKER, type Change, CONSUMER, idsOf } from './broker.ts'
+import { BATCH, BROKER, type Change, CONSUMER, listChangeIds } from './broker.ts'
 import type { Bug } from './bugs.ts'
 
 /** A transaction is a single record in the database's log, which makes it atomic. */
@@ -23,7 +23,7 @@ export class Service implements Program {
   private readonly tasks: Tasks
   private readonly changes: Change[]
   private readonly outbox: Change[]
-  /** How many messages of the outbox belong to durable transactions. */
+  /** The length of the outbox prefix that is durable. The relay publishes only these messages. */
   private committed = 0
 
   constructor(
@@ -61,7 +61,7 @@ export class Service implements Program {
     if (this.bug === 'OB2') yield* this.publish([change])
     if (value.rollsBack) return { value: null }
     // Skip the change if this is a client's retry.
-    if (!idsOf(this.changes, key).includes(change.id)) {
+    if (!listChangeIds(this.changes, key).includes(change.id)) {
       this.world.storage.append('transactions', {
         change,
         outbox: this.bug === 'OB1' ? [] : [change],
@@ -85,12 +85,12 @@ export class Service implements Program {
       type: 'ListProcessed',
       key,
     })
-    const committed = idsOf(this.changes, key)
+    const committed = listChangeIds(this.changes, key)
     yield* this.makeDurable()
     return consumer && { value: { delivered: consumer.ids, committed } }
   }
 
-  /** If the relay crashes after publishing messages but before marking them as sent, it publishes them again. */
+  /** Publishes committed outbox messages in order. After a crash, messages that were not yet marked as sent are published again. */
   private *relay(): Task {
     const { storage } = this.world
     yield* this.makeDurable()
@@ -101,7 +101,7 @@ export class Service implements Program {
       sent += batch.length
       if (this.bug === 'OB3') storage.put('sent', sent)
       yield* this.bug === 'OB6'
-        ? allOf(batch.map((one) => this.publish([one])))
+        ? runConcurrently(batch.map((one) => this.publish([one])))
         : this.publish(batch)
       storage.put('sent', sent)
     }

@@ -31,7 +31,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'primary-backup replication with a view service',
-  // The primary may be the only server that has all the data.
+  // No disk may be lost, because the primary may be the only server that has all the data.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 6] },
   options: { 'snapshot-after': snapshotOption(100) },
@@ -50,7 +50,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: () => ({ register: claim, set: claim }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'MIT 6.824, lab 2 of 2013',
   first: 'view-service.ts',

@@ -1,7 +1,7 @@
 /** The messages between the view service and the servers. */
 import type { Request } from '../shared/store.ts'
 
-/** View numbers increase, and no two views share one. */
+/** A view names the primary and its backup. Each new view has a higher number. */
 export interface View {
   readonly number: number
   readonly primary: string
@@ -22,23 +22,23 @@ export interface Ping {
   readonly isReady: boolean
 }
 
-/** The view service's answer. */
+/** The view service's reply to a ping: the current view, and whether its primary has acknowledged it. */
 export interface CurrentView {
   readonly view: View
   readonly acknowledged: boolean
 }
 
 /** The state transfer to a new backup. */
-export interface Transfer {
+export interface StateTransfer {
   readonly view: number
-  /** The last entry that the state includes; `entries` come after it. */
+  /** The index of the last log entry that `state` includes. `entries` continue from there. */
   readonly index: number
   readonly state: unknown
   readonly entries: readonly Request[]
 }
 
 /** New log entries for the backup. */
-export interface Forward {
+export interface ForwardedEntries {
   readonly view: number
   readonly prevIndex: number
   readonly entries: readonly Request[]

@@ -4,18 +4,18 @@ import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { Server } from './server.ts'
 
-/** Long enough for a few faults, s. */
+/** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = huntFactory('primary-backup', TIME_LIMIT_S)
 
-describe('a primary with a backup', () => {
+describe('primary-backup replication', () => {
   test('the correct build keeps its promises', async () => {
     expect(await listInvalidRuns(target({ bug: 'none' }, { nodes: 4 }), 20)).toEqual([])
   }, 60_000)
 })
 
-// Found by a hunt: the primary believed that its backup had the new view's state, and served no client for half a minute.
+// Regression: the primary believed that its backup had the new view's state, and served no client for half a minute.
 test('the primary ignores a late acknowledgement from its backup in the previous view', () => {
   const syncs: (() => void)[] = []
   const world = new TestWorld('n1', (then) => syncs.push(then))

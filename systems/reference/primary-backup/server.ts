@@ -10,7 +10,13 @@ import { redirect, reply, replyResult, WaitingClients } from '../shared/replies.
 import { type Request, type Result, Store } from '../shared/store.ts'
 import type { LogOptions } from '../shared/system.ts'
 import type { Bug } from './bugs.ts'
-import { type CurrentView, type Forward, PING_MS, type Transfer, type View } from './messages.ts'
+import {
+  type CurrentView,
+  type ForwardedEntries,
+  PING_MS,
+  type StateTransfer,
+  type View,
+} from './messages.ts'
 
 export interface ServerOptions extends LogOptions<Bug> {
   readonly viewService: string
@@ -149,8 +155,8 @@ export class Server implements Program {
   }
 
   /**
-   * Sends the applied state together with all later synced entries. The backup may be the only other member of the last
-   * acknowledged view, so the transfer must not cost it any entries: this view may yet be abandoned.
+   * Sends a new backup the applied state and all later synced entries. The transfer replaces the backup's log, and must not
+   * lose entries from it: if this view is abandoned, the backup may still become primary.
    */
   private transfer(backup: string): void {
     const { log, applied, synced } = this.machine
@@ -162,15 +168,15 @@ export class Server implements Program {
 
   private receiveMirrored({ src, body }: Message): void {
     if (!this.isPrimary || src !== this.view!.backup) return
-    // Until this view is entered, late replies from the previous view may arrive, perhaps from the same backup.
+    // Ignore acknowledgements from other views. A late one from the previous view may come from the same backup.
     const isEntered = this.entered === this.view!.number
     if (!(isEntered && body.view === this.entered) && !this.has('PB3')) return
     const wasReady = this.isReady
     const index = body.index as number
-    const isNews = index > (this.mirrored ?? -1)
+    const isProgress = index > (this.mirrored ?? -1)
     this.mirrored = Math.max(this.mirrored ?? 0, index)
     this.commit()
-    if (isNews) this.mirror()
+    if (isProgress) this.mirror()
     if (!wasReady) this.ping()
   }
 
@@ -187,7 +193,7 @@ export class Server implements Program {
   }
 
   private receiveTransfer({ src, body }: Message): void {
-    const { view, index, state, entries } = body as unknown as Transfer
+    const { view, index, state, entries } = body as unknown as StateTransfer
     if (!this.isBackupIn(view)) return
     // Ignore a duplicate transfer: it is older than the entries forwarded since.
     if (this.machine.log.snapshot.since !== view) {
@@ -198,7 +204,7 @@ export class Server implements Program {
   }
 
   private receiveForward({ src, body }: Message): void {
-    const { view, prevIndex, entries, applied } = body as unknown as Forward
+    const { view, prevIndex, entries, applied } = body as unknown as ForwardedEntries
     const { log, hasState } = this.machine
     if (!this.has('PB3') && !(this.isBackupIn(view) && log.snapshot.since === view)) return
     if (!hasState) return

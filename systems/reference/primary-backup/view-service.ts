@@ -26,7 +26,7 @@ export class ViewService implements Program {
   /** The last decision that is synced to disk. Servers are told only this one. */
   private announced: Decision | undefined
   private readonly detector: FailureDetector
-  /** Servers without state. */
+  /** Servers that have no copy of the data, because they are new or have lost their disk. */
   private readonly empty = new Set<string>()
 
   constructor(
@@ -55,11 +55,11 @@ export class ViewService implements Program {
     else this.empty.add(server)
     const { view, acknowledged } = this.decision ?? {}
     if (view?.primary === server && view.number === number && isReady && !acknowledged) {
-      // The primary reports that the backup has the state, even if the backup's own ping has not said so yet.
+      // A ready primary implies that its backup has the state, even if the backup's own ping has not said so yet.
       this.empty.delete(view.backup ?? '')
       this.decide({ view, acknowledged: true, lastAcknowledged: view })
     }
-    this.tell(server)
+    this.sendView(server)
   }
 
   private tick(): void {
@@ -86,7 +86,10 @@ export class ViewService implements Program {
     this.decide({ view: next, acknowledged: false, lastAcknowledged })
   }
 
-  /** Picks a live member of the trusted view that still has its state; before the first view, any live server. */
+  /**
+   * Picks a live member of `trusted`, the last acknowledged view, that still has its data. Without such a view, picks any
+   * live server.
+   */
   private choosePrimary(trusted: View | null): string | undefined {
     if (trusted === null) return this.detector.alive()[0]
     const members = [trusted.primary, trusted.backup ?? trusted.primary]
@@ -103,14 +106,14 @@ export class ViewService implements Program {
 
   private announce(decision: Decision): void {
     const { announced } = this
-    // Syncs may end out of order.
+    // Ignore a decision that is older than the announced one, because disk syncs can complete out of order.
     if (announced !== undefined && announced.view.number > decision.view.number) return
     if (announced?.view.number === decision.view.number && announced.acknowledged) return
     this.announced = decision
-    for (const server of this.servers) this.tell(server)
+    for (const server of this.servers) this.sendView(server)
   }
 
-  private tell(server: string): void {
+  private sendView(server: string): void {
     if (this.announced === undefined) return
     const { view, acknowledged } = this.announced
     this.world.send(server, { type: 'view', view, acknowledged })

@@ -9,7 +9,7 @@ import { peersOf } from '../shared/world.ts'
 const RETRY_MS = 20
 
 export class Bootstrap {
-  /** Servers with an empty log → their identities. */
+  /** The identity of each server that has reported an empty log. */
   private readonly empty = new Map<string, string>()
   private isDone = false
 

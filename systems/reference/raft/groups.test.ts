@@ -32,10 +32,10 @@ interface Replica {
   readonly machine: Words
 }
 
-class Three {
+class ThreeNodeCluster {
   readonly scheduler = new Scheduler()
   readonly nodes = new Map<string, SimNode>()
-  /** The replicas of each node's current run, by `NODE/GROUP`. */
+  /** The Raft replicas that are currently running, keyed by `NODE/GROUP`. */
   readonly replicas = new Map<string, Replica>()
   readonly heard: string[] = []
 
@@ -90,13 +90,13 @@ class Three {
   }
 
   propose(group: string, word: string): string[] {
-    const came: string[] = []
+    const results: string[] = []
     const { raft } = this.replicas.get(`${this.leaderOf(group)}/${group}`)!
     raft.propose(word, {
-      done: (result) => came.push(`${result}`),
-      lost: () => came.push('lost'),
+      done: (result) => results.push(`${result}`),
+      lost: () => results.push('lost'),
     })
-    return came
+    return results
   }
 
   wordsOf(group: string): readonly (readonly string[])[] {
@@ -105,11 +105,11 @@ class Three {
 }
 
 test('each group replicates its own commands, through restarts and snapshots', async () => {
-  const three = new Three()
+  const three = new ThreeNodeCluster()
   await three.pass(1000)
-  const came = [three.propose('a', 'x'), three.propose('b', 'y')]
+  const results = [three.propose('a', 'x'), three.propose('b', 'y')]
   await three.pass(500)
-  expect(came).toEqual([['1'], ['1']])
+  expect(results).toEqual([['1'], ['1']])
   for (const word of ['p', 'q', 'r', 's', 't', 'u']) three.propose('a', word)
   await three.pass(500)
   for (const node of three.nodes.values()) node.kill()
@@ -121,16 +121,16 @@ test('each group replicates its own commands, through restarts and snapshots', a
 })
 
 test('the listener is notified when its server becomes leader and when it is deposed', async () => {
-  const three = new Three()
+  const three = new ThreeNodeCluster()
   await three.pass(1000)
   const leader = three.leaderOf('a')
   expect(three.heard).toContain(`${leader}/a leads`)
   three.nodes.get(leader)!.pause()
-  const came = three.propose('a', 'x')
+  const results = three.propose('a', 'x')
   await three.pass(1000)
   three.nodes.get(leader)!.resume()
   await three.pass(500)
   expect(three.heard).toContain(`${leader}/a ended`)
   expect(three.leaderOf('a')).not.toBe(leader)
-  expect(came).toHaveLength(1)
+  expect(results).toHaveLength(1)
 })

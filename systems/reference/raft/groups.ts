@@ -26,13 +26,13 @@ export class Groups<Command, Result> {
 
   /** Starts this node's replica of a group. */
   start({ name, nodes, machine, listener }: Group<Command, Result>): RaftNode<Command, Result> {
-    const world = worldOf(this.world, name, nodes)
+    const world = createGroupWorld(this.world, name, nodes)
     const replica = new RaftNode(world, machine, this.options, listener)
     this.replicas.set(name, replica)
     return replica
   }
 
-  /** @returns whether the message was for a group */
+  /** Passes a message to the Raft group that it names. Returns false if it names no group. */
   receive(message: Message): boolean {
     const { group } = message.body
     if (typeof group !== 'string') return false
@@ -41,15 +41,15 @@ export class Groups<Command, Result> {
   }
 }
 
-const worldOf = (world: World, group: string, nodes: readonly string[]): World => ({
+const createGroupWorld = (world: World, group: string, nodes: readonly string[]): World => ({
   ...world,
   nodes,
-  storage: storageOf(world.storage, group),
+  storage: createGroupStorage(world.storage, group),
   send: (dest, body) => world.send(dest, { group, ...body }),
   log: (line) => world.log(`${group}: ${line}`),
 })
 
-const storageOf = (storage: Storage, group: string): Storage => ({
+const createGroupStorage = (storage: Storage, group: string): Storage => ({
   get: (name) => storage.get(`${group}/${name}`),
   put: (name, value) => storage.put(`${group}/${name}`, value),
   entries: (log) => storage.entries(`${group}/${log}`),

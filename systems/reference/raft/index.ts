@@ -33,11 +33,11 @@ const membership: MembershipProtocol = {
   remove: async (via, { name }, signal, messages) => {
     await ask(messages, via.name, { type: 'change', remove: name }, signal)
   },
-  // A server with an empty disk needs no files: it waits for the leader's messages.
+  // A joining server needs no configuration files, because it just waits for the leader's messages.
   joining: async () => ({}),
 }
 
-/** @throws when the server, or the leader that it names, refuses or does not answer */
+/** Sends a request to a server, and follows one redirect to the leader. Throws after an error reply or a timeout. */
 const ask = async (
   messages: Messages,
   name: string,
@@ -65,14 +65,14 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     const claim = {
       model: 'linearizable',
       says: '"Our goal for Raft is to implement linearizable semantics" (Ongaro and Ousterhout 2014, section 8)',
-      // Clients must find the new leader, and an election may need several rounds (section 9.3).
+      // Allow time for several rounds of elections (section 9.3), and for clients to find the new leader.
       progressMs: 2000 + 10 * electionMs,
     } as const
     return { register: claim, set: claim }
   },
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014',
   first: 'node.ts',

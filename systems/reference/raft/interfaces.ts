@@ -22,10 +22,10 @@ export interface InstallSnapshot extends LeaderMessage {
 
 export type RaftOptions = ElectionOptions<Bug>
 
-/** Exactly one of the two callbacks is called, once. */
+/** Callbacks for the outcome of a request to the leader. Exactly one of them is called, once. */
 export interface Completion<Result> {
   done(result: Result): void
-  /** The leader was deposed: the outcome is unknown. */
+  /** Called if the leader is deposed first, which leaves the outcome unknown. */
   lost(): void
 }
 
@@ -34,21 +34,21 @@ export interface Completion<Result> {
  * majority has lent its votes, no other server can be elected.
  */
 export interface VoteLease {
-  /** Whether this server may vote. @param released a term whose leader has given up its lease */
+  /** Whether this server may vote. `released` is a term whose leader has given up its lease early, if any. */
   isFree(released: number | undefined): boolean
-  /** Lends this server's vote to the leader of a term, from now on. */
+  /** Grants or renews the lease of the leader of `term`: this server votes for no other until the lease expires. */
   lend(term: number): void
-  /** Called on the leader when it starts a round of heartbeats, which asks the followers to lend their votes. */
+  /** Called on the leader when it starts a round of heartbeats, which asks the followers to renew its lease. */
   startRound(round: number): void
-  /** Called on the leader when a majority has answered a round, and has therefore lent its votes. */
+  /** Called on the leader when a majority has answered a round of heartbeats, and has thereby renewed its lease. */
   confirmRound(round: number): void
 }
 
-/** Is notified when this server gains or loses leadership. */
+/** Callbacks for when this server gains or loses leadership. */
 export interface LeadershipListener {
   readonly lease?: VoteLease
-  /** The server is leader and has applied every entry that earlier leaders committed. */
+  /** Called once this server is leader and has applied every entry that earlier leaders committed. */
   onLeading?(term: number): void
-  /** Its leadership has ended, perhaps before `onLeading` was called. */
+  /** Called when this server stops being leader, even if `onLeading` has not been called yet. */
   onDeposed?(term: number): void
 }

@@ -13,12 +13,12 @@ import type { Body, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 import type { Completion, VoteLease } from './interfaces.ts'
 import type { Entry, Log } from './log.ts'
-import { applyChange, type Change, isMajority, promote } from './membership.ts'
+import { applyChange, isMajority, type MembershipChange, promote } from './membership.ts'
 import { PendingReads } from './pending-reads.ts'
 
 const HEARTBEAT_MS = 50
 /** How long a read waits so that other reads can share its round of heartbeats, ms. */
-const GATHER_MS = 1
+const READ_BATCH_MS = 1
 const BATCH = 64
 
 /** The parts of the server that its `Leader` uses. */
@@ -31,7 +31,10 @@ export interface LeadingServer<Command> {
   readonly lease: VoteLease | undefined
   has(bug: Bug): boolean
   commitUpTo(index: number): void
-  /** Called once an entry of the leader's own term is applied, and with it every entry that earlier leaders committed. */
+  /**
+   * Called when the leader first applies an entry of its own term. By then it has applied everything that earlier leaders
+   * committed.
+   */
   onCaughtUp(): void
 }
 
@@ -39,12 +42,12 @@ export class Leader<Command, Result> {
   readonly term: number
   private readonly nextIndex = new Map<string, number>()
   private readonly matchIndex = new Map<string, number>()
-  /** Learners that have started → their identities. */
+  /** The identity of each learner that has announced itself. */
   private readonly learners = new Map<string, string>()
   /** Clients that wait for an entry to be applied, by its index. */
   private readonly waiting = new Map<number, Completion<Result | undefined>>()
   private readonly reads = new PendingReads()
-  /** Cache of the replication targets → their identities; a membership change clears it. */
+  /** Caches the servers to replicate to, with their identities. A membership change clears the cache. */
   private followers: ReadonlyMap<string, string> | undefined
   private lastIndexAtHeartbeat = 0
   private isCaughtUp = false
@@ -134,18 +137,18 @@ export class Leader<Command, Result> {
     lease?.confirmRound(this.reads.confirmedRound(this.isMajorityWith))
     if (body.success === true) {
       const matchIndex = Math.max(body.matchIndex as number, this.matchIndexOf(name))
-      const isNews = matchIndex > this.matchIndexOf(name)
+      const isProgress = matchIndex > this.matchIndexOf(name)
       this.matchIndex.set(name, matchIndex)
       this.nextIndex.set(name, Math.max(this.nextIndexOf(name), matchIndex + 1))
       this.commit()
       this.promoteLearner(name)
       // Send more only if the reply shows progress; otherwise duplicated replies would multiply the traffic.
-      if (isNews && this.nextIndexOf(name) <= log.lastIndex) this.replicate(name)
+      if (isProgress && this.nextIndexOf(name) <= log.lastIndex) this.replicate(name)
     } else {
       const nextIndex = Math.max(1, Math.min(body.nextIndex as number, this.nextIndexOf(name) - 1))
-      const isNews = nextIndex < this.nextIndexOf(name)
+      const isProgress = nextIndex < this.nextIndexOf(name)
       this.nextIndex.set(name, nextIndex)
-      if (isNews) this.replicate(name)
+      if (isProgress) this.replicate(name)
     }
     this.answerReads()
   }
@@ -164,7 +167,7 @@ export class Leader<Command, Result> {
     if (log.termAt(index) === this.term || has('RA2')) this.server.commitUpTo(index)
   }
 
-  /** @param result undefined when the entry has no command */
+  /** Answers the client that waits for the entry at `index`. `result` is undefined if the entry has no command. */
   onApplied(index: number, result: Result | undefined): void {
     const completion = this.waiting.get(index)
     this.waiting.delete(index)
@@ -191,7 +194,8 @@ export class Leader<Command, Result> {
   /** Calls back when a majority has confirmed this leader and all entries committed before the call are applied. */
   confirmLeadership(completion: Completion<void>): void {
     const { world, commitIndex } = this.server
-    if (this.reads.add(completion, commitIndex)) world.after(GATHER_MS, () => this.sendHeartbeats())
+    if (this.reads.add(completion, commitIndex))
+      world.after(READ_BATCH_MS, () => this.sendHeartbeats())
   }
 
   answerReads(): void {
@@ -209,8 +213,8 @@ export class Leader<Command, Result> {
 
   // ------------------------------------------------------------ membership (dissertation, chapter 4)
 
-  /** @returns false when another change is under way, or no voter would be left */
-  changeMembership(change: Change, completion: Completion<void>): boolean {
+  /** Adds or removes one server. Returns false if another change is in progress, or if no voter would be left. */
+  changeMembership(change: MembershipChange, completion: Completion<void>): boolean {
     const { log } = this.server
     const configuration = applyChange(log.configuration, change)
     if (configuration === log.configuration) completion.done()
@@ -224,7 +228,10 @@ export class Leader<Command, Result> {
     return true
   }
 
-  /** The previous change must be committed, and a leader can be sure of that only after committing an entry of its own term. */
+  /**
+   * Whether the previous membership change is committed. A leader can be sure of that only after it has committed an entry
+   * of its own term.
+   */
   private mayChangeMembership(): boolean {
     const { log, commitIndex, has } = this.server
     return log.configuredAt <= commitIndex && (this.knowsCommitIndex() || has('RA10'))

@@ -8,7 +8,7 @@ import type { Configuration } from './membership.ts'
 
 export interface Entry<Command = unknown> {
   readonly term: number
-  /** Null in a new leader's first entry and in a change of membership. */
+  /** The command for the state machine. It is null in a new leader's no-op entry and in a configuration entry. */
   readonly command: Command | null
   readonly configuration?: Configuration
 }
@@ -45,7 +45,7 @@ export class Log<Command = unknown> extends SnapshotLog<Entry<Command>, LogSnaps
     return this.changes.at(-1)?.configuration ?? this.snapshot.configuration
   }
 
-  /** The index of that configuration, or of the snapshot if the snapshot contains it. */
+  /** The log index of the latest configuration, or the snapshot's index if that entry has been compacted. */
   get configuredAt(): number {
     return this.changes.at(-1)?.index ?? this.snapshot.index
   }
@@ -67,7 +67,7 @@ export class Log<Command = unknown> extends SnapshotLog<Entry<Command>, LogSnaps
     this.changes = this.findChanges()
   }
 
-  /** Replaces the entries up to an index by a snapshot of the state there. */
+  /** Replaces the entries up to `index` with a snapshot. `state` must be the state as of that index. */
   compactTo(index: number, state: unknown): void {
     const change = this.changes.findLast((one) => one.index <= index)
     const { configuration } = change ?? this.snapshot

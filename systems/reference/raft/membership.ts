@@ -6,13 +6,13 @@
  */
 
 export interface Configuration {
-  /** Name → identity. */
+  /** The identity of each voting server, by server name. */
   readonly voters: Readonly<Record<string, string>>
   /** Added servers that receive the log but do not vote until they have caught up (section 4.2.1). */
   readonly learners: readonly string[]
 }
 
-export type Change =
+export type MembershipChange =
   | { readonly add: string; readonly remove?: never }
   | { readonly remove: string; readonly add?: never }
 
@@ -24,10 +24,10 @@ export const isMajority = ({ voters }: Configuration, names: Iterable<string>): 
   return count > Object.keys(voters).length / 2
 }
 
-/** @returns the same configuration when the change has been made already */
+/** Removes a server, or adds one as a learner. Returns the same object if the configuration already reflects the change. */
 export const applyChange = (
   configuration: Configuration,
-  { add, remove }: Change,
+  { add, remove }: MembershipChange,
 ): Configuration => {
   const { voters, learners } = configuration
   if (remove !== undefined) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { RaftNode } from './node.ts'
 
-// Found by a hunt of spanner: the sender became leader again, and mistook the reply to an old heartbeat for one of its new term.
+// Regression: the sender became leader again, and mistook the reply to an old heartbeat for a reply in its new term.
 test('a follower rejects a heartbeat from an earlier term without confirming its round', () => {
   const world = new TestWorld('n2')
   const machine = { apply: () => null, snapshot: () => null, restore: () => {} }

@@ -24,7 +24,7 @@ import type {
 } from './interfaces.ts'
 import { Leader, type LeadingServer } from './leader.ts'
 import { type Entry, Log } from './log.ts'
-import { type Change, type Configuration, isMajority, isVoter } from './membership.ts'
+import { type Configuration, isMajority, isVoter, type MembershipChange } from './membership.ts'
 
 export class RaftNode<Command, Result> implements LeadingServer<Command> {
   readonly log: Log<Command>
@@ -59,7 +59,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     if (index > 0) machine.restore(state)
     this.commitIndex = index
     this.lastApplied = index
-    this.identity = (storage.get('identity') as string | undefined) ?? this.drawIdentity()
+    this.identity = (storage.get('identity') as string | undefined) ?? this.generateIdentity()
     this.startElectionTimeout()
     if (this.log.lastIndex === 0 && self === nodes[0])
       this.bootstrap = new Bootstrap(
@@ -72,7 +72,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
   receive(message: Message): void {
     const { body, src } = message
     const { type, to, term } = body
-    // The message was meant for an earlier server of this name.
+    // Drop messages addressed to an earlier identity of this server, from before it lost its disk.
     if (to !== undefined && to !== this.identity) return
     if (type === 'RequestVote' && !this.mayVote(body)) return
     if (typeof term === 'number' && term > this.currentTerm) this.follow(term, null)
@@ -112,8 +112,8 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     return this.leads
   }
 
-  /** @returns false when this server does not lead, or the change is impossible now */
-  changeMembership(change: Change, completion: Completion<void>): boolean {
+  /** Adds or removes one server. Returns false if this server is not the leader, or cannot make the change now. */
+  changeMembership(change: MembershipChange, completion: Completion<void>): boolean {
     return this.leader?.changeMembership(change, completion) ?? false
   }
 
@@ -134,7 +134,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     this.listener.onLeading?.(this.currentTerm)
   }
 
-  private drawIdentity(): string {
+  private generateIdentity(): string {
     const identity = Math.floor(this.world.random() * 2 ** 48).toString(16)
     this.world.storage.put('identity', identity)
     return identity
@@ -147,7 +147,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     )
   }
 
-  /** The first log entry is the first configuration (dissertation, section 4.4). */
+  /** Bootstraps the cluster: logs the first configuration and starts an election (dissertation, section 4.4). */
   private startCluster(others: Readonly<Record<string, string>>): void {
     const voters = { ...others, [this.world.self]: this.identity }
     const configuration = { voters, learners: [] }
@@ -165,7 +165,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     if (term > this.currentTerm) {
       this.currentTerm = term
       this.votedFor = null
-      this.keepVote()
+      this.persistVote()
     }
     const deposed = this.leader
     this.role = 'follower'
@@ -198,8 +198,8 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
   }
 
   /**
-   * A removed server may still be needed as leader until it knows that its removal is committed (dissertation, section
-   * 4.2.2).
+   * Whether this server may be leader. A removed server may, until it knows that its removal is committed (dissertation,
+   * section 4.2.2).
    */
   private mayLead(): boolean {
     const { configuration, configuredAt, lastIndex } = this.log
@@ -208,7 +208,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     return !isNew && configuredAt > this.commitIndex
   }
 
-  /** @param released the term whose leader has given up its lease for this election */
+  /** Starts an election. In a leadership transfer, `released` is the term of the leader that has given up its lease. */
   private startElection(released?: number): void {
     this.startElectionTimeout()
     if (!this.mayLead() || this.lease?.isFree(released) === false) return
@@ -218,7 +218,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     const term = ++this.currentTerm
     this.votedFor = self
     this.votes = new Set([self])
-    this.keepVote()
+    this.persistVote()
     storage.sync(() => {
       if (this.currentTerm !== term || this.role !== 'candidate') return
       const { lastIndex: lastLogIndex, lastTerm: lastLogTerm, configuration } = this.log
@@ -244,7 +244,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
       return
     }
     this.votedFor = candidate
-    this.keepVote()
+    this.persistVote()
     this.startElectionTimeout()
     this.world.storage.sync(() => {
       if (this.currentTerm === term) this.world.send(candidate, reply)
@@ -265,7 +265,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     this.role = new Leader(this)
   }
 
-  private keepVote(): void {
+  private persistVote(): void {
     const { currentTerm: term, votedFor } = this
     if (!this.has('RA1')) this.world.storage.put('vote', { term, votedFor })
   }
@@ -303,7 +303,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     const { identity, currentTerm } = this
     const reply = { type: 'AppendEntriesReply', identity, term: currentTerm, round }
     if (term < currentTerm) {
-      // Reply with round 0: the sender may be leader again by now, and would take the old number to confirm unsent rounds.
+      // Reply with round 0. The sender may be leader again by now, and would mistake its old round number for a current one.
       this.world.send(leader, {
         ...reply,
         success: false,

@@ -11,13 +11,13 @@ import type { Completion } from './interfaces.ts'
 
 interface PendingRead {
   readonly completion: Completion<void>
-  /** The entry that must be applied first. */
+  /** The commit index when the read arrived. The read waits until this entry is applied. */
   readonly readIndex: number
   /** The round of heartbeats that a majority must answer. */
   readonly round: number
 }
 
-/** Whether these voters and this server are a majority. */
+/** Tests whether `others`, together with this server, form a majority of the voters. */
 export type IsMajority = (others: readonly string[]) => boolean
 
 export class PendingReads {
@@ -27,7 +27,7 @@ export class PendingReads {
   /** The last round that each other voter has answered. */
   private answered = new Map<string, number>()
 
-  /** @returns whether this is the first read that waits for the next round */
+  /** Queues a read. Returns true if it is the first read to wait for the next round of heartbeats. */
   add(completion: Completion<void>, readIndex: number): boolean {
     const round = this.round + 1
     const isFirst = this.reads.every((read) => read.round < round)

@@ -17,8 +17,8 @@ test('the correct build keeps its promises while its members change', async () =
 
 const three: Configuration = { voters: { n1: 'a', n2: 'b', n3: 'c' }, learners: [] }
 
-describe('a configuration', () => {
-  test('changes by one server, or not at all if the change is already made', () => {
+describe('a Raft configuration', () => {
+  test('adds or removes one server at a time, and ignores a repeated change', () => {
     const grown = applyChange(three, { add: 'n4' })
     expect(grown).toEqual({ ...three, learners: ['n4'] })
     expect(applyChange(grown, { add: 'n4' })).toBe(grown)
@@ -30,7 +30,7 @@ describe('a configuration', () => {
     expect(applyChange(three, { remove: 'n9' })).toBe(three)
   })
 
-  test('counts only voters, by name and identity', () => {
+  test('excludes learners from majorities, and recognizes a voter by name and identity', () => {
     const grown = applyChange(three, { add: 'n4' })
     expect(isMajority(grown, ['n1', 'n4'])).toBe(false)
     expect(isMajority(grown, ['n1', 'n3'])).toBe(true)
@@ -48,7 +48,7 @@ describe('the log', () => {
   const two = applyChange(three, { remove: 'n3' })
   const open = (disk: SimDisk): Log => new Log(disk.storage((then) => then()))
 
-  test('uses the latest configuration, and the one before if that is truncated', () => {
+  test('reports its latest configuration, and reverts to the previous one after a truncation', () => {
     const log = open(new SimDisk())
     for (const one of [entry(1, three), entry(1), entry(2, two)]) log.append(one)
     expect([log.configuration, log.configuredAt]).toEqual([two, 3])

@@ -7,7 +7,7 @@ import { redirect, refuse, reply, replyResult, replyUnknown } from '../shared/re
 import { type Request, type Result, Store } from '../shared/store.ts'
 import type { Bug } from './bugs.ts'
 import type { Completion, RaftOptions } from './interfaces.ts'
-import type { Change } from './membership.ts'
+import type { MembershipChange } from './membership.ts'
 import { RaftNode } from './node.ts'
 
 export class RaftServer implements Program {
@@ -61,7 +61,7 @@ export class RaftServer implements Program {
 
   private changeMembership(message: Message): void {
     const done = this.replyTo<void>(message, () => ({ value: null }))
-    if (!this.raft.changeMembership(message.body as unknown as Change, done)) {
+    if (!this.raft.changeMembership(message.body as unknown as MembershipChange, done)) {
       const text = 'another change is under way, or no voter would be left'
       refuse(this.world, message, 'temporarily-unavailable', text)
     }

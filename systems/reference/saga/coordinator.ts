@@ -6,15 +6,15 @@
 import type { Key, Message, Program, SagaCall, World } from '../../../harness/index.ts'
 import { redirect } from '../shared/replies.ts'
 import type { Request } from '../shared/store.ts'
-import { type Answer, allOf, startTask, type Task, Tasks } from '../shared/tasks.ts'
+import { type Answer, runConcurrently, startTask, type Task, Tasks } from '../shared/tasks.ts'
 import { fnv1a } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import type { Counts } from './participant.ts'
+import type { StepCounts } from './participant.ts'
 
 interface LogRecord {
   readonly key: Key
   readonly state: 'running' | 'completed' | 'compensated'
-  /** How many steps may have run. */
+  /** The number of steps that may have run, and so would need compensation. */
   readonly begun: number
 }
 
@@ -75,16 +75,16 @@ export class Coordinator implements Program {
     for (const [step, service] of this.services.entries()) {
       yield* this.log(key, 'running', this.bug === 'SG6' ? step : step + 1)
       const request = { type: 'Do', key, refuses: step === refusedAt }
-      let answer: Answer<Counts>
+      let answer: Answer<StepCounts>
       for (let attempt = 0; attempt < ATTEMPTS && !answer; attempt++)
-        answer = yield* this.tasks.call<Counts>(service, request)
+        answer = yield* this.tasks.call<StepCounts>(service, request)
       if (!answer || answer.done === answer.undone)
         return yield* this.compensate(key, this.bug === 'SG2' ? step : step + 1)
     }
     yield* this.log(key, 'completed', this.services.length)
   }
 
-  /** A compensation must not fail, so it is repeated until it succeeds. */
+  /** Undoes the first `begun` steps in reverse order. Each compensation is retried until it succeeds. */
   private *compensate(key: Key, begun: number): Task {
     for (const service of this.services.slice(0, begun).reverse())
       while (!(yield* this.tasks.call(service, { type: 'Undo', key })) && this.bug !== 'SG5');
@@ -94,8 +94,8 @@ export class Coordinator implements Program {
   private *read(key: Key): Task<Answer> {
     const state = this.sagas.get(key)?.state ?? 'unknown'
     yield* this.tasks.sync()
-    const counts = yield* allOf(
-      this.services.map((service) => this.tasks.call<Counts>(service, { type: 'Count', key })),
+    const counts = yield* runConcurrently(
+      this.services.map((service) => this.tasks.call<StepCounts>(service, { type: 'Count', key })),
     )
     if (counts.includes(undefined)) return undefined
     return { value: { state, steps: counts.map((one) => [one!.done, one!.undone]) } }

@@ -1,18 +1,18 @@
 /** Orchestrated sagas: coordinators, and three services that each do one step. */
 import type { SagaCall } from '../../../harness/index.ts'
 import { forwardingClient, requireLeaders } from '../shared/client.ts'
-import { backEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import { Participant } from './participant.ts'
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'sagas over three services, with compensation',
-  // The databases are not replicated.
+  // No disk may be lost, because the databases are not replicated.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 5] },
   options: {},
-  members: (nodes) => [...servers(nodes - 3), ...backEnds('s', 'service', 3)],
+  members: (nodes) => [...servers(nodes - 3), ...declareBackEnds('s', 'service', 3)],
   program: (world, { bug }, { role }, peers) =>
     role === 'service'
       ? new Participant(world, bug)
@@ -34,7 +34,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Garcia-Molina and Salem, "Sagas", 1987',
   first: 'coordinator.ts',

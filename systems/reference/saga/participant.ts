@@ -3,10 +3,10 @@ import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { type Answer, type Task, Tasks } from '../shared/tasks.ts'
 import type { Bug } from './bugs.ts'
 
-export interface Counts {
+export interface StepCounts {
   readonly done: number
   readonly undone: number
-  /** The compensation has arrived, perhaps before the step. */
+  /** Set once the compensation has arrived. If the step itself arrives later, it is ignored. */
   readonly isCancelled?: boolean
 }
 
@@ -27,7 +27,7 @@ export class Participant implements Program {
   private *handle({ type, key, refuses }: Body): Task<Answer> {
     const { storage } = this.world
     const name = `saga-${key}`
-    const read = () => (storage.get(name) as Counts | undefined) ?? { done: 0, undone: 0 }
+    const read = () => (storage.get(name) as StepCounts | undefined) ?? { done: 0, undone: 0 }
     const { done, undone, isCancelled } = read()
     if (type === 'Undo') storage.put(name, { done, undone: done, isCancelled: this.bug !== 'SG3' })
     if (type === 'Do' && !refuses && !isCancelled && (done === 0 || this.bug === 'SG4'))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { AtMostOnce } from './connection.ts'
 import { TestWorld } from './testing/test-world.ts'
 
-// Found by a hunt: the client was told that its message was refused, but the node then delivered a duplicate of it.
+// Regression: the client was told that its message was refused, but the node then delivered a duplicate of it.
 test('a duplicate of a request that a joining node refused is not executed after the node has joined', () => {
   const world = new TestWorld('n1')
   const atMostOnce = new AtMostOnce(world, 'run')

@@ -1,4 +1,4 @@
-/** Clients of the replicated locks. An acquire polls until the lock is granted or `PATIENCE_MS` has passed. */
+/** Clients of the replicated locks. An acquire polls until the lock is granted or `ACQUIRE_TIMEOUT_MS` has passed. */
 import {
   type Client,
   type ClientContext,
@@ -11,7 +11,7 @@ import type { LockCommand } from './locks.ts'
 /** The polling interval while a client waits for a lock, ms. */
 const RETRY_MS = 100
 /** How long a client waits for a lock, ms. */
-const PATIENCE_MS = 1000
+const ACQUIRE_TIMEOUT_MS = 1000
 
 export const openLock = async (context: ClientContext): Promise<Client<LockCall>> => {
   const client = new RetryingClient<LockCommand>(context)
@@ -21,9 +21,9 @@ export const openLock = async (context: ClientContext): Promise<Client<LockCall>
   let attempts = 0
 
   const acquire = async (key: string, ttlMs: number, signal: AbortSignal): Promise<number> => {
-    // A client that already holds the lock reuses the attempt number with which it acquired it.
+    // A client that already holds the lock reuses the attempt number of that grant.
     const attempt = held.get(key) ?? ++attempts
-    const until = cluster.uptimeMs() + PATIENCE_MS
+    const until = cluster.uptimeMs() + ACQUIRE_TIMEOUT_MS
     while (cluster.uptimeMs() < until) {
       const { value } = await client.execute({ f: 'acquire', key, attempt, ttlMs }, signal)
       if (value !== null) {

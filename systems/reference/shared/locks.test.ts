@@ -9,13 +9,13 @@ const key = 'l'
 const setUp = () => {
   const locks = new Locks()
   let index = 0
-  const how = (lot = 0) => ({ index: ++index, choice: lot })
+  const nextContext = (randomChoice = 0) => ({ index: ++index, choice: randomChoice })
   const acquire = (client: string, attempt = 1) =>
-    locks.apply(client, { f: 'acquire', key, attempt, ttlMs: 10 }, how()).value
-  const release = (client: string, attempt = 1, lot = 0) =>
-    locks.apply(client, { f: 'release', key, attempt }, how(lot))
+    locks.apply(client, { f: 'acquire', key, attempt, ttlMs: 10 }, nextContext()).value
+  const release = (client: string, attempt = 1, randomChoice = 0) =>
+    locks.apply(client, { f: 'release', key, attempt }, nextContext(randomChoice))
   const expire = (client: string, toldAt: number) =>
-    locks.apply(client, { f: 'expire', key, attempt: 1, toldAt }, how())
+    locks.apply(client, { f: 'expire', key, attempt: 1, toldAt }, nextContext())
   const holder = () => locks.holders()[0]?.client
   return { locks, acquire, release, expire, holder }
 }
@@ -39,7 +39,7 @@ describe('a replicated lock', () => {
     expect(holder()).toBe('b')
   })
 
-  test('is not granted to an attempt that has ended', () => {
+  test('is not granted to a late duplicate of an acquire that the client has released or abandoned', () => {
     const { acquire, release, holder } = setUp()
     acquire('a')
     acquire('b')
@@ -59,7 +59,7 @@ describe('a replicated lock', () => {
     expect(holder()).toBe('a')
   })
 
-  test('expires for a client that never polled for its grant, but not for one that has polled since', () => {
+  test('is revoked from a client that never polled for its grant, but not by an expiry older than the holder’s last poll', () => {
     const { locks, acquire, release, expire, holder } = setUp()
     for (const client of ['a', 'b', 'c', 'd', 'e']) acquire(client)
     release('a')
@@ -122,7 +122,7 @@ describe('the lease of a replicated lock', () => {
     return { machine, timers, acquire, holder: () => machine.holders()[0]?.client }
   }
 
-  test('ends when its time has passed, and the next holder must ask soon to keep it', () => {
+  test('expires after its TTL, and the next holder loses the lock unless it polls soon', () => {
     const { timers, acquire, holder } = watch()
     for (const client of ['a', 'b', 'c']) acquire(client)
     expect(timers.map(({ ms }) => ms)).toEqual([2000])
@@ -134,7 +134,7 @@ describe('the lease of a replicated lock', () => {
     expect(holder()).toBe('c')
   })
 
-  test('starts again when the holder asks again', () => {
+  test('is renewed when the holder repeats its acquire', () => {
     const { timers, acquire, holder } = watch()
     for (const client of ['a', 'a']) acquire(client)
     timers[0]!.callback()

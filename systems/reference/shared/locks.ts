@@ -20,7 +20,7 @@ export type LockCommand =
       readonly ttlMs: number
     }
   | { readonly f: 'release'; readonly key: string; readonly attempt: number }
-  /** Revokes a grant, unless the holder has renewed it since the request `toldAt`. */
+  /** Revokes the lock, unless the holder has renewed it since the request with index `toldAt`. */
   | {
       readonly f: 'expire'
       readonly key: string
@@ -33,7 +33,7 @@ export interface Claimant {
   readonly client: string
   readonly attempt: number
   readonly ttlMs: number
-  /** Index of the last request that told the client that it holds the lock; 0 if it has not been told yet. */
+  /** The index of the last acquire request that returned the token to this client; 0 if none has yet. */
   readonly toldAt: number
   /** Index of the client's last request. */
   readonly askedAt: number
@@ -47,7 +47,7 @@ interface Lock {
 }
 
 /** The inputs, besides the request itself, that determine a request's outcome. */
-export interface Position {
+export interface ApplyContext {
   /** The request's index in the order of all requests. */
   readonly index: number
   /** In [0, 1): selects the waiting client that gets a released lock; 0 selects the first. */
@@ -58,10 +58,10 @@ const FREE: Lock = { token: 0, queue: [] }
 
 export class Locks {
   private locks = new Map<string, Lock>()
-  /** Client → the number of its last attempt that has ended. */
+  /** For each client, the number of its last attempt that was released, abandoned or expired. */
   private ended = new Map<string, number>()
 
-  apply(client: string, command: LockCommand, position: Position): Result {
+  apply(client: string, command: LockCommand, position: ApplyContext): Result {
     if (command.f === 'acquire') return { value: this.acquire(client, command, position) }
     if (command.f === 'release') this.end(command.key, client, command.attempt, position)
     else this.expire(client, command, position)
@@ -86,7 +86,7 @@ export class Locks {
   private acquire(
     client: string,
     { key, attempt, ttlMs }: Extract<LockCommand, { readonly f: 'acquire' }>,
-    position: Position,
+    position: ApplyContext,
   ): number | null {
     if (attempt <= (this.ended.get(client) ?? 0)) return null
     this.end(key, client, attempt - 1, position)
@@ -109,7 +109,7 @@ export class Locks {
   private expire(
     client: string,
     { key, attempt, toldAt }: Extract<LockCommand, { readonly f: 'expire' }>,
-    position: Position,
+    position: ApplyContext,
   ): void {
     const { token, queue } = this.locks.get(key) ?? FREE
     const [holder, ...rest] = queue
@@ -121,7 +121,7 @@ export class Locks {
   }
 
   /** Ends a client's attempts up to `attempt`. */
-  private end(key: string, client: string, attempt: number, { index, choice }: Position): void {
+  private end(key: string, client: string, attempt: number, { index, choice }: ApplyContext): void {
     this.ended.set(client, Math.max(attempt, this.ended.get(client) ?? 0))
     const { token, queue } = this.locks.get(key) ?? FREE
     const rest = queue.filter((one) => one.client !== client || one.attempt > attempt)
@@ -169,13 +169,13 @@ export class StoreWithLocks {
 }
 
 /** How soon a waiting client must poll after the lock has passed to it, ms. */
-const HEAR_MS = 300
+const GRANT_POLL_MS = 300
 
 /**
  * Revokes locks whose lease has run out, because the holder may have crashed. A node that has seen a client hold a lock for
  * its TTL proposes an `expire` request, which is ordered like any other. The timer uses the monotonic clock and starts when
  * the node applies the grant, which is after the client asked, so a lease never ends early, whatever the wall clocks show. A
- * waiter that does not poll for its grant within `HEAR_MS` loses its turn.
+ * waiter that does not poll for its grant within `GRANT_POLL_MS` loses its turn.
  */
 export class LockLeases {
   /** Grants whose lease timer is running. */
@@ -195,10 +195,10 @@ export class LockLeases {
       if (this.running.has(name)) continue
       this.running.add(name)
       const { client, attempt, ttlMs, toldAt } = holder
-      this.world.after(toldAt > 0 ? ttlMs : HEAR_MS, () => {
+      this.world.after(toldAt > 0 ? ttlMs : GRANT_POLL_MS, () => {
         this.running.delete(name)
         const isHeld = this.machine.holders().some((one) => grantName(one) === name)
-        // Locks deduplicate by attempt, so the request needs no sequence number.
+        // The request needs no sequence number, because the lock state machine detects duplicates by attempt number.
         if (isHeld)
           this.propose({ client, number: 0, command: { f: 'expire', key, attempt, toldAt } })
       })

@@ -63,7 +63,7 @@ export class SnapshotLog<Entry, S extends Snapshot = Required<Snapshot>> {
     this.replace({ ...this.snapshot, ...snapshot }, this.from(snapshot.index + 1))
   }
 
-  /** Replaces the snapshot and all entries. */
+  /** Replaces the snapshot and the whole log with the given ones. */
   replace(snapshot: S, entries: readonly Entry[] = []): void {
     const before = this.snapshot
     const file = fileOf(snapshot)

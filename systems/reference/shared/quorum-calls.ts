@@ -4,7 +4,7 @@
  * the replies of its earlier incarnation no longer count.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
-import { randomStart } from './world.ts'
+import { randomRequestId } from './world.ts'
 
 /** Silent nodes are asked again after this time, ms. */
 const RETRY_MS = 150
@@ -21,7 +21,7 @@ export interface QuorumCall {
   /** The call fails after this time, ms. By default it never times out. */
   readonly timeoutMs?: number
   readonly failed?: (replies: ReadonlyMap<string, Body>) => void
-  /** Nodes to ask in place of silent targets. */
+  /** Fallback nodes, one of which is asked for each target that does not reply (a sloppy quorum). */
   readonly standIns?: readonly { readonly target: string; readonly body: Body }[]
 }
 
@@ -40,12 +40,12 @@ export class QuorumCalls {
   /** Node → the sequence number of the last `identify` request that it has answered. */
   private readonly identified = new Map<string, number>()
   private questions = 0
-  /** Node → how often it has missed a call in the last `AWAY_MS`. */
+  /** For each node, the number of times that it failed to reply in time during the last `AWAY_MS`. */
   private readonly missed = new Map<string, number>()
   private last: number
 
   constructor(private readonly world: World) {
-    this.last = randomStart(world)
+    this.last = randomRequestId(world)
   }
 
   start(options: QuorumCall): void {

@@ -29,7 +29,10 @@ export class ReplicatedService<Command, Result> {
     })
   }
 
-  /** Handles Raft and status messages, and redirects clients to the leader. @returns whether the caller must serve the message */
+  /**
+   * Handles Raft and status messages, and redirects clients if this replica is not the leader. Returns true if the message
+   * is a client request that the caller must serve.
+   */
   admits(message: Message): boolean {
     const { type, msg_id } = message.body
     if (type === 'status') reply(this.world, message, { type: 'status_ok', leads: this.isServing })

@@ -10,7 +10,7 @@ export type Command =
   | { readonly f: 'read'; readonly key: string }
   | { readonly f: 'write'; readonly key: string; readonly value: Json }
   | { readonly f: 'cas'; readonly key: string; readonly from: Json; readonly to: Json }
-  /** Returns the length of the list. */
+  /** Appends to a list, and returns the list's new length. */
   | { readonly f: 'append'; readonly key: string; readonly value: Json }
 
 /** A command with its client's name and sequence number. Each client's numbers increase. */
@@ -28,7 +28,7 @@ export interface Result {
 }
 
 export class Store {
-  /** Lists grow in place, so they are copied on their way in and out. */
+  /** The value of each key. `append` mutates lists in place, so reads, writes and snapshots copy them. */
   private values = new Map<string, Json>()
   private sessions = new Map<string, { readonly number: number; readonly result: Result }>()
 
@@ -48,7 +48,7 @@ export class Store {
     return copyOf(this.values.get(key) ?? null)
   }
 
-  /** What a command would return if it were executed now; for seeded bugs that answer too early. */
+  /** Returns the reply to a command without executing it. Seeded bugs use this to answer too early. */
   predict(command: Exclude<Command, { readonly f: 'read' }>): Result {
     const value = this.read(command.key)
     return command.f === 'cas' ? { value, swapped: value === command.from } : { value }

@@ -33,13 +33,13 @@ export interface ElectionOptions<Bug> extends LogOptions<Bug> {
   readonly electionMs: number
 }
 
-/** Adds the field of `LogOptions` to the options of a system. */
+/** Copies the command-line option `snapshot-after` to the field `snapshotAfter`. */
 export const toLogOptions = <O extends { readonly 'snapshot-after': number }>(options: O) => ({
   ...options,
   snapshotAfter: options['snapshot-after'],
 })
 
-/** Adds the fields of `ElectionOptions` to the options of a system. */
+/** Copies the command-line options `snapshot-after` and `election-ms` to the fields of `ElectionOptions`. */
 export const toElectionOptions = <
   O extends Readonly<Record<'snapshot-after' | 'election-ms', number>>,
 >(
@@ -97,7 +97,10 @@ export const servers = serversNamed('n')
 export const namesWithRole = (peers: readonly Peer[], role: string): readonly string[] =>
   peers.filter((peer) => peer.role === role).map(({ name }) => name)
 
-/** The option for how many log entries trigger a snapshot. Hunts draw one of the values; the last is the default. */
+/**
+ * Declares the `snapshot-after` option: the log length that triggers a snapshot. Hunts pick one of `values` at random, and
+ * the last one is the default.
+ */
 export const snapshotOption = (...values: readonly number[]) =>
   ({
     type: 'integer',
@@ -118,6 +121,6 @@ export const electionOption = {
   drawn: [50, 150],
 } as const satisfies Option
 
-/** Nodes `<prefix>1`, `<prefix>2`, … with the given role, to which no client is assigned. */
-export const backEnds = (prefix: string, role: string, count: number) =>
+/** Declares `count` nodes named `<prefix>1`, `<prefix>2`, … that have the given role and no clients of their own. */
+export const declareBackEnds = (prefix: string, role: string, count: number) =>
   serversNamed(prefix)(count).map(({ name }) => ({ name, role, serves: false }))

@@ -4,7 +4,7 @@
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { reply } from './replies.ts'
-import { randomStart } from './world.ts'
+import { randomRequestId } from './world.ts'
 
 type Wait = (resume: (value?: unknown) => void) => void
 export type Task<T = void> = Generator<Wait, T, unknown>
@@ -12,7 +12,7 @@ export type Task<T = void> = Generator<Wait, T, unknown>
 /** The default timeout of a call, ms. */
 const ANSWER_MS = 200
 
-/** Waits until `resume` is called. Only its first call counts. */
+/** Suspends the task until `wait` calls `resume`. Later calls of `resume` are ignored. */
 export const waitFor = function* <T = void>(wait: (resume: (value: T) => void) => void): Task<T> {
   return (yield wait as Wait) as T
 }
@@ -35,7 +35,7 @@ export const startTask = <T>(task: Task<T>, then?: (result: T) => void): void =>
 }
 
 /** Runs tasks at the same time, and returns their results in order. */
-export const allOf = <T>(tasks: readonly Task<T>[]): Task<readonly T[]> =>
+export const runConcurrently = <T>(tasks: readonly Task<T>[]): Task<readonly T[]> =>
   waitFor<readonly T[]>((resume) => {
     const results: T[] = []
     let left = tasks.length
@@ -71,19 +71,22 @@ export class Tasks {
   private isWoken = false
 
   constructor(private readonly world: World) {
-    this.nextCall = randomStart(world)
+    this.nextCall = randomRequestId(world)
   }
 
   sleep(ms: number): Task {
     return waitFor((resume) => this.world.after(ms, resume))
   }
 
-  /** Sleeps until `wake` is called, at most `mostMs`. A `wake` since the last `idle` also counts. Only one task may call this. */
-  *idle(mostMs: number): Task {
+  /**
+   * Sleeps until `wake` is called, but at most `maxMs`. Returns at once if `wake` was called since the last `idle`. Only one
+   * task may use this method.
+   */
+  *idle(maxMs: number): Task {
     let cancel = (): void => {}
     yield* waitFor((resume) => {
       this.wakeUp = resume
-      cancel = this.world.after(this.isWoken ? 0 : mostMs, resume)
+      cancel = this.world.after(this.isWoken ? 0 : maxMs, resume)
     })
     cancel()
     this.isWoken = false
@@ -117,13 +120,13 @@ export class Tasks {
     return answer
   }
 
-  /** @returns whether the message was an answer */
+  /** If the message is a reply, resumes the task that waits for it. Returns whether it was a reply. */
   receive({ body }: Message): boolean {
     if (body.in_reply_to !== undefined) this.calls.get(body.in_reply_to)?.(body)
     return body.in_reply_to !== undefined
   }
 
-  /** Answers a request with the result of a task. A refusal does not say whether the request had an effect. */
+  /** Runs a task and replies with its result. If the result is undefined, the reply is an error with an unknown outcome. */
   serve(request: Message, task: Task<Answer>): void {
     startTask(task, (fields) => this.answer(request, fields))
   }

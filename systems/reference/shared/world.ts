@@ -6,11 +6,11 @@ export const peersOf = ({ nodes, self }: Pick<World, 'nodes' | 'self'>): readonl
   nodes.filter((name) => name !== self)
 
 /** A random first request ID, so that late replies to an earlier run of this node match no request of this run. */
-export const randomStart = ({ random }: World): number => Math.floor(random() * 2 ** 40)
+export const randomRequestId = ({ random }: World): number => Math.floor(random() * 2 ** 40)
 
 /** A unique name for this run or incarnation of the node. */
 export const uniqueName = (world: World): string =>
-  `${world.self}.${randomStart(world).toString(36)}`
+  `${world.self}.${randomRequestId(world).toString(36)}`
 
 /** Removes the matching items from a list, such as requests that can now be answered. @returns the removed items, in order */
 export const removeMatching = <T>(items: T[], fits: (item: T) => boolean): readonly T[] => {

@@ -6,7 +6,7 @@
  */
 import { type Body, errorCodes, type Message, type World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
-import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
+import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
 import {
   type Access,
   groupKeys,
@@ -17,14 +17,14 @@ import {
 import { uniqueName } from '../shared/world.ts'
 import type { GroupClient } from './group-client.ts'
 import { readLocks } from './group-leader.ts'
-import type { GroupRequest, Outcome, Part, ReadAnswer, ReadResult } from './messages.ts'
-import { groupOf } from './placement.ts'
+import type { GroupRequest, Outcome, ReadAnswer, ReadResult, TransactionPart } from './messages.ts'
+import { findGroup } from './placement.ts'
 import type { TrueTime } from './true-time.ts'
 
 /** A transaction without requests for this time is forgotten, ms. */
 const IDLE_MS = 5000
 const SWEEP_MS = 1000
-/** Longer than a commit takes without faults, ms. */
+/** A client gets an unknown outcome if its commit takes longer than this, ms. Without faults, commits are faster. */
 const COMMIT_MS = 350
 
 /** A transaction's locks in one group, and the term of the leader that granted them. */
@@ -34,15 +34,15 @@ interface HeldLocks {
 }
 
 interface Transaction {
-  readonly owner: Owner
+  readonly owner: LockOwner
   readonly access: Access
   /** The timestamp of a read-only transaction. */
   readonly stamp: number
-  /** By group. */
+  /** The read locks that the transaction holds, by group. */
   readonly held: Map<string, HeldLocks>
   /** The client's latest commit request. */
   commitRequest: Message | undefined
-  /** The reply to that request, once the outcome is known. */
+  /** The reply to the commit request, once the outcome is known. */
   outcome: Body | undefined
   lastRequestAt: number
   /** Functions that cancel the transaction's pending requests. */
@@ -98,11 +98,11 @@ export class ClientLibrary {
   }
 
   private read(message: Message, keys: readonly string[]): void {
-    const byGroup = groupKeys(keys, groupOf)
+    const byGroup = groupKeys(keys, findGroup)
     const wanted = [...byGroup].map(([group, own]) => [group, { keys: own }] as const)
     this.readAll(message, wanted, (found) => {
       const values = keys.map((key) => {
-        const group = groupOf(key)
+        const group = findGroup(key)
         return found.get(group)!.values![byGroup.get(group)!.indexOf(key)]!
       })
       reply(this.world, message, { type: 'read_ok', values })
@@ -110,7 +110,7 @@ export class ClientLibrary {
   }
 
   private scan(message: Message, partition: string): void {
-    const group = groupOf(partition)
+    const group = findGroup(partition)
     this.readAll(message, [[group, { partition }]], (found) => {
       const rows = found.get(group)!.rows!
       reply(this.world, message, { type: 'scan_ok', rows })
@@ -137,7 +137,7 @@ export class ClientLibrary {
       })
   }
 
-  /** @returns false when the transaction has lost its earlier locks at this group */
+  /** Records the read locks that a group has granted. Returns false if the group's leader has changed, which loses earlier locks. */
   private noteLocks(
     { access, held }: Transaction,
     group: string,
@@ -177,13 +177,13 @@ export class ClientLibrary {
 
   private commitParts(transaction: Transaction, writes: readonly Write[]): void {
     const { owner, held } = transaction
-    // The first group coordinates. It is a group with writes, if there is one.
-    const groups = new Set([...writes.map(([key]) => groupOf(key)), ...held.keys()])
+    // The first group is the coordinator. Groups with writes come first, so one of them coordinates if there are any.
+    const groups = new Set([...writes.map(([key]) => findGroup(key)), ...held.keys()])
     const [coordinator, ...participants] = groups
     for (const group of groups) {
       const { term = null, locks = [] } = held.get(group) ?? {}
-      const own = writes.filter(([key]) => groupOf(key) === group)
-      const part: Part = { group, locks, term, writes: own }
+      const own = writes.filter(([key]) => findGroup(key) === group)
+      const part: TransactionPart = { group, locks, term, writes: own }
       const request = { f: 'commit', owner, part, coordinator: coordinator!, participants } as const
       this.ask(transaction, group, request, (answer) => {
         if (group !== coordinator) return

@@ -8,19 +8,19 @@
  */
 import { locksFor } from '../shared/transactions/lock-table.ts'
 import type { LeaderContext, Requester } from './leader-context.ts'
-import type { Commit, Outcome, Vote } from './messages.ts'
+import type { CommitRequest, Outcome, Vote } from './messages.ts'
 
 /** How long the coordinator waits for locks and votes, ms. */
 const TIMEOUT_MS = 700
 
 interface Coordination {
   readonly transaction: string
-  commit: Commit | undefined
+  commit: CommitRequest | undefined
   hasLocks: boolean
   isDecided: boolean
-  /** Participant → prepare timestamp. */
+  /** The prepare timestamp of each participant that has voted to commit. */
   readonly votes: Map<string, number>
-  readonly askers: Map<string, Requester>
+  readonly requesters: Map<string, Requester>
 }
 
 export class Coordinator {
@@ -28,78 +28,82 @@ export class Coordinator {
 
   constructor(private readonly leader: LeaderContext) {}
 
-  commit(commit: Commit, asker: Requester): void {
+  commit(commit: CommitRequest, requester: Requester): void {
     const { part, owner } = commit
-    const one = this.findOpen(owner.name, 'client', asker)
-    if (one === undefined || one.commit !== undefined) return
-    one.commit = commit
+    const coordination = this.findOpen(owner.name, 'client', requester)
+    if (coordination === undefined || coordination.commit !== undefined) return
+    coordination.commit = commit
     const { locks, term } = this.leader
     const isLocked =
       part.term === null || (part.term === term && locks.holds(owner.name, part.locks))
-    const abort = (): void => this.decide(one, null)
+    const abort = (): void => this.decide(coordination, null)
     if (!isLocked) abort()
     else
       locks.acquire(owner, writeLocks(commit), {
         granted: () => {
-          one.hasLocks = true
-          this.commitWhenReady(one)
+          coordination.hasLocks = true
+          this.commitWhenReady(coordination)
         },
         aborted: abort,
       })
   }
 
-  vote({ transaction, group, stamp }: Vote, asker: Requester): void {
-    const one = this.findOpen(transaction, group, asker)
-    if (one === undefined) return
-    if (stamp === null) this.decide(one, null)
+  vote({ transaction, group, stamp }: Vote, requester: Requester): void {
+    const coordination = this.findOpen(transaction, group, requester)
+    if (coordination === undefined) return
+    if (stamp === null) this.decide(coordination, null)
     else {
-      one.votes.set(group, stamp)
-      this.commitWhenReady(one)
+      coordination.votes.set(group, stamp)
+      this.commitWhenReady(coordination)
     }
   }
 
   /** Returns the transaction's state. If it is already decided, sends the outcome to `asker` and returns undefined. */
-  private findOpen(transaction: string, from: string, asker: Requester): Coordination | undefined {
+  private findOpen(
+    transaction: string,
+    from: string,
+    requester: Requester,
+  ): Coordination | undefined {
     const outcome = this.leader.tablet.outcomeOf(transaction)
     if (outcome !== undefined) {
-      this.whenVisible(outcome, () => asker.answer(outcome))
+      this.whenVisible(outcome, () => requester.answer(outcome))
       return undefined
     }
-    const one = this.open.get(transaction) ?? this.start(transaction)
-    one.askers.set(from, asker)
-    return one
+    const coordination = this.open.get(transaction) ?? this.start(transaction)
+    coordination.requesters.set(from, requester)
+    return coordination
   }
 
   private start(transaction: string): Coordination {
-    const one: Coordination = {
+    const coordination: Coordination = {
       transaction,
       commit: undefined,
       hasLocks: false,
       isDecided: false,
       votes: new Map(),
-      askers: new Map(),
+      requesters: new Map(),
     }
-    this.open.set(transaction, one)
-    this.leader.after(TIMEOUT_MS, () => this.decide(one, null))
-    return one
+    this.open.set(transaction, coordination)
+    this.leader.after(TIMEOUT_MS, () => this.decide(coordination, null))
+    return coordination
   }
 
-  private commitWhenReady(one: Coordination): void {
-    const { transaction, commit, hasLocks, votes } = one
-    if (commit === undefined || !hasLocks || one.isDecided) return
+  private commitWhenReady(coordination: Coordination): void {
+    const { transaction, commit, hasLocks, votes } = coordination
+    if (commit === undefined || !hasLocks || coordination.isDecided) return
     if (!commit.participants.every((group) => votes.has(group))) return
     const { part } = commit
     const { locks, stamps } = this.leader
     const isLocked = locks.holds(transaction, [...part.locks, ...writeLocks(commit)])
-    const least = Math.max(...votes.values())
-    const stamp = isLocked ? stamps.assign(transaction, part.writes, least) : undefined
-    this.decide(one, stamp ?? null)
+    const minStamp = Math.max(...votes.values())
+    const stamp = isLocked ? stamps.assign(transaction, part.writes, minStamp) : undefined
+    this.decide(coordination, stamp ?? null)
   }
 
-  private decide(one: Coordination, stamp: number | null): void {
-    if (one.isDecided) return
-    one.isDecided = true
-    const { transaction, commit } = one
+  private decide(coordination: Coordination, stamp: number | null): void {
+    if (coordination.isDecided) return
+    coordination.isDecided = true
+    const { transaction, commit } = coordination
     const { locks, stamps } = this.leader
     if (stamp !== null) locks.notePrepared(transaction)
     const writes = commit?.part.writes ?? []
@@ -108,7 +112,7 @@ export class Coordinator {
       this.whenVisible(outcome, () => {
         this.open.delete(transaction)
         locks.finish(transaction)
-        for (const asker of one.askers.values()) asker.answer(outcome)
+        for (const requester of coordination.requesters.values()) requester.answer(outcome)
         this.leader.onChange()
       })
     })
@@ -120,7 +124,7 @@ export class Coordinator {
   }
 }
 
-export const writeLocks = ({ part }: Commit): ReturnType<typeof locksFor> =>
+export const writeLocks = ({ part }: CommitRequest): ReturnType<typeof locksFor> =>
   locksFor(
     part.writes.map(([key]) => key),
     'X',

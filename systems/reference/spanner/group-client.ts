@@ -5,7 +5,7 @@
 import type { Message, World } from '../../../harness/index.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { GroupRequest } from './messages.ts'
-import { replicasOf } from './placement.ts'
+import { listGroupReplicas } from './placement.ts'
 
 /** How long a server may take to answer before the next one is asked, ms. */
 const ANSWER_MS = 150
@@ -34,7 +34,7 @@ export class GroupClient {
   /** @returns a function that cancels the request */
   ask(group: string, request: GroupRequest, answered: (answer: unknown) => void): () => void {
     const id = `${this.run}/${++this.requests}`
-    const target = this.leaders.get(group) ?? replicasOf(group, this.world.nodes)[0]!
+    const target = this.leaders.get(group) ?? listGroupReplicas(group, this.world.nodes)[0]!
     this.open.set(id, { group, request, answered, target, cancelTimer: () => {} })
     this.send(id)
     return () => this.end(id)
@@ -84,7 +84,7 @@ export class GroupClient {
   }
 
   private serverAfter({ group, target }: OpenRequest): string {
-    const replicas = replicasOf(group, this.world.nodes)
+    const replicas = listGroupReplicas(group, this.world.nodes)
     return replicas[(replicas.indexOf(target) + 1) % replicas.length]!
   }
 

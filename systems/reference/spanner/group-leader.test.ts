@@ -1,4 +1,4 @@
-/** A leader assigns timestamps only within its lease, and shows commits only after their commit wait. */
+/** Tests that a leader assigns timestamps only within its lease, and shows commits only after their commit wait. */
 import { describe, expect, test } from 'vitest'
 import type { Json } from '../../../harness/index.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
@@ -15,8 +15,8 @@ import { TrueTime } from './true-time.ts'
 /** A leader whose lease has just begun. */
 const leading = () => {
   const world = new TestWorld('n1')
-  const time = new TrueTime(world, { mostMs: 500 })
-  time.found(world.elapsedMs)
+  const time = new TrueTime(world, { maxUncertaintyMs: 500 })
+  time.startTimeline(world.elapsedMs)
   const leases = new Leases(world, time, 'none', () => {})
   leases.startRound(1)
   leases.confirmRound(1)
@@ -39,7 +39,7 @@ const leading = () => {
 
 const owner = { name: 't1', began: 1 }
 
-describe('timestamps', () => {
+describe('a leader’s timestamps', () => {
   test('increase, and are assigned only within the lease', () => {
     const { world, leader } = leading()
     const first = leader.stamps.assign('t1', [])!
@@ -57,10 +57,10 @@ describe('a read as of a timestamp', () => {
     const { world, leases, leader } = leading()
     const answers: Json[] = []
     const reads = new SnapshotReads(leader, leases)
-    const asker = { key: 'n2 1', answer: (one: Json) => answers.push(one) }
+    const requester = { key: 'n2 1', answer: (one: Json) => answers.push(one) }
     const ask = (): void => {
       const stamp = world.elapsedMs + stampAfterMs
-      reads.add({ f: 'snapshot-read', stamp, wanted: { keys: ['x'] } }, asker)
+      reads.add({ f: 'snapshot-read', stamp, wanted: { keys: ['x'] } }, requester)
     }
     return { world, leader, answers, ask }
   }
@@ -77,7 +77,7 @@ describe('a read as of a timestamp', () => {
     expect(answers).toMatchObject([{ found: { values: [7] } }])
   })
 
-  test('waits only for prepared transactions that write what it reads', () => {
+  test('waits for a prepared transaction only if that transaction writes a key being read', () => {
     const { world, leader, answers, ask } = reading(0)
     const prepared = { owner, stamp: world.elapsedMs - 5, coordinator: 'g2', locks: [] }
     const other = { name: 't2', began: 2 }
@@ -109,8 +109,8 @@ test('transactions that earlier leaders have prepared keep their locks and are n
   expect(granted).toEqual(['t0'])
 })
 
-// Found by a hunt: such transactions waited for each other at two groups until both timed out.
-test('a prepared transaction is reported when an older one waits for it', () => {
+// Regression: an older and a prepared transaction waited for each other in two groups until both timed out.
+test('the lock manager reports a prepared transaction that blocks an older transaction', () => {
   const reported: string[] = []
   const locks = new LockManager(new TestWorld('n1'), (name) => reported.push(name))
   const acquire = (began: number): void =>

@@ -66,14 +66,14 @@ export class GroupLeader implements LeaderContext {
     return !this.isAbdicating && this.replica.leases.covers(Number.NEGATIVE_INFINITY)
   }
 
-  serve(request: GroupRequest, asker: Requester): void {
-    if (request.f === 'snapshot-read') this.reads.add(request, asker)
-    else if (request.f === 'locking-read') this.read(request, asker)
-    else if (request.f === 'vote') this.coordinator.vote(request, asker)
+  serve(request: GroupRequest, requester: Requester): void {
+    if (request.f === 'snapshot-read') this.reads.add(request, requester)
+    else if (request.f === 'locking-read') this.read(request, requester)
+    else if (request.f === 'vote') this.coordinator.vote(request, requester)
     else if (request.f === 'release')
       this.locks.abort(request.transaction, 'the client has given the transaction up')
-    else if (request.coordinator === this.group) this.coordinator.commit(request, asker)
-    else this.participant.prepare(request, asker)
+    else if (request.coordinator === this.group) this.coordinator.commit(request, requester)
+    else this.participant.prepare(request, requester)
   }
 
   onChange(): void {
@@ -104,10 +104,10 @@ export class GroupLeader implements LeaderContext {
     })
   }
 
-  private read({ owner, wanted, term }: LockingRead, asker: Requester): void {
-    const aborted = (why: string): void => asker.answer({ aborted: why })
+  private read({ owner, wanted, term }: LockingRead, requester: Requester): void {
+    const aborted = (why: string): void => requester.answer({ aborted: why })
     const { tablet } = this
-    const granted = (): void => asker.answer({ found: tablet.read(wanted), term: this.term })
+    const granted = (): void => requester.answer({ found: tablet.read(wanted), term: this.term })
     if (term !== null && term !== this.term) aborted('its locks were lost with their leader')
     else this.locks.acquire(owner, readLocks(wanted), { granted, aborted })
   }

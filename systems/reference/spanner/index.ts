@@ -55,7 +55,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   }),
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Corbett et al., "Spanner", 2012',
   first: 'node.ts',

@@ -17,14 +17,14 @@ import type { TrueTime } from './true-time.ts'
 export const LEASE_MS = 600
 /** How often a server whose TrueTime is unavailable checks again, ms. */
 const CHECK_MS = 10
-/** Stands for the term of a vote that may have been lent before the server restarted. */
+/** A placeholder for the term of a lease that this server may have granted before it restarted. */
 const UNKNOWN_TERM = -1
 
 export class Leases implements VoteLease {
-  /** When this server's vote is free again; undefined if TrueTime was unavailable when it was lent. */
+  /** When this server may vote for another leader. Undefined if TrueTime was unavailable when it last renewed the lease. */
   private freeAt: number | undefined
   private lentTo = UNKNOWN_TERM
-  /** Round of heartbeats → the earliest time at which it may have begun. */
+  /** For each round of heartbeats, the earliest time at which it may have been sent. */
   private rounds = new Map<number, number>()
   private lastConfirmed = 0
   private leaseEnd = Number.NEGATIVE_INFINITY

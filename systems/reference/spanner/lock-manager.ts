@@ -6,9 +6,9 @@
 import type { World } from '../../../harness/index.ts'
 import {
   type LockEffects,
+  type LockOwner,
   type LockRequest,
   LockTable,
-  type Owner,
 } from '../shared/transactions/lock-table.ts'
 import { removeMatching } from '../shared/world.ts'
 
@@ -16,10 +16,10 @@ import { removeMatching } from '../shared/world.ts'
 const IDLE_MS = 2500
 const SWEEP_MS = 500
 
-/** Exactly one of the two callbacks is called, once. */
+/** Callbacks for the outcome of a lock request. Exactly one of them is called, once. */
 export interface LockCallbacks {
   readonly granted: () => void
-  /** The transaction is aborted, for this reason. */
+  /** Called with the reason if the transaction is aborted instead. */
   readonly aborted: (why: string) => void
 }
 
@@ -31,7 +31,7 @@ interface Waiting extends LockCallbacks {
 export class LockManager {
   private readonly table = new LockTable()
   private readonly prepared = new Set<string>()
-  /** Transaction → why it has ended. */
+  /** The reason why each ended transaction ended. */
   private readonly ended = new Map<string, string>()
   /** Transaction → when it last requested locks, by the monotonic clock. */
   private readonly lastAsked = new Map<string, number>()
@@ -53,7 +53,7 @@ export class LockManager {
   }
 
   /** Calls back when a transaction has all these locks, or is aborted. */
-  acquire(owner: Owner, locks: readonly LockRequest[], callbacks: LockCallbacks): void {
+  acquire(owner: LockOwner, locks: readonly LockRequest[], callbacks: LockCallbacks): void {
     const { name } = owner
     const why = this.ended.get(name)
     if (why !== undefined) {

@@ -1,10 +1,10 @@
 /** Requests to a group's leader, and its replies. Any request may arrive twice. A `stamp` is a TrueTime timestamp, ms. */
 import type { Json } from '../../../harness/index.ts'
-import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
+import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
 import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 
-/** The part of a transaction at one group. */
-export interface Part {
+/** A transaction's locks and writes in one group. */
+export interface TransactionPart {
   readonly group: string
   /** The read locks in this group. `term` is the term of the leader that granted them; null if nothing was read. */
   readonly locks: readonly LockRequest[]
@@ -13,19 +13,19 @@ export interface Part {
 }
 
 /** Starts two-phase commit. Sent to the leaders of all participating groups. */
-export interface Commit {
+export interface CommitRequest {
   readonly f: 'commit'
-  readonly owner: Owner
-  readonly part: Part
+  readonly owner: LockOwner
+  readonly part: TransactionPart
   readonly coordinator: string
-  /** The other groups. */
+  /** The participating groups other than the coordinator. */
   readonly participants: readonly string[]
 }
 
 /** Locks and reads the latest values (section 4.2.1). `term` is the term in which the transaction got its earlier locks. */
 export interface LockingRead {
   readonly f: 'locking-read'
-  readonly owner: Owner
+  readonly owner: LockOwner
   readonly wanted: ReadTarget
   readonly term: number | null
 }
@@ -48,9 +48,9 @@ export interface Vote {
 export type GroupRequest =
   | SnapshotRead
   | LockingRead
-  | Commit
+  | CommitRequest
   | Vote
-  /** The transaction was abandoned before its commit. */
+  /** Releases the locks of a transaction that was abandoned before its commit. */
   | { readonly f: 'release'; readonly transaction: string }
 
 /** The commit timestamp, or null if the transaction aborted. */
@@ -58,7 +58,7 @@ export interface Outcome {
   readonly stamp: number | null
 }
 
-/** The values of the wanted keys in their order, or the rows of the partition. */
+/** The values of the requested keys, in request order, or the rows of the scanned partition. */
 export type ReadResult =
   | { readonly values: readonly Json[]; readonly rows?: never }
   | { readonly values?: never; readonly rows: readonly Write[] }

@@ -11,7 +11,7 @@ import type { Bug } from './bugs.ts'
 import { ClientLibrary } from './client-library.ts'
 import { GroupClient } from './group-client.ts'
 import type { Outcome } from './messages.ts'
-import { groups, replicasOf } from './placement.ts'
+import { groups, listGroupReplicas } from './placement.ts'
 import { Replica } from './replica.ts'
 import type { Command } from './tablet.ts'
 import { TimeDaemon } from './time-daemon.ts'
@@ -34,15 +34,15 @@ export class SpannerNode implements Program {
 
   constructor(
     private readonly world: World,
-    { bug, snapshotAfter, uncertaintyMs: mostMs }: SpannerOptions,
+    { bug, snapshotAfter, uncertaintyMs: maxUncertaintyMs }: SpannerOptions,
   ) {
     const assumed = bug === 'SP2' ? { assumedMs: SP2_UNCERTAINTY_MS } : {}
-    const time = new TrueTime(world, { mostMs, ...assumed })
+    const time = new TrueTime(world, { maxUncertaintyMs, ...assumed })
     this.daemon = new TimeDaemon(world, time)
     this.groups = new Groups(world, { bug: 'none', snapshotAfter, electionMs: ELECTION_MS })
     this.groupClient = new GroupClient(world)
     const server = { world, time, groupClient: this.groupClient, groups: this.groups, bug }
-    const own = groups.filter((group) => replicasOf(group, world.nodes).includes(world.self))
+    const own = groups.filter((group) => listGroupReplicas(group, world.nodes).includes(world.self))
     this.replicas = new Map(own.map((group) => [group, new Replica(server, group)]))
     this.clientLibrary = new ClientLibrary(world, time, this.groupClient)
   }

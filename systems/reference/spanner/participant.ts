@@ -6,14 +6,14 @@
 import type { LockRequest } from '../shared/transactions/lock-table.ts'
 import { writeLocks } from './coordinator.ts'
 import type { LeaderContext, Requester } from './leader-context.ts'
-import type { Commit, Outcome } from './messages.ts'
-import type { Prepared } from './tablet.ts'
+import type { CommitRequest, Outcome } from './messages.ts'
+import type { PreparedTransaction } from './tablet.ts'
 
 /** How long a participant waits for locks, ms. */
 const TIMEOUT_MS = 400
 
 interface Preparing {
-  asker: Requester
+  requester: Requester
   readonly coordinator: string
   /** Whether the prepare record has been proposed. After that, the participant can no longer refuse. */
   isProposed: boolean
@@ -40,16 +40,16 @@ export class Participant {
     for (const cancel of this.cancels) cancel()
   }
 
-  prepare(commit: Commit, asker: Requester): void {
+  prepare(commit: CommitRequest, requester: Requester): void {
     const { owner, part } = commit
     const { name } = owner
     const { locks, tablet, term } = this.leader
     const known = this.preparing.get(name)
     if (tablet.isPrepared(name) || tablet.outcomeOf(name) !== undefined)
-      asker.answer({ prepared: true })
-    else if (known !== undefined) known.asker = asker
+      requester.answer({ prepared: true })
+    else if (known !== undefined) known.requester = requester
     else {
-      this.preparing.set(name, { asker, coordinator: commit.coordinator, isProposed: false })
+      this.preparing.set(name, { requester, coordinator: commit.coordinator, isProposed: false })
       const all = [...part.locks, ...writeLocks(commit)]
       const isLocked = part.term === null || (part.term === term && locks.holds(name, part.locks))
       const refuse = (): void => this.refuse(commit)
@@ -70,7 +70,7 @@ export class Participant {
     if (known !== undefined) this.vote(known.coordinator, name, null, () => {})
   }
 
-  private propose(commit: Commit, locks: readonly LockRequest[]): void {
+  private propose(commit: CommitRequest, locks: readonly LockRequest[]): void {
     const { owner, part, coordinator } = commit
     const { stamps } = this.leader
     const { name } = owner
@@ -83,26 +83,26 @@ export class Participant {
     }
     preparing.isProposed = true
     this.leader.locks.notePrepared(name)
-    const prepared: Prepared = { owner, stamp, coordinator, writes: part.writes, locks }
+    const prepared: PreparedTransaction = { owner, stamp, coordinator, writes: part.writes, locks }
     this.leader.propose({ f: 'prepare', prepared }, () => {
       stamps.noteApplied(name)
       this.preparing.delete(name)
-      preparing.asker.answer({ prepared: true })
+      preparing.requester.answer({ prepared: true })
       this.voteFor(prepared)
     })
   }
 
-  private refuse({ owner: { name }, coordinator }: Commit): void {
+  private refuse({ owner: { name }, coordinator }: CommitRequest): void {
     const preparing = this.preparing.get(name)
     if (preparing === undefined || preparing.isProposed) return
     const why = 'the transaction could not be prepared'
     this.preparing.delete(name)
     this.leader.locks.abort(name, why)
-    preparing.asker.answer({ aborted: why })
+    preparing.requester.answer({ aborted: why })
     this.vote(coordinator, name, null, () => {})
   }
 
-  private voteFor({ owner: { name }, stamp, coordinator }: Prepared): void {
+  private voteFor({ owner: { name }, stamp, coordinator }: PreparedTransaction): void {
     const { locks } = this.leader
     this.vote(coordinator, name, stamp, (outcome) =>
       this.leader.propose({ f: 'finish', transaction: name, stamp: outcome.stamp }, () => {

@@ -11,7 +11,7 @@ import type { GroupClient } from './group-client.ts'
 import { GroupLeader, type LeadingReplica } from './group-leader.ts'
 import { Leases } from './leases.ts'
 import type { GroupRequest, Outcome } from './messages.ts'
-import { replicasOf } from './placement.ts'
+import { listGroupReplicas } from './placement.ts'
 import { type Command, Tablet } from './tablet.ts'
 import type { TrueTime } from './true-time.ts'
 
@@ -46,7 +46,7 @@ export class Replica implements LeadingReplica {
     this.world = world
     this.time = time
     this.groupClient = groupClient
-    const nodes = replicasOf(group, world.nodes)
+    const nodes = listGroupReplicas(group, world.nodes)
     this.peers = peersOf({ nodes, self: world.self })
     this.leases = new Leases(world, time, bug, () => this.leader?.onChange())
     const listener = {

@@ -7,7 +7,7 @@
  * Example: a read of x at 100 waits for a transaction that prepared a write of x at 90. It does not wait for one that
  * prepared at 110, or for one that writes only y.
  */
-import { affects } from '../shared/transactions/messages.ts'
+import { hasWriteTo } from '../shared/transactions/messages.ts'
 import type { LeaderContext, Requester } from './leader-context.ts'
 import type { Leases } from './leases.ts'
 import type { SnapshotRead } from './messages.ts'
@@ -17,7 +17,7 @@ const CHECK_MS = 3
 const TIMEOUT_MS = 1000
 
 interface WaitingRead extends SnapshotRead {
-  readonly asker: Requester
+  readonly requester: Requester
   readonly since: number
 }
 
@@ -30,8 +30,8 @@ export class SnapshotReads {
     private readonly leases: Leases,
   ) {}
 
-  add(read: SnapshotRead, asker: Requester): void {
-    this.waiting.set(asker.key, { asker, since: this.leader.world.steady(), ...read })
+  add(read: SnapshotRead, requester: Requester): void {
+    this.waiting.set(requester.key, { requester, since: this.leader.world.steady(), ...read })
     this.answerSafe()
   }
 
@@ -39,12 +39,12 @@ export class SnapshotReads {
     const { world, stamps, tablet, term } = this.leader
     const now = world.steady()
     for (const [key, read] of this.waiting) {
-      const { stamp, wanted, asker, since } = read
+      const { stamp, wanted, requester, since } = read
       const isSafe = this.isSafe(read)
       if (isSafe || now - since > TIMEOUT_MS) this.waiting.delete(key)
       if (!isSafe) continue
       stamps.noteRead(stamp)
-      asker.answer(
+      requester.answer(
         tablet.hasSnapshot(stamp)
           ? { found: tablet.read(wanted, stamp), term }
           : { aborted: 'the snapshot is too old' },
@@ -65,7 +65,7 @@ export class SnapshotReads {
       this.leases.covers(stamp) &&
       stamps.isVisible(Math.min(stamp, tablet.latestStamp)) &&
       [...stamps.allUnapplied(), ...prepared].every(
-        (one) => stamp < one.stamp || !affects(one.writes, wanted),
+        (one) => stamp < one.stamp || !hasWriteTo(one.writes, wanted),
       )
     )
   }

@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
-import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
+import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
 import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
 import type { Outcome, ReadResult } from './messages.ts'
@@ -14,8 +14,8 @@ import type { Outcome, ReadResult } from './messages.ts'
 const KEPT_MS = 10_000
 
 /** A prepared transaction. If it commits, its timestamp is at least `stamp`. */
-export interface Prepared {
-  readonly owner: Owner
+export interface PreparedTransaction {
+  readonly owner: LockOwner
   readonly stamp: number
   readonly coordinator: string
   readonly writes: readonly Write[]
@@ -23,7 +23,7 @@ export interface Prepared {
 }
 
 export type Command =
-  | { readonly f: 'prepare'; readonly prepared: Prepared }
+  | { readonly f: 'prepare'; readonly prepared: PreparedTransaction }
   /** The coordinator's decision, with the writes in its own group. */
   | ({ readonly f: 'decide'; readonly writes: readonly Write[] } & Ended)
   /** The decision as a participant learned it from the coordinator. */
@@ -38,8 +38,11 @@ export class Tablet implements StateMachine<Command, Outcome> {
     const firstKept = all.findLastIndex(({ at }) => !this.hasSnapshot(at))
     return all.slice(Math.max(0, firstKept))
   })
-  private prepared = new Map<string, Prepared>()
-  /** Kept forever, because all participants would have to agree before an outcome could be dropped. */
+  private prepared = new Map<string, PreparedTransaction>()
+  /**
+   * The commit timestamp of each decided transaction, or null for an abort. Entries are never dropped, because that would
+   * need the agreement of all participants.
+   */
   private outcomes = new Map<string, number | null>()
 
   apply(command: Command): Outcome {
@@ -56,7 +59,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
     this.outcomes.set(name, stamp)
     this.prepared.delete(name)
     if (stamp !== null) {
-      // Snapshot reads also wait for commits that write nothing in this group.
+      // Advance the latest timestamp even without writes in this group, so that snapshot reads respect this commit's commit wait.
       this.versions.latestAt = Math.max(this.versions.latestAt, stamp)
       for (const [key, value] of writes) this.versions.add(key, { value, at: stamp })
     }
@@ -73,7 +76,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
     return this.prepared.has(transaction)
   }
 
-  allPrepared(): readonly Prepared[] {
+  allPrepared(): readonly PreparedTransaction[] {
     return [...this.prepared.values()]
   }
 

@@ -16,16 +16,16 @@ const RETRY_MS = 20
 /** Replies are accepted only for this many of the most recent polls. */
 const KEPT_POLLS = 100
 
-interface Timeless {
+interface NoTimeReply {
   readonly run: string
   /** The server has never used a time beyond this limit. */
   readonly limit: number
 }
 
-/** The second round of questions, which starts after all servers have reported no time in the first. */
+/** The second round of polls, in which each server confirms that it still does not know the time. */
 interface Confirmation {
   readonly question: string
-  readonly servers: ReadonlyMap<string, Timeless>
+  readonly servers: ReadonlyMap<string, NoTimeReply>
   readonly confirmed: Set<string>
 }
 
@@ -33,9 +33,9 @@ export class TimeDaemon {
   private readonly name: string
   private polled = 0
   private lastPollAt = 0
-  /** Poll ID → when it was sent, by the monotonic clock. IDs include the run, so late replies to an earlier run match none. */
+  /** When each poll was sent, by the monotonic clock. Poll IDs are unique across restarts, so replies to old polls match none. */
   private readonly polls = new Map<string, number>()
-  private timeless = new Map<string, Timeless>()
+  private noTimeReplies = new Map<string, NoTimeReply>()
   private confirmation: Confirmation | undefined
 
   constructor(
@@ -100,25 +100,25 @@ export class TimeDaemon {
     if (sentAt !== undefined) this.time.learn({ earliest, latest }, this.world.steady() - sentAt)
   }
 
-  /** Whether this is the first server and does not know the time. */
-  private get mayBeginTimeLine(): boolean {
+  /** Whether this server may start a new timeline: it is the first server, and it does not know the time. */
+  private get mayBeginTimeline(): boolean {
     return this.world.self === this.world.nodes[0] && this.time.bounds() === undefined
   }
 
   private receiveNoTime({ src, body }: Message): void {
-    if (!this.mayBeginTimeLine || this.confirmation !== undefined) return
-    this.timeless.set(src, body as unknown as Timeless)
-    if (this.timeless.size < peersOf(this.world).length) return
+    if (!this.mayBeginTimeline || this.confirmation !== undefined) return
+    this.noTimeReplies.set(src, body as unknown as NoTimeReply)
+    if (this.noTimeReplies.size < peersOf(this.world).length) return
     const question = this.nameOfPoll(this.polled)
-    this.confirmation = { question, servers: this.timeless, confirmed: new Set() }
-    this.timeless = new Map()
+    this.confirmation = { question, servers: this.noTimeReplies, confirmed: new Set() }
+    this.noTimeReplies = new Map()
     this.polls.clear()
     this.askForConfirmation()
   }
 
   private askForConfirmation(): void {
-    if (!this.mayBeginTimeLine) return
-    if (peersOf(this.world).length === 0) this.beginTimeLine([])
+    if (!this.mayBeginTimeline) return
+    if (peersOf(this.world).length === 0) this.beginTimeline([])
     if (this.confirmation === undefined) return
     const { question, servers } = this.confirmation
     for (const [name, { run }] of servers)
@@ -138,13 +138,13 @@ export class TimeDaemon {
     if (this.time.bounds() !== undefined || body.hasNoTime !== true) this.confirmation = undefined
     else if (confirmed.add(src).size === servers.size) {
       this.confirmation = undefined
-      this.beginTimeLine([...servers.values()])
+      this.beginTimeline([...servers.values()])
       this.world.log('begins a time line')
     }
   }
 
-  private beginTimeLine(others: readonly Timeless[]): void {
+  private beginTimeline(others: readonly NoTimeReply[]): void {
     const limits = others.map(({ limit }) => limit)
-    this.time.found(Math.max(this.world.now(), this.time.limit, ...limits))
+    this.time.startTimeline(Math.max(this.world.now(), this.time.limit, ...limits))
   }
 }

@@ -9,8 +9,8 @@ import { TrueTime } from './true-time.ts'
 describe('TrueTime', () => {
   const founded = (): readonly [TestWorld, TrueTime] => {
     const world = new TestWorld('n1')
-    const time = new TrueTime(world, { mostMs: 200 })
-    time.found(world.elapsedMs)
+    const time = new TrueTime(world, { maxUncertaintyMs: 200 })
+    time.startTimeline(world.elapsedMs)
     return [world, time]
   }
 
@@ -42,7 +42,7 @@ describe('TrueTime', () => {
 
   test('widens by the worst-case drift since the poll', () => {
     const world = new TestWorld('n1')
-    const time = new TrueTime(world, { mostMs: 300 })
+    const time = new TrueTime(world, { maxUncertaintyMs: 300 })
     time.learn({ earliest: 900, latest: 1100 }, 50)
     expect(time.bounds()!.earliest).toBe(900)
     expect(time.bounds()!.latest).toBeCloseTo(1150.01, 9)
@@ -54,13 +54,13 @@ describe('TrueTime', () => {
   test('never exceeds the limit that is synced to disk', () => {
     const unsafe: (() => void)[] = []
     const world = new TestWorld('n1', (then) => unsafe.push(then))
-    const time = new TrueTime(world, { mostMs: 200 })
-    time.found(world.elapsedMs)
+    const time = new TrueTime(world, { maxUncertaintyMs: 200 })
+    time.startTimeline(world.elapsedMs)
     expect(time.now()).toBeUndefined()
     for (const then of unsafe) then()
     const { limit } = time
     expect(limit).toBeGreaterThan(time.now()!.latest)
-    expect(new TrueTime(world, { mostMs: 200 }).limit).toBe(limit)
+    expect(new TrueTime(world, { maxUncertaintyMs: 200 }).limit).toBe(limit)
   })
 })
 
@@ -69,7 +69,7 @@ describe('the time daemon', () => {
   const server = (self: string, limit = 0) => {
     const world = new TestWorld(self)
     world.storage.put('time-limit', limit)
-    const time = new TrueTime(world, { mostMs: 200 })
+    const time = new TrueTime(world, { maxUncertaintyMs: 200 })
     return { world, time, daemon: new TimeDaemon(world, time) }
   }
   type Server = ReturnType<typeof server>
@@ -96,7 +96,7 @@ describe('the time daemon', () => {
     }
   }
 
-  test('starts a timeline after all previously used times when no server has one', () => {
+  test('starts a timeline after all previously used times when no server knows the time', () => {
     const servers = [server('n1'), server('n2', 5000), server('n3')]
     pass(servers, 200)
     for (const { time } of servers) expect(time.bounds()!.earliest).toBeGreaterThanOrEqual(5000)
@@ -116,7 +116,7 @@ describe('the time daemon', () => {
     const { world } = server('n1')
     const { poll } = world.sent.find(([, { type }]) => type === 'time')![1]
     world.random = () => 0.25
-    const time = new TrueTime(world, { mostMs: 200 })
+    const time = new TrueTime(world, { maxUncertaintyMs: 200 })
     const daemon = new TimeDaemon(world, time)
     daemon.receive({
       src: 'n2',
@@ -126,7 +126,7 @@ describe('the time daemon', () => {
     expect(time.bounds()).toBeUndefined()
   })
 
-  test('starts no timeline while an unreachable server may still have one', () => {
+  test('starts no timeline while an unreachable server may still know the time', () => {
     const [first, second] = [server('n1'), server('n2')]
     pass([first, second], 500)
     expect([first.time.bounds(), second.time.bounds()]).toEqual([undefined, undefined])
@@ -136,8 +136,8 @@ describe('the time daemon', () => {
 describe('a lease', () => {
   const leased = (bug: Bug | 'none') => {
     const world = new TestWorld('n1')
-    const time = new TrueTime(world, { mostMs: 200 })
-    time.found(world.elapsedMs)
+    const time = new TrueTime(world, { maxUncertaintyMs: 200 })
+    time.startTimeline(world.elapsedMs)
     return { world, leases: new Leases(world, time, bug, () => {}) }
   }
 

@@ -16,10 +16,10 @@ import type { TrueTime } from './true-time.ts'
 /** The smallest difference between two timestamps, ms. */
 const STEP_MS = 0.001
 /** The longest interval between two clock checks during a wait, ms. */
-const LOOK_MS = 10
+const CLOCK_CHECK_MS = 10
 
-/** Writes that will be committed at this timestamp or a later one, if at all. */
-export interface Assigned {
+/** An assigned timestamp with the transaction's writes. If the writes commit, they do so at this timestamp or later. */
+export interface AssignedTimestamp {
   readonly stamp: number
   readonly writes: readonly Write[]
 }
@@ -28,7 +28,7 @@ export class Timestamps {
   /** The largest timestamp used: s_max (section 4.1.1). */
   private largest = Number.NEGATIVE_INFINITY
   /** Transaction → its timestamp and writes, until the command that carries them is applied. */
-  private readonly unapplied = new Map<string, Assigned>()
+  private readonly unapplied = new Map<string, AssignedTimestamp>()
   private isClosed = false
 
   constructor(
@@ -38,15 +38,15 @@ export class Timestamps {
     private readonly has: (bug: Bug) => boolean,
   ) {}
 
-  /** Assigns a timestamp of at least `least`; undefined if this leader cannot assign one now. */
+  /** Assigns a timestamp of at least `minStamp`. Returns undefined if this leader cannot assign one now. */
   assign(
     transaction: string,
     writes: readonly Write[],
-    least = Number.NEGATIVE_INFINITY,
+    minStamp = Number.NEGATIVE_INFINITY,
   ): number | undefined {
     const now = this.time.now()
     if (now === undefined || this.isClosed) return undefined
-    const stamp = Math.max(now.latest, least, this.largest + STEP_MS)
+    const stamp = Math.max(now.latest, minStamp, this.largest + STEP_MS)
     if (!this.leases.covers(stamp)) return undefined
     this.largest = stamp
     this.unapplied.set(transaction, { stamp, writes })
@@ -57,7 +57,7 @@ export class Timestamps {
     this.unapplied.delete(transaction)
   }
 
-  allUnapplied(): readonly Assigned[] {
+  allUnapplied(): readonly AssignedTimestamp[] {
     return [...this.unapplied.values()]
   }
 
@@ -86,10 +86,10 @@ export class Timestamps {
     else this.waitFor(this.largest, () => this.close(then))
   }
 
-  /** Sleeps until `stamp` should have passed, but at most `LOOK_MS`, because the uncertainty may shrink meanwhile. */
+  /** Sleeps until `stamp` should have passed, but at most `CLOCK_CHECK_MS`, because the uncertainty may shrink meanwhile. */
   private waitFor(stamp: number, then: () => void): void {
     const now = this.time.now()
-    const ms = now === undefined ? LOOK_MS : Math.max(1, stamp - now.earliest)
-    this.world.after(Math.min(LOOK_MS, ms), then)
+    const ms = now === undefined ? CLOCK_CHECK_MS : Math.max(1, stamp - now.earliest)
+    this.world.after(Math.min(CLOCK_CHECK_MS, ms), then)
   }
 }

@@ -17,21 +17,21 @@ export interface Interval {
 }
 
 export interface TimeOptions {
-  /** With a larger uncertainty, TrueTime is unavailable, ms. */
-  readonly mostMs: number
+  /** TrueTime counts as unavailable while its interval is wider than this, ms. */
+  readonly maxUncertaintyMs: number
   /** The constant uncertainty that seeded bug SP2 assumes, ms. */
   readonly assumedMs?: number
 }
 
 /** The largest drift of a monotonic clock: 200 parts per million (section 3). */
 const DRIFT = 200e-6
-/** The limit is set this far ahead whenever less than `MIN_LIMIT_MS` remains, ms. */
+/** Whenever the time comes within `MIN_LIMIT_MS` of the limit on disk, the limit is moved to this far ahead of the time, ms. */
 const LIMIT_MS = 1000
 const MIN_LIMIT_MS = 500
 
 export class TrueTime {
   /** The latest bounds, and when they were received, by the monotonic clock. */
-  private line: (Interval & { readonly at: number }) | undefined
+  private lastBounds: (Interval & { readonly at: number }) | undefined
   /** The offset that is added to the wall clock, ms. */
   private correction = 0
   private safeLimit: number
@@ -52,7 +52,7 @@ export class TrueTime {
     const interval = this.read()
     if (interval === undefined) return undefined
     const { earliest, latest } = interval
-    if (latest - earliest > this.options.mostMs) return undefined
+    if (latest - earliest > this.options.maxUncertaintyMs) return undefined
     this.reserve(latest)
     return latest < this.safeLimit ? interval : undefined
   }
@@ -70,17 +70,17 @@ export class TrueTime {
   }
 
   /**
-   * The time masters' bounds, advanced to now. Bounds that have grown too wide are discarded. Bounds that servers learn from
-   * each other only widen, so a new timeline must start when no server has better ones.
+   * Returns the bounds from the time masters, advanced to now. Bounds that have grown too wide are discarded, so that a new
+   * timeline can start once no server has usable bounds.
    */
   bounds(): Interval | undefined {
-    if (this.line === undefined) return undefined
-    const { at } = this.line
+    if (this.lastBounds === undefined) return undefined
+    const { at } = this.lastBounds
     const passed = this.world.steady() - at
-    const earliest = this.line.earliest + passed * (1 - DRIFT)
-    const latest = this.line.latest + passed * (1 + DRIFT)
-    if (latest - earliest <= this.options.mostMs) return { earliest, latest }
-    this.lose()
+    const earliest = this.lastBounds.earliest + passed * (1 - DRIFT)
+    const latest = this.lastBounds.latest + passed * (1 + DRIFT)
+    if (latest - earliest <= this.options.maxUncertaintyMs) return { earliest, latest }
+    this.discardBounds()
     return undefined
   }
 
@@ -97,25 +97,25 @@ export class TrueTime {
       earliest: Math.max(earliest, own?.earliest ?? earliest),
       latest: Math.min(latestNow, own?.latest ?? latestNow),
     }
-    // If the intervals are disjoint, one of them is wrong, and there is no way to tell which.
-    if (common.earliest > common.latest) this.lose()
-    else this.setLine(common)
+    // Discard the bounds if the two intervals are disjoint: one of them is wrong, and there is no way to tell which.
+    if (common.earliest > common.latest) this.discardBounds()
+    else this.setBounds(common)
   }
 
   /** Starts a new timeline at `time`, defined by this server's monotonic clock. */
-  found(time: number): void {
-    this.setLine({ earliest: time, latest: time })
+  startTimeline(time: number): void {
+    this.setBounds({ earliest: time, latest: time })
   }
 
-  private lose(): void {
-    this.line = undefined
+  private discardBounds(): void {
+    this.lastBounds = undefined
     this.losses++
   }
 
-  private setLine(line: Interval): void {
-    this.line = { ...line, at: this.world.steady() }
-    this.correction = (line.earliest + line.latest) / 2 - this.world.now()
-    this.reserve(line.latest)
+  private setBounds(lastBounds: Interval): void {
+    this.lastBounds = { ...lastBounds, at: this.world.steady() }
+    this.correction = (lastBounds.earliest + lastBounds.latest) / 2 - this.world.now()
+    this.reserve(lastBounds.latest)
   }
 
   private read(): Interval | undefined {
@@ -131,7 +131,7 @@ export class TrueTime {
     }
   }
 
-  /** Moves the limit on disk ahead, if it is too near. */
+  /** Raises the time limit on disk if `time` is within `MIN_LIMIT_MS` of it. */
   private reserve(time: number): void {
     if (time + MIN_LIMIT_MS <= this.wantedLimit) return
     const limit = time + LIMIT_MS

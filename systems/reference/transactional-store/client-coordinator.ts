@@ -13,9 +13,15 @@ import {
 } from '../shared/transactions/messages.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { HasBug } from './bugs.ts'
-import type { Fetched, Outcome, Part } from './commands.ts'
+import type { FetchResult, Outcome, TransactionPart } from './commands.ts'
 import { ReadSet } from './footprint.ts'
-import { coordinatorOf, homeOf, numberOf, shardOf, transactionName } from './placement.ts'
+import {
+  findShard,
+  getCoordinatorId,
+  getHomeShard,
+  getTransactionNumber,
+  transactionName,
+} from './placement.ts'
 import type { ShardClient } from './shard-client.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
 
@@ -42,7 +48,7 @@ export interface CoordinatorOptions {
 interface OpenTransaction {
   readonly name: string
   readonly began: number
-  readonly footprint: ReadSet
+  readonly readSet: ReadSet
   /** Functions that cancel the transaction's pending requests to shards. */
   readonly cancels: Set<() => void>
   /** Commit requests that wait for the outcome. */
@@ -55,8 +61,8 @@ interface OpenTransaction {
 export class ClientCoordinator {
   private readonly name: string
   private readonly open = new Map<string, OpenTransaction>()
-  /** Numbers of transactions that have not ended on all nodes, in order. */
-  private readonly unended = new Set<number>()
+  /** The numbers of this coordinator's transactions that some participant has not finished yet, in ascending order. */
+  private readonly unfinished = new Set<number>()
   private readonly outcomes = new Map<string, Outcome>()
   private lastNumber = 0
 
@@ -95,11 +101,11 @@ export class ClientCoordinator {
     const start = (began: number): void => {
       const number = ++this.lastNumber
       const name = transactionName(this.name, number)
-      this.unended.add(number)
+      this.unfinished.add(number)
       this.open.set(name, {
         name,
         began,
-        footprint: new ReadSet(),
+        readSet: new ReadSet(),
         cancels: new Set(),
         waiting: [],
         abort: undefined,
@@ -112,7 +118,7 @@ export class ClientCoordinator {
   }
 
   private read(message: Message, open: OpenTransaction, keys: readonly string[]): void {
-    const byShard = groupKeys(keys, (key) => this.shardOf(key))
+    const byShard = groupKeys(keys, (key) => this.findShard(key))
     const found = new Map<string, Json>()
     let missing = byShard.size
     for (const [shard, own] of byShard)
@@ -125,7 +131,7 @@ export class ClientCoordinator {
   }
 
   private scan(message: Message, open: OpenTransaction, partition: string): void {
-    this.fetch(message, open, this.shardOf(partition), { partition }, ({ values, seen }) => {
+    this.fetch(message, open, this.findShard(partition), { partition }, ({ values, seen }) => {
       const rows = seen.map(([key], n) => [key, values[n]!])
       reply(this.options.world, message, { type: 'scan_ok', rows })
     })
@@ -136,13 +142,13 @@ export class ClientCoordinator {
     open: OpenTransaction,
     shard: string,
     wanted: ReadTarget,
-    then: (fetched: Fetched) => void,
+    then: (fetched: FetchResult) => void,
   ): void {
-    const { name: transaction, began, cancels, footprint } = open
+    const { name: transaction, began, cancels, readSet } = open
     const question = { f: 'fetch', transaction, began, wanted } as const
     const cancel = this.options.shards.ask(shard, question, ({ fetched }) => {
       cancels.delete(cancel)
-      if (fetched !== null && footprint.add(shard, wanted, fetched)) {
+      if (fetched !== null && readSet.add(shard, wanted, fetched)) {
         then(fetched)
         return
       }
@@ -152,8 +158,8 @@ export class ClientCoordinator {
     cancels.add(cancel)
   }
 
-  private shardOf(key: string): string {
-    return shardOf(this.options.world.nodes, key)
+  private findShard(key: string): string {
+    return findShard(this.options.world.nodes, key)
   }
 
   private commit(message: Message, open: OpenTransaction, writes: readonly Write[]): void {
@@ -172,33 +178,36 @@ export class ClientCoordinator {
       clock,
       transaction: open.name,
       parts: this.partsOf(open, writes),
-      open: () => this.unended.values().next().value ?? this.lastNumber + 1,
+      open: () => this.unfinished.values().next().value ?? this.lastNumber + 1,
       onDecided: (outcome) => this.noteOutcome(open, outcome),
-      onEnded: () => void this.unended.delete(numberOf(open.name)),
+      onEnded: () => void this.unfinished.delete(getTransactionNumber(open.name)),
     })
     open.abort = () => commit.abort()
     commit.start()
   }
 
-  /** Shard → the transaction's part there. Under snapshot isolation, only shards with writes participate. */
-  private partsOf(open: OpenTransaction, writes: readonly Write[]): ReadonlyMap<string, Part> {
-    const written = writes.map(([key]) => this.shardOf(key))
-    const read = this.options.clock === undefined ? open.footprint.shards : []
+  /** Splits a transaction into one part per participating shard. Under snapshot isolation, only shards with writes participate. */
+  private partsOf(
+    open: OpenTransaction,
+    writes: readonly Write[],
+  ): ReadonlyMap<string, TransactionPart> {
+    const written = writes.map(([key]) => this.findShard(key))
+    const read = this.options.clock === undefined ? open.readSet.shards : []
     const parts = [...new Set([...read, ...written])].map((shard) => {
-      const own = writes.filter(([key]) => this.shardOf(key) === shard)
-      return [shard, open.footprint.partAt(shard, open, own)] as const
+      const own = writes.filter(([key]) => this.findShard(key) === shard)
+      return [shard, open.readSet.partAt(shard, open, own)] as const
     })
     return new Map(parts)
   }
 
-  /** Commits a read-only transaction if all its reads were valid at a single point in time. Reads from a snapshot always are. */
+  /** Commits a read-only transaction if all its reads were valid at a single point in time. Snapshot reads need no check. */
   private confirmReads(open: OpenTransaction): void {
     const { shards, clock } = this.options
-    const unconfirmed = new Set(clock === undefined ? open.footprint.shards : [])
+    const unconfirmed = new Set(clock === undefined ? open.readSet.shards : [])
     open.abort = () => this.end(open, ABORT)
     if (unconfirmed.size === 0) this.end(open, COMMIT)
     for (const shard of unconfirmed) {
-      const part = open.footprint.partAt(shard, open, [])
+      const part = open.readSet.partAt(shard, open, [])
       const cancel = shards.ask(shard, { f: 'confirm', part }, ({ isConsistent }) => {
         unconfirmed.delete(shard)
         if (!isConsistent) this.end(open, ABORT)
@@ -212,8 +221,8 @@ export class ClientCoordinator {
   private end(open: OpenTransaction, outcome: Outcome): void {
     if (!this.open.has(open.name)) return
     for (const cancel of open.cancels) cancel()
-    for (const shard of open.footprint.shards) this.options.shards.release(shard, open.name)
-    this.unended.delete(numberOf(open.name))
+    for (const shard of open.readSet.shards) this.options.shards.release(shard, open.name)
+    this.unfinished.delete(getTransactionNumber(open.name))
     this.noteOutcome(open, outcome)
   }
 
@@ -235,21 +244,21 @@ export class ClientCoordinator {
   private answerEnded(message: Message, { type, transaction }: Request): void {
     if (type === 'read' || type === 'scan') this.replyOutcome(message, ABORT)
     if (type !== 'commit') return
-    if (coordinatorOf(transaction) === this.name) {
+    if (getCoordinatorId(transaction) === this.name) {
       this.replyOutcome(message, this.outcomes.get(transaction) ?? { kind: 'forgotten' })
       return
     }
-    // The earlier run may have logged an outcome. If it has not, this request logs an abort.
+    // The transaction began before this node restarted. Propose an abort at its home shard, which returns any outcome logged earlier.
     const question = { f: 'decide', transaction, outcome: ABORT, open: 0 } as const
     const { shards } = this.options
     this.cancelLater(
-      shards.ask(homeOf(transaction), question, ({ outcome }) =>
+      shards.ask(getHomeShard(transaction), question, ({ outcome }) =>
         this.replyOutcome(message, outcome),
       ),
     )
   }
 
-  /** Cancels a request to a shard at the time when the client would retry. */
+  /** Cancels a request to a shard after `CLIENT_MS`, when the client will have retried anyway. */
   private cancelLater(cancel: () => void): void {
     this.options.world.after(CLIENT_MS, cancel)
   }

@@ -5,16 +5,16 @@ import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
 /** A key that was read, and the transaction that wrote the version; null if the key was never written. */
 export type ReadVersion = readonly [key: string, writer: string | null]
 
-/** A transaction that reads. */
-export interface Reader {
+/** Identifies the transaction that performs a read. */
+export interface ReadingTransaction {
   readonly transaction: string
   /** When the transaction began: its coordinator's wall clock, or its snapshot timestamp. */
   readonly began: number
 }
 
 /** The part of a transaction at one shard: everything that the shard needs to commit it. */
-export interface Part extends Reader {
-  /** The epoch in which the transaction got its locks; 0 if it has none. */
+export interface TransactionPart extends ReadingTransaction {
+  /** The lock epoch that the shard gave the transaction with its first lock; 0 without locks. A changed epoch reveals lost locks. */
   readonly lockEpoch: number
   readonly reads: readonly ReadVersion[]
   /** The partitions that were scanned, each with the rows that the scan found. */
@@ -23,7 +23,7 @@ export interface Part extends Reader {
 }
 
 export type Outcome =
-  /** `at` is the timestamp of its versions; 0 without snapshots. */
+  /** `at` is the commit timestamp; it is 0 without snapshot isolation. */
   | { readonly kind: 'commit'; readonly at: number }
   | { readonly kind: 'abort' }
   /** The transaction ended long ago, and no node needs its outcome any more. */
@@ -34,9 +34,12 @@ interface Ended {
   readonly outcome: Outcome
 }
 
-/** `open` is the number of the coordinator's oldest transaction that has not yet ended on all nodes. */
+/**
+ * A command in a shard's log. `open` is the number of the coordinator's oldest unfinished transaction; the shard may forget
+ * older ones.
+ */
 export type Command =
-  | { readonly f: 'prepare'; readonly part: Part; readonly open: number }
+  | { readonly f: 'prepare'; readonly part: TransactionPart; readonly open: number }
   /** Proposes an outcome at the transaction's home shard. The first outcome in the log wins. */
   | ({ readonly f: 'decide'; readonly open: number } & Ended)
   /** Tells a participant the outcome. */
@@ -45,9 +48,9 @@ export type Command =
 
 export type ShardRequest =
   | Command
-  | ({ readonly f: 'fetch'; readonly wanted: ReadTarget } & Reader)
+  | ({ readonly f: 'fetch'; readonly wanted: ReadTarget } & ReadingTransaction)
   /** Validates the reads of a read-only transaction, and ends the transaction at this shard. */
-  | { readonly f: 'confirm'; readonly part: Part }
+  | { readonly f: 'confirm'; readonly part: TransactionPart }
 
 export interface Answers {
   readonly prepare: { readonly prepared: boolean }
@@ -55,12 +58,12 @@ export interface Answers {
   readonly finish: Readonly<Record<string, never>>
   readonly timestamp: { readonly time: number }
   /** Null when the transaction was aborted, or its snapshot is too old. */
-  readonly fetch: { readonly fetched: Fetched | null }
+  readonly fetch: { readonly fetched: FetchResult | null }
   readonly confirm: { readonly isConsistent: boolean }
 }
 
 /** The result of a read or a scan: the values, and the transactions that wrote them. */
-export interface Fetched {
+export interface FetchResult {
   readonly lockEpoch: number
   readonly values: readonly Json[]
   readonly seen: readonly ReadVersion[]

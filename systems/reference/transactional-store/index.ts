@@ -6,7 +6,7 @@ import { defineReferenceSystem, snapshotOption, toElectionOptions } from '../sha
 import { transactionClients } from '../shared/transactions/clients.ts'
 import { bugs } from './bugs.ts'
 import { StoreNode } from './node.ts'
-import { type Control, controlOf, controls, replications } from './options.ts'
+import { type Control, chooseControl, controls, replications } from './options.ts'
 
 const guarantees: Readonly<Record<Control, Omit<Claim, 'progressMs'>>> = {
   'two-phase-locking': {
@@ -38,7 +38,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   summary:
     'sharded transactional store with locking, optimistic or multiversion concurrency control',
   sizes: { default: 3, allowed: [2, 3, 5] },
-  // Without replication each shard is on one disk.
+  // No disk may be lost, because without replication each shard is on a single disk.
   spareDisks: 0,
   options: {
     control: {
@@ -74,7 +74,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   claims: ({ bug, control, replication, 'election-ms': electionMs }) => {
     // Allow time for a client's timeout, for resolving in-doubt transactions and, with Raft, for an election.
     const progressMs = 4000 + (replication === 'raft' ? 10 * electionMs : 0)
-    const claim = { ...guarantees[controlOf({ bug, control })], progressMs }
+    const claim = { ...guarantees[chooseControl({ bug, control })], progressMs }
     const single = { ...claim, model: 'linearizable' } as const
     return {
       'list-append': claim,
@@ -87,7 +87,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Gray and Lamport, "Consensus on Transaction Commit", 2006',
   first: 'two-phase-commit.ts',

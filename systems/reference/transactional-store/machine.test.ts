@@ -1,19 +1,23 @@
-/** The state of a shard: versions, prepared transactions, outcomes, and its log. */
+/** Tests a shard's state: versions, prepared transactions, outcomes, and the log. */
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Write } from '../shared/transactions/messages.ts'
 import { Versions } from '../shared/transactions/versions.ts'
 import type { Bug } from './bugs.ts'
-import type { Command, Outcome, Part, Result } from './commands.ts'
+import type { Command, Outcome, Result, TransactionPart } from './commands.ts'
 import { isFirstCommitter } from './controls/multiversion.ts'
 import { isSerializable } from './controls/optimistic.ts'
 import { ReadSet } from './footprint.ts'
-import { Machine, type Validate, type WrittenVersion } from './machine.ts'
+import { ShardMachine, type Validator, type WrittenVersion } from './machine.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
-import { shardOf } from './placement.ts'
-import { Unreplicated } from './unreplicated.ts'
+import { findShard } from './placement.ts'
+import { UnreplicatedLog } from './unreplicated.ts'
 
-const part = (number: number, writes: readonly Write[], rest: Partial<Part> = {}): Part => ({
+const part = (
+  number: number,
+  writes: readonly Write[],
+  rest: Partial<TransactionPart> = {},
+): TransactionPart => ({
   transaction: `n1/a/${number}`,
   began: 0,
   lockEpoch: 0,
@@ -23,13 +27,16 @@ const part = (number: number, writes: readonly Write[], rest: Partial<Part> = {}
   ...rest,
 })
 const commit = (at = 0): Outcome => ({ kind: 'commit', at })
-const machineOf = (validate: Validate = () => true, bug?: Bug): Machine =>
-  new Machine({ has: (one) => one === bug, validate, versions: 3 })
+const machineOf = (validate: Validator = () => true, bug?: Bug): ShardMachine =>
+  new ShardMachine({ has: (one) => one === bug, validate, versions: 3 })
 
-const prepare = (machine: Machine, one: Part, open = 1): Result =>
+const prepare = (machine: ShardMachine, one: TransactionPart, open = 1): Result =>
   machine.apply({ f: 'prepare', part: one, open })
-const finish = (machine: Machine, { transaction }: Part, outcome: Outcome): Result =>
-  machine.apply({ f: 'finish', transaction, outcome })
+const finish = (
+  machine: ShardMachine,
+  { transaction }: TransactionPart,
+  outcome: Outcome,
+): Result => machine.apply({ f: 'finish', transaction, outcome })
 const promised = { prepared: true }
 const refused = { prepared: false }
 
@@ -72,7 +79,7 @@ describe('a transaction at a participant', () => {
 })
 
 test('the first decided outcome of a transaction wins', () => {
-  const decide = (machine: Machine, number: number, outcome: Outcome, open = 1): Outcome => {
+  const decide = (machine: ShardMachine, number: number, outcome: Outcome, open = 1): Outcome => {
     const transaction = `n1/a/${number}`
     const result = machine.apply({ f: 'decide', transaction, outcome, open })
     return 'outcome' in result ? result.outcome : { kind: 'forgotten' }
@@ -86,7 +93,7 @@ test('the first decided outcome of a transaction wins', () => {
 })
 
 describe('validation', () => {
-  const written = (machine: Machine, one: Part, at = 0): void => {
+  const written = (machine: ShardMachine, one: TransactionPart, at = 0): void => {
     prepare(machine, one)
     finish(machine, one, commit(at))
   }
@@ -94,14 +101,15 @@ describe('validation', () => {
   test('refuses a transaction whose reads are outdated, or that missed new rows', () => {
     const machine = machineOf(isSerializable)
     written(machine, part(1, [['p:1', 1]]))
-    const scanned = (rows: Part['scans'][number][1]): Part => part(2, [], { scans: [['p', rows]] })
+    const scanned = (rows: TransactionPart['scans'][number][1]): TransactionPart =>
+      part(2, [], { scans: [['p', rows]] })
     expect(isSerializable(part(2, [], { reads: [['p:1', null]] }), machine)).toBe(false)
     expect(isSerializable(part(2, [], { reads: [['p:1', 'n1/a/1']] }), machine)).toBe(true)
     expect(isSerializable(scanned([]), machine)).toBe(false)
     expect(isSerializable(scanned([['p:1', 'n1/a/1']]), machine)).toBe(true)
   })
 
-  test('refuses a transaction that writes what a committing one has read', () => {
+  test('refuses a transaction that overwrites the reads of a prepared transaction', () => {
     const machine = machineOf(isSerializable)
     prepare(machine, part(1, [], { reads: [['x', null]], scans: [['p', []]] }))
     expect(isSerializable(part(2, [['x', 1]]), machine)).toBe(false)
@@ -119,7 +127,7 @@ describe('validation', () => {
   })
 })
 
-test('reads as of a time find the right version, or report that it was dropped', () => {
+test('a read as of a timestamp returns the version that was current then, or reports that it was dropped', () => {
   const versions = new Versions<WrittenVersion>((all) => all.slice(-2))
   for (const at of [3, 1, 7]) versions.add('p:1', { value: at, writer: `w${at}`, at })
   expect(versions.asOf('p:1', 6)).toMatchObject({ value: 3 })
@@ -137,22 +145,25 @@ test('transactions that have ended on all nodes are forgotten', () => {
   memory.set('n2/a/1', 3)
   memory.forgetBefore('n1/a/9', 2)
   expect(['n1/a/1', 'n1/a/2', 'n1/a/3', 'n2/a/1'].map((name) => memory.get(name))).toEqual([
-    ...['forgotten', 2, undefined, 3],
+    'forgotten',
+    2,
+    undefined,
+    3,
   ])
 })
 
-test('a footprint reports lost locks when the lock epoch at a shard changes', () => {
-  const footprint = new ReadSet()
+test('a read set reports lost locks when the lock epoch at a shard changes', () => {
+  const readSet = new ReadSet()
   const fetched = (lockEpoch: number) => ({ lockEpoch, values: [], seen: [] })
-  expect(footprint.add('n1', { keys: ['x'] }, fetched(4))).toBe(true)
-  expect(footprint.add('n2', { keys: ['y'] }, fetched(5))).toBe(true)
-  expect(footprint.add('n1', { keys: ['z'] }, fetched(6))).toBe(false)
+  expect(readSet.add('n1', { keys: ['x'] }, fetched(4))).toBe(true)
+  expect(readSet.add('n2', { keys: ['y'] }, fetched(5))).toBe(true)
+  expect(readSet.add('n1', { keys: ['z'] }, fetched(6))).toBe(false)
 })
 
-test('a partition is in one shard, and partitions spread over all shards', () => {
+test('all rows of a partition are in one shard, and partitions spread over all shards', () => {
   const shards = ['n1', 'n2', 'n3']
-  expect(shardOf(shards, 'p:1')).toBe(shardOf(shards, 'p:2'))
-  const spread = new Set(Array.from({ length: 20 }, (_, n) => shardOf(shards, `list/${n}`)))
+  expect(findShard(shards, 'p:1')).toBe(findShard(shards, 'p:2'))
+  const spread = new Set(Array.from({ length: 20 }, (_, n) => findShard(shards, `list/${n}`)))
   expect(spread.size).toBe(3)
 })
 
@@ -162,7 +173,7 @@ describe('a log on one disk', () => {
   test('applies commands in order even if their syncs end out of order', () => {
     const syncs: (() => void)[] = []
     const disk = new SimDisk()
-    const log = new Unreplicated(
+    const log = new UnreplicatedLog(
       disk.storage((then) => void syncs.push(then)),
       machineOf(),
       100,
@@ -181,8 +192,8 @@ describe('a log on one disk', () => {
 
   test('restores its state after a restart, with or without a snapshot', () => {
     const disk = new SimDisk()
-    const open = (machine: Machine) =>
-      new Unreplicated(
+    const open = (machine: ShardMachine) =>
+      new UnreplicatedLog(
         disk.storage((then) => then()),
         machine,
         4,

@@ -6,14 +6,14 @@
 import type { StateMachine } from '../shared/logged-machine.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
 import type { HasBug } from './bugs.ts'
-import type { Command, Outcome, Part, ReadVersion, Result } from './commands.ts'
+import type { Command, Outcome, ReadVersion, Result, TransactionPart } from './commands.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
 
 /** How many recent outcomes are kept per coordinator, for clients that ask again after the coordinator has restarted. */
 const KEPT_OUTCOMES = 100
 
-/** Whether a part may be prepared. With locking, there is nothing left to check. */
-export type Validate = (part: Part, machine: Machine) => boolean
+/** Checks whether a transaction may be prepared at a shard. With two-phase locking, the check always passes. */
+export type Validator = (part: TransactionPart, machine: ShardMachine) => boolean
 
 export interface WrittenVersion extends Version {
   /** The transaction that wrote it. */
@@ -22,15 +22,15 @@ export interface WrittenVersion extends Version {
 
 export interface MachineOptions {
   readonly has: HasBug
-  readonly validate: Validate
+  readonly validate: Validator
   /** How many versions of a key are kept. */
   readonly versions: number
 }
 
-export class Machine implements StateMachine<Command, Result> {
+export class ShardMachine implements StateMachine<Command, Result> {
   readonly has: HasBug
   readonly versions: Versions<WrittenVersion>
-  private prepared = new Map<string, Part>()
+  private prepared = new Map<string, TransactionPart>()
   private readonly finished = new OutcomeMemory<true>()
   private readonly outcomes = new OutcomeMemory<Outcome>()
   private time = 0
@@ -40,7 +40,7 @@ export class Machine implements StateMachine<Command, Result> {
     this.versions = new Versions((all) => all.slice(-options.versions))
   }
 
-  get preparedParts(): readonly Part[] {
+  get preparedParts(): readonly TransactionPart[] {
     return [...this.prepared.values()]
   }
 
@@ -63,7 +63,7 @@ export class Machine implements StateMachine<Command, Result> {
   }
 
   /** Whether every read and every scan would still return the same versions. */
-  isCurrent({ reads, scans }: Pick<Part, 'reads' | 'scans'>): boolean {
+  isCurrent({ reads, scans }: Pick<TransactionPart, 'reads' | 'scans'>): boolean {
     const isLatest = ([key, writer]: ReadVersion): boolean =>
       writer === (this.versions.latest(key)?.writer ?? null)
     return (
@@ -89,7 +89,7 @@ export class Machine implements StateMachine<Command, Result> {
     }
   }
 
-  /** For seeded bug TX1. */
+  /** Drops all prepared transactions. Only seeded bug TX1 calls this. */
   forgetPrepared(): void {
     this.prepared.clear()
   }
@@ -104,7 +104,7 @@ export class Machine implements StateMachine<Command, Result> {
     }
   }
 
-  restore(snapshot: ReturnType<Machine['snapshot']>): void {
+  restore(snapshot: ReturnType<ShardMachine['snapshot']>): void {
     this.versions.restore(snapshot.versions)
     this.prepared = new Map(snapshot.prepared.map((part) => [part.transaction, part]))
     this.finished.restore(snapshot.finished)
@@ -112,7 +112,7 @@ export class Machine implements StateMachine<Command, Result> {
     this.time = snapshot.time
   }
 
-  private prepare(part: Part, open: number): boolean {
+  private prepare(part: TransactionPart, open: number): boolean {
     const { transaction } = part
     this.finished.forgetBefore(transaction, open)
     if (this.prepared.has(transaction)) return true

@@ -5,26 +5,26 @@
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { Groups } from '../raft/groups.ts'
 import { reply } from '../shared/replies.ts'
-import { randomStart } from '../shared/world.ts'
+import { randomRequestId } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import { ClientCoordinator } from './client-coordinator.ts'
 import type { Command, Result } from './commands.ts'
 import type { ConcurrencyControl } from './controls/concurrency-control.ts'
-import { isFirstCommitter, Multiversion } from './controls/multiversion.ts'
-import { isSerializable, Optimistic } from './controls/optimistic.ts'
+import { isFirstCommitter, MultiversionControl } from './controls/multiversion.ts'
+import { isSerializable, OptimisticControl } from './controls/optimistic.ts'
 import { TwoPhaseLocking } from './controls/two-phase-locking.ts'
-import { Machine } from './machine.ts'
-import { controlOf, type StoreOptions } from './options.ts'
-import { homeOf } from './placement.ts'
+import { ShardMachine } from './machine.ts'
+import { chooseControl, type StoreOptions } from './options.ts'
+import { getHomeShard } from './placement.ts'
 import { Shard } from './shard.ts'
 import { ShardClient } from './shard-client.ts'
-import { type ShardLog, Unreplicated } from './unreplicated.ts'
+import { type ShardLog, UnreplicatedLog } from './unreplicated.ts'
 
 /** How many versions of a key are kept for snapshots. */
 const KEPT_VERSIONS = 32
 
 const validations = {
-  // The locks already rule out conflicts.
+  // Two-phase locking needs no validation, because the locks already rule out conflicts.
   'two-phase-locking': () => true,
   optimistic: isSerializable,
   multiversion: isFirstCommitter,
@@ -44,7 +44,7 @@ export class StoreNode implements Program {
   ) {
     const { nodes, self } = world
     const { bug, replication, snapshotAfter, electionMs } = options
-    const control = controlOf(options)
+    const control = chooseControl(options)
     const isReplicated = replication === 'raft'
     this.isMultiversion = control === 'multiversion'
     this.groups = new Groups(world, { bug: 'none', snapshotAfter, electionMs })
@@ -79,16 +79,16 @@ export class StoreNode implements Program {
 
   private openShard(name: string): Shard {
     const { world, options, shardClient: shards } = this
-    const machine = new Machine({
+    const machine = new ShardMachine({
       has: this.has,
-      validate: validations[controlOf(options)],
+      validate: validations[chooseControl(options)],
       versions: this.isMultiversion ? KEPT_VERSIONS : 1,
     })
     let log: ShardLog<Command, Result>
     const createControl = (): ConcurrencyControl => this.createControl(machine)
     const shard = new Shard({ world, machine, shards, createControl, log: () => log })
     if (options.replication === 'none') {
-      log = new Unreplicated<Command, Result>(world.storage, machine, options.snapshotAfter)
+      log = new UnreplicatedLog<Command, Result>(world.storage, machine, options.snapshotAfter)
       // Serve only after a sync, because until then a power failure could still lose log entries.
       world.storage.sync(() => shard.start())
     } else {
@@ -98,13 +98,13 @@ export class StoreNode implements Program {
     return shard
   }
 
-  private createControl(machine: Machine): ConcurrencyControl {
+  private createControl(machine: ShardMachine): ConcurrencyControl {
     const { world } = this
-    const control = controlOf(this.options)
-    if (control === 'optimistic') return new Optimistic(machine)
-    if (control === 'multiversion') return new Multiversion(machine)
-    return new TwoPhaseLocking(machine, randomStart(world), (transaction) =>
-      world.send(homeOf(transaction), { type: 'wound', transaction }),
+    const control = chooseControl(this.options)
+    if (control === 'optimistic') return new OptimisticControl(machine)
+    if (control === 'multiversion') return new MultiversionControl(machine)
+    return new TwoPhaseLocking(machine, randomRequestId(world), (transaction) =>
+      world.send(getHomeShard(transaction), { type: 'wound', transaction }),
     )
   }
 }

@@ -7,7 +7,7 @@ export type Control = (typeof controls)[number]
 
 export const replications = ['none', 'raft'] as const
 
-/** The election options apply to the Raft groups. */
+/** The options of a store node. The election options matter only with Raft replication. */
 export interface StoreOptions extends ElectionOptions<Bug> {
   readonly control: Control
   /** Whether each shard is on the disk of one node or in a Raft group. */
@@ -27,5 +27,5 @@ const controlOfBug: Readonly<Partial<Record<Bug | 'none', Control>>> = {
 }
 
 /** The concurrency control to use. A seeded bug that needs a particular one overrides the option. */
-export const controlOf = ({ bug, control }: Pick<StoreOptions, 'bug' | 'control'>): Control =>
+export const chooseControl = ({ bug, control }: Pick<StoreOptions, 'bug' | 'control'>): Control =>
   controlOfBug[bug] ?? control

@@ -3,16 +3,16 @@
  * ended on all nodes; entries for its earlier transactions are no longer needed.
  */
 import type { Json } from '../../../harness/index.ts'
-import { coordinatorOf, numberOf, transactionName } from './placement.ts'
+import { getCoordinatorId, getTransactionNumber, transactionName } from './placement.ts'
 
 export class OutcomeMemory<T extends Json> {
-  /** Coordinator → its first transaction that has not ended on all nodes. */
+  /** For each coordinator, the number of its oldest transaction that has not ended on all nodes. */
   private open = new Map<string, number>()
   private remembered = new Map<string, T>()
 
   get(transaction: string): T | 'forgotten' | undefined {
-    const open = this.open.get(coordinatorOf(transaction)) ?? 0
-    return numberOf(transaction) < open ? 'forgotten' : this.remembered.get(transaction)
+    const open = this.open.get(getCoordinatorId(transaction)) ?? 0
+    return getTransactionNumber(transaction) < open ? 'forgotten' : this.remembered.get(transaction)
   }
 
   set(transaction: string, what: T): void {
@@ -21,7 +21,7 @@ export class OutcomeMemory<T extends Json> {
 
   /** Forgets all transactions numbered below `open` that have the same coordinator as `transaction`. */
   forgetBefore(transaction: string, open: number): void {
-    const coordinator = coordinatorOf(transaction)
+    const coordinator = getCoordinatorId(transaction)
     const before = this.open.get(coordinator) ?? 0
     if (open <= before) return
     for (let number = before; number < open; number++)

@@ -5,22 +5,22 @@
 import { partitionOf } from '../shared/transactions/messages.ts'
 import { fnv1a } from '../shared/world.ts'
 
-/** @param shards in the same order on every node */
-export const shardOf = (shards: readonly string[], key: string): string => {
+/** Returns the shard that stores a key. `shards` must be in the same order on every node. */
+export const findShard = (shards: readonly string[], key: string): string => {
   const hash = fnv1a(partitionOf(key))
-  // The lowest bits of FNV-1a are weak.
+  // Mix in the high bits, because the low bits of FNV-1a are poorly distributed.
   return shards[((hash ^ (hash >>> 15)) >>> 0) % shards.length]!
 }
 
 export const transactionName = (coordinator: string, number: number): string =>
   `${coordinator}/${number}`
 
-/** The run of a node that coordinates a transaction: `n2.5f3a`. */
-export const coordinatorOf = (transaction: string): string =>
+/** Returns the ID of the process that coordinates a transaction: `n2.5f3a` for `n2.5f3a/17`. */
+export const getCoordinatorId = (transaction: string): string =>
   transaction.slice(0, transaction.lastIndexOf('/'))
 
-export const numberOf = (transaction: string): number =>
+export const getTransactionNumber = (transaction: string): number =>
   Number(transaction.slice(transaction.lastIndexOf('/') + 1))
 
-/** A transaction's home: the node that coordinates it, and also the shard of that name, which logs its outcome. */
-export const homeOf = (transaction: string): string => transaction.split('.', 1)[0]!
+/** Returns the node that coordinates a transaction. The shard of the same name is its home shard, which logs the outcome. */
+export const getHomeShard = (transaction: string): string => transaction.split('.', 1)[0]!

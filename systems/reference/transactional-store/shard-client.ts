@@ -3,7 +3,7 @@
  * the shard; any other node redirects it.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
-import { randomStart } from '../shared/world.ts'
+import { randomRequestId } from '../shared/world.ts'
 import type { Answer, Answers, ShardRequest } from './commands.ts'
 
 /** Exponential backoff: the retry interval starts at `first` and doubles up to `last`, ms. */
@@ -13,7 +13,7 @@ const SILENT_MS = 150
 /** The pause after a redirect, since the shard may have no leader at the moment, ms. */
 const REDIRECT_MS = 20
 
-interface OpenQuestion {
+interface PendingRequest {
   readonly shard: string
   readonly question: ShardRequest
   readonly answered: (answer: Answer) => void
@@ -24,8 +24,8 @@ interface OpenQuestion {
 }
 
 export class ShardClient {
-  private readonly open = new Map<number, OpenQuestion>()
-  /** Shard → the node that serves it, as far as this one knows. */
+  private readonly open = new Map<number, PendingRequest>()
+  /** For each shard, the node that is believed to serve it. */
   private readonly servers = new Map<string, string>()
   private lastCall: number
 
@@ -34,7 +34,7 @@ export class ShardClient {
     private readonly world: World,
     private readonly replicas: ReadonlyMap<string, readonly string[]>,
   ) {
-    this.lastCall = randomStart(world)
+    this.lastCall = randomRequestId(world)
   }
 
   /** @returns a function that cancels the request */
@@ -49,14 +49,14 @@ export class ShardClient {
       question,
       node: this.serverOf(shard),
       retryMs: RETRY_MS.first,
-      answered: answered as OpenQuestion['answered'],
+      answered: answered as PendingRequest['answered'],
       cancelRetry: () => {},
     })
     this.send(call)
     return () => this.end(call)
   }
 
-  /** Ends a transaction that is not prepared. There is no answer. */
+  /** Tells a shard to end a transaction that is not prepared. The shard sends no reply. */
   release(shard: string, transaction: string): void {
     this.world.send(this.serverOf(shard), { type: 'release', shard, transaction })
   }
@@ -93,7 +93,7 @@ export class ShardClient {
     })
   }
 
-  private sendAfter(ms: number, call: number, open: OpenQuestion, before = (): void => {}): void {
+  private sendAfter(ms: number, call: number, open: PendingRequest, before = (): void => {}): void {
     open.cancelRetry()
     open.cancelRetry = this.world.after(ms, () => {
       before()
@@ -102,7 +102,7 @@ export class ShardClient {
   }
 
   /** Moves on to the next replica, unless another request has already changed the target. */
-  private tryNextReplica({ shard, node }: OpenQuestion): void {
+  private tryNextReplica({ shard, node }: PendingRequest): void {
     const replicas = this.replicas.get(shard)!
     if (this.serverOf(shard) === node)
       this.servers.set(shard, replicas[(replicas.indexOf(node) + 1) % replicas.length]!)

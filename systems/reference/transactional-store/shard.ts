@@ -9,17 +9,17 @@ import type {
   Answer,
   Answers,
   Command,
-  Fetched,
+  FetchResult,
   Outcome,
-  Part,
-  Reader,
+  ReadingTransaction,
   ReadVersion,
   Result,
   ShardRequest,
+  TransactionPart,
 } from './commands.ts'
 import type { ConcurrencyControl } from './controls/concurrency-control.ts'
-import type { Machine } from './machine.ts'
-import { homeOf } from './placement.ts'
+import type { ShardMachine } from './machine.ts'
+import { getHomeShard } from './placement.ts'
 import type { ShardClient } from './shard-client.ts'
 import type { ShardLog } from './unreplicated.ts'
 
@@ -29,7 +29,7 @@ const DOUBT_TICKS = 3
 
 export interface ShardOptions {
   readonly world: World
-  readonly machine: Machine
+  readonly machine: ShardMachine
   readonly shards: ShardClient
   /** Creates a fresh concurrency control each time this node begins to serve the shard. */
   readonly createControl: () => ConcurrencyControl
@@ -37,7 +37,7 @@ export interface ShardOptions {
 }
 
 export class Shard {
-  /** Defined while this node serves the shard. */
+  /** The concurrency control; undefined while this node does not serve the shard. */
   private control: ConcurrencyControl | undefined
   /** Requests that have no reply yet, by sender and call ID. */
   private readonly unanswered = new Map<string, Message>()
@@ -78,7 +78,7 @@ export class Shard {
 
   /** Handles a message of type `ask`. */
   receive(message: Message): void {
-    const name = nameOf(message)
+    const name = getRequestId(message)
     if (this.unanswered.has(name)) return
     this.unanswered.set(name, message)
     const question = message.body.question as ShardRequest
@@ -98,23 +98,23 @@ export class Shard {
   ): void {
     const reader = { transaction, began }
     const admit = (): void =>
-      control.admitRead(reader, wanted, (may) => {
+      control.admitRead(reader, wanted, (isAdmitted) => {
         const { keys, partition } = wanted
         const rows = keys ?? this.options.machine.versions.rowsOf(partition)
-        const fetched = may ? this.read(reader, rows, keys === undefined, control) : null
+        const fetched = isAdmitted ? this.read(reader, rows, keys === undefined, control) : null
         this.answer(message, { fetched })
       })
     if (control.validatesReads) admit()
     else this.whenConfirmed(message, admit)
   }
 
-  /** @returns null if a version that the snapshot needs has been dropped */
+  /** Reads keys for a transaction. Returns null if a version that its snapshot needs has been dropped. */
   private read(
-    reader: Reader,
+    reader: ReadingTransaction,
     keys: readonly string[],
     isScan: boolean,
     control: ConcurrencyControl,
-  ): Fetched | null {
+  ): FetchResult | null {
     const values: Json[] = []
     const seen: ReadVersion[] = []
     for (const key of keys) {
@@ -127,7 +127,7 @@ export class Shard {
     return { lockEpoch: control.lockEpochOf(reader.transaction), values, seen }
   }
 
-  private confirm(message: Message, part: Part, control: ConcurrencyControl): void {
+  private confirm(message: Message, part: TransactionPart, control: ConcurrencyControl): void {
     this.whenConfirmed(message, () => {
       const isConsistent = control.isConsistent(part)
       control.end(part.transaction)
@@ -159,7 +159,7 @@ export class Shard {
       })
     if (machine.isPrepared(transaction)) vote(true)
     else if (machine.isFinished(transaction)) propose()
-    else control.admitPrepare(command.part, (may) => (may ? propose() : vote(false)))
+    else control.admitPrepare(command.part, (isAdmitted) => (isAdmitted ? propose() : vote(false)))
   }
 
   private finish(transaction: string, outcome: Outcome, message?: Message): void {
@@ -191,7 +191,7 @@ export class Shard {
       return
     }
     const question = { f: 'decide', transaction, outcome, open: 0 } as const
-    const cancel = shards.ask(homeOf(transaction), question, (decided) =>
+    const cancel = shards.ask(getHomeShard(transaction), question, (decided) =>
       this.finish(transaction, decided.outcome),
     )
     this.inDoubt.set(transaction, cancel)
@@ -213,7 +213,7 @@ export class Shard {
     this.reply(message, { type: 'answer', answer })
   }
 
-  /** Names the node that serves the shard, if that is known. */
+  /** Refuses a request, and tells the sender which node serves the shard, if that is known. */
   private redirect(message: Message): void {
     const { knownLeader } = this.options.log()
     const server = knownLeader === this.options.world.self ? null : knownLeader
@@ -221,9 +221,9 @@ export class Shard {
   }
 
   private reply(message: Message, body: Message['body']): void {
-    if (!this.unanswered.delete(nameOf(message))) return
+    if (!this.unanswered.delete(getRequestId(message))) return
     this.options.world.send(message.src, { call: message.body.call, ...body })
   }
 }
 
-const nameOf = ({ src, body }: Message): string => `${src}/${body.call}`
+const getRequestId = ({ src, body }: Message): string => `${src}/${body.call}`

@@ -9,8 +9,8 @@
  */
 import type { World } from '../../../harness/index.ts'
 import type { HasBug } from './bugs.ts'
-import type { Outcome, Part } from './commands.ts'
-import { homeOf } from './placement.ts'
+import type { Outcome, TransactionPart } from './commands.ts'
+import { getHomeShard } from './placement.ts'
 import type { ShardClient } from './shard-client.ts'
 
 /** How long the participants may take to prepare, ms. */
@@ -24,7 +24,7 @@ export interface CommitOptions {
   readonly has: HasBug
   readonly transaction: string
   /** Shard → the transaction's part there. */
-  readonly parts: ReadonlyMap<string, Part>
+  readonly parts: ReadonlyMap<string, TransactionPart>
   /** The number of the coordinator's oldest transaction that has not yet ended on all nodes. */
   readonly open: () => number
   /** The shard that assigns the commit timestamp, if one is needed. */
@@ -57,7 +57,7 @@ export class TwoPhaseCommit {
     this.cancels.push(world.after(PREPARE_MS, () => this.abort()))
   }
 
-  /** Aborts, unless the transaction may be committed already. */
+  /** Aborts the transaction. Does nothing once all participants have prepared, because the commit may already be logged. */
   abort(): void {
     if (!this.isPreparing) return
     this.endPreparing()
@@ -82,7 +82,7 @@ export class TwoPhaseCommit {
   private decide(at: number): void {
     const { shards, transaction, open, has } = this.options
     const outcome = { kind: 'commit', at } as const
-    const home = homeOf(transaction)
+    const home = getHomeShard(transaction)
     const question = { f: 'decide', transaction, outcome, open: open() } as const
     if (has('TX3')) this.finish(outcome, () => shards.ask(home, question, () => {}))
     else shards.ask(home, question, (decided) => this.finish(decided.outcome))
@@ -93,11 +93,11 @@ export class TwoPhaseCommit {
     const { world, shards, transaction, parts, onDecided, onEnded } = this.options
     onDecided(outcome)
     const isCommit = outcome.kind === 'commit'
-    const untold = new Set(parts.keys())
+    const unacknowledged = new Set(parts.keys())
     for (const shard of parts.keys()) {
       const cancel = shards.ask(shard, { f: 'finish', transaction, outcome }, () => {
-        untold.delete(shard)
-        if (!isCommit || untold.size > 0) return
+        unacknowledged.delete(shard)
+        if (!isCommit || unacknowledged.size > 0) return
         then()
         onEnded()
       })

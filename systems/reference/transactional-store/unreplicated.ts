@@ -7,7 +7,7 @@ import { LoggedMachine, type StateMachine } from '../shared/logged-machine.ts'
 export interface ShardLog<Command, Result> {
   /** The node that serves the shard, as far as this one knows. */
   readonly knownLeader: string | null
-  /** @returns false when this node does not serve the shard */
+  /** Logs and applies a command. Returns false if this node does not serve the shard. */
   propose(command: Command, completion: Completion<Result>): boolean
   /** Calls back when this node is confirmed to serve the shard. @returns false when it does not serve the shard */
   confirmLeadership(completion: Completion<void>): boolean
@@ -17,7 +17,7 @@ export interface ShardLog<Command, Result> {
  * A log on a single disk. A command is applied once it and all earlier ones are synced. After a restart, all logged commands
  * are applied, including ones that may not be synced yet, so the shard must not answer before the next sync.
  */
-export class Unreplicated<Command, Result> implements ShardLog<Command, Result> {
+export class UnreplicatedLog<Command, Result> implements ShardLog<Command, Result> {
   readonly knownLeader = null
   private readonly machine: LoggedMachine<Command, Result>
   private readonly waiting = new Map<number, Completion<Result>>()

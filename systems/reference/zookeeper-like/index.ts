@@ -4,11 +4,11 @@ import { findLeaders, requireLeaders } from '../shared/client.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Server } from './server.ts'
-import { MovingSession } from './session.ts'
+import { ReconnectingSession } from './session.ts'
 import { performWatches } from './watch.ts'
 
-const driver: ZnodeDriver<MovingSession> = {
-  createSession: (context, signal) => new MovingSession(context, signal),
+const driver: ZnodeDriver<ReconnectingSession> = {
+  createSession: (context, signal) => new ReconnectingSession(context, signal),
   classifyError: (error) => error,
 }
 
@@ -32,7 +32,7 @@ const lock = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'ZooKeeper-style coordination service: Zab, znodes, sessions and watches',
-  // A server that has lost its disk would vote as if it had never acknowledged an epoch or a proposal.
+  // No disk may be lost, because the server would then vote as if it had never acknowledged an epoch or a proposal.
   spareDisks: 0,
   sizes: { default: 3, allowed: [3, 5] },
   options: recipeOptions,
@@ -53,7 +53,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
 })
 
-/** For docs/reference/reference-systems.md. */
+/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
   paper: 'Hunt et al., "ZooKeeper", 2010; Junqueira et al., "Zab", 2011',
   first: 'server.ts',

@@ -30,7 +30,7 @@ export class Server implements Program {
   private readonly tree = new Tree((path) => this.fireWatches(path))
   private readonly zab: Zab<Txn>
   private readonly connections = new Map<string, Connection>()
-  /** Sessions that were active here since the last tick. The leader also records in `activeAt` when each was last active. */
+  /** The sessions that were active on this server since the last tick. */
   private readonly active = new Set<string>()
   private readonly activeAt = new Map<string, number>()
 

@@ -17,10 +17,10 @@ interface Answer extends Outcome {
 
 const ANSWER_MS = 250
 
-export class MovingSession implements ZnodeSession {
+export class ReconnectingSession implements ZnodeSession {
   onChange: (path: string, zxid: number) => void = () => {}
   readonly name: string
-  /** The server's name for the current connection. */
+  /** The ID that the server gave the current connection. */
   connection: string | undefined
   private readonly connections: Connections
   private server: number
@@ -59,7 +59,7 @@ export class MovingSession implements ZnodeSession {
         ? undefined
         : connections.call<Answer>(name, { connection, ...body }, signal, waitMs + ANSWER_MS)
     })
-    // This is not a definite failure, because an earlier attempt of a write may have succeeded.
+    // Throw an indefinite error, because an earlier attempt of the write may have succeeded.
     if (answer.refused === 'session expired' && body.type !== 'closeSession')
       throw new Error(answer.refused)
     this.lastZxid = answer.zxid

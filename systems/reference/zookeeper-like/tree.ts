@@ -34,7 +34,7 @@ export interface Outcome {
 export interface Znode {
   readonly text: string
   readonly version: number
-  /** The transaction that last changed the znode. */
+  /** The zxid of the transaction that last changed the znode. */
   readonly zxid: number
 }
 
@@ -60,7 +60,10 @@ export class Tree {
 
   constructor(private readonly onChange: (path: string) => void) {}
 
-  /** Skips a request that is a duplicate or that a later one has overtaken, which preserves FIFO client order. */
+  /**
+   * Applies a committed transaction. A duplicate, or a request older than the session's last one, is skipped to keep FIFO
+   * client order.
+   */
   apply(zxid: number, txn: Txn): Outcome {
     this.zxid = zxid
     if (

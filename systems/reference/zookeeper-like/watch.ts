@@ -12,12 +12,12 @@ import {
 } from '../../../harness/index.ts'
 import type { Perform } from '../../shared/clients.ts'
 import { decodeChanges, nameOf } from '../../shared/watches.ts'
-import type { MovingSession } from './session.ts'
+import type { ReconnectingSession } from './session.ts'
 
 const WATCHED = '/watch'
 
 export const performWatches = (
-  session: MovingSession,
+  session: ReconnectingSession,
   { cluster }: ClientContext,
 ): Perform<WatchCall> => {
   let open:

@@ -2,19 +2,19 @@
 import type { Body, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 
-/** A zxid is the epoch in its upper bits and a counter in its lower 32. */
+/** A transaction with its zxid. The lower 32 bits of a zxid are a counter, and the upper bits are the epoch. */
 export interface Proposal<Txn> {
   readonly zxid: number
   readonly txn: Txn
 }
-export const epochOf = (zxid: number): number => Math.floor(zxid / 2 ** 32)
+export const getEpoch = (zxid: number): number => Math.floor(zxid / 2 ** 32)
 
-export interface Position {
+export interface HistoryPosition {
   readonly currentEpoch: number
   readonly lastZxid: number
 }
 
-export const isLater = (a: Position, b: Position): boolean =>
+export const isLater = (a: HistoryPosition, b: HistoryPosition): boolean =>
   a.currentEpoch === b.currentEpoch ? a.lastZxid > b.lastZxid : a.currentEpoch > b.currentEpoch
 
 /** A follower abandons a leader that is silent for this long, ms. A leader waits two or five times as long for a quorum. */
@@ -25,9 +25,9 @@ const BATCH = 200
 export interface Replica<Txn> {
   readonly world: World
   readonly history: readonly Proposal<Txn>[]
-  readonly position: Position
+  readonly position: HistoryPosition
   readonly delivered: number
-  /** The seeded bug ZL3. */
+  /** Whether proposals are acknowledged before they are synced to disk (seeded bug ZL3). */
   readonly acknowledgesEarly: boolean
   append(proposal: Proposal<Txn>): void
   setEpochs(changes: { readonly currentEpoch: number }): void
@@ -74,7 +74,10 @@ export class ZabLeader<Txn> {
     this.phase = 'ended'
   }
 
-  /** Steps down without a quorum. Otherwise resends anything that may have been lost, which doubles as the heartbeat. */
+  /**
+   * Steps down if no quorum has been heard from recently. Otherwise resends unacknowledged messages, which also serve as
+   * heartbeats.
+   */
   tick(): void {
     const since = this.world.steady() - (this.isEstablished ? 5 : 2) * TIMEOUT_MS
     const heard = [...this.followers.values()].filter(({ heardAt }) => heardAt > since)
@@ -107,19 +110,19 @@ export class ZabLeader<Txn> {
   receive(src: string, body: Body): void {
     if (body.epoch !== this.epoch) return
     if (body.type === 'ACK') this.acknowledge(src, body.length as number)
-    else if (!this.followers.has(src)) this.admit(src, body as Body & Position)
+    else if (!this.followers.has(src)) this.admit(src, body as Body & HistoryPosition)
   }
 
-  private admit(src: string, answer: Body & Position): void {
+  private admit(src: string, answer: Body & HistoryPosition): void {
     const { replica, followers, world } = this
     if (this.phase === 'discovery' && isLater(answer, replica.position)) {
       replica.stepDown()
       return
     }
-    // Two histories that contain the same zxid are identical up to it.
+    // Find the prefix that the follower shares with the leader. Two histories that contain the same zxid are identical up to it.
     const ends = answer.ends as Readonly<Record<number, number>>
     const length =
-      replica.history.findLastIndex(({ zxid }) => zxid <= (ends[epochOf(zxid)] ?? 0)) + 1
+      replica.history.findLastIndex(({ zxid }) => zxid <= (ends[getEpoch(zxid)] ?? 0)) + 1
     followers.set(src, { length, isSynchronized: false, heardAt: world.steady() })
     if (this.phase !== 'discovery') this.update(src)
     else if (followers.size >= this.quorum) {

@@ -13,9 +13,9 @@
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import {
-  epochOf,
+  getEpoch,
+  type HistoryPosition,
   isLater,
-  type Position,
   type Proposal,
   type Replica,
   TIMEOUT_MS,
@@ -24,9 +24,9 @@ import {
 
 const TICK_MS = 60
 /** A server uses only epochs that equal its index modulo this number, so no two servers propose the same epoch. */
-const MOST_SERVERS = 8
+const MAX_SERVERS = 8
 
-type Vote = Position & { readonly acceptedEpoch: number }
+type Vote = HistoryPosition & { readonly acceptedEpoch: number }
 
 export class Zab<Txn> implements Replica<Txn> {
   readonly history: Proposal<Txn>[]
@@ -60,7 +60,7 @@ export class Zab<Txn> implements Replica<Txn> {
     return { lastZxid: this.history.at(-1)?.zxid ?? 0, ...this.epochs }
   }
 
-  /** Does nothing unless this server leads. */
+  /** Proposes a transaction to the followers. Does nothing unless this server is the established leader. */
   broadcast(txn: Txn): void {
     if (this.leading?.isEstablished) this.leading.propose(txn)
   }
@@ -106,7 +106,7 @@ export class Zab<Txn> implements Replica<Txn> {
 
   private receiveVote(src: string, vote: Vote): void {
     this.votes.set(src, { at: this.world.steady(), ...vote })
-    // The voter has accepted a later epoch, so it can never follow this leader.
+    // Step down if the voter has accepted a later epoch, because it can never follow this leader.
     if (vote.acceptedEpoch > this.epochs.acceptedEpoch) this.stepDown()
   }
 
@@ -120,7 +120,7 @@ export class Zab<Txn> implements Replica<Txn> {
     if (!isBest || votes.length + 1 <= world.nodes.length / 2) return
     const last = Math.max(position.acceptedEpoch, ...votes.map(([, vote]) => vote.acceptedEpoch))
     const epoch =
-      (Math.floor(last / MOST_SERVERS) + 1) * MOST_SERVERS + world.nodes.indexOf(world.self)
+      (Math.floor(last / MAX_SERVERS) + 1) * MAX_SERVERS + world.nodes.indexOf(world.self)
     this.setEpochs({ acceptedEpoch: epoch })
     this.leading = new ZabLeader(this, epoch)
   }
@@ -136,8 +136,8 @@ export class Zab<Txn> implements Replica<Txn> {
       this.setEpochs({ acceptedEpoch: epoch })
       this.following = { name: src, heardAt: world.steady(), isUpToDate: false }
     }
-    // The last zxid of each epoch describes the whole history.
-    const ends = Object.fromEntries(this.history.map(({ zxid }) => [epochOf(zxid), zxid]))
+    // Send the last zxid of each epoch. From these, the leader can tell where the two histories diverge.
+    const ends = Object.fromEntries(this.history.map(({ zxid }) => [getEpoch(zxid), zxid]))
     const answer = { type: 'ACK-E', epoch, ends, ...this.position }
     world.storage.sync(() => world.send(src, answer))
   }

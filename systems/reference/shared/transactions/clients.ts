@@ -23,7 +23,7 @@ import { type CommitTimeoutPolicy, type Transaction, Transactions } from './tran
 
 export interface Operation<C extends Call> {
   readonly access: (call: C) => Access
-  /** @throws DefiniteError to abort the transaction */
+  /** Runs the call's reads and writes in the transaction. Throws `DefiniteError` to abort it. */
   readonly work: (transaction: Transaction, call: C) => Promise<C['value']>
 }
 
@@ -59,7 +59,7 @@ export const rwRegister: Operation<RwRegisterCall> = {
   },
 }
 
-/** The names of the accounts are rows of one partition; the balances are spread over all nodes. */
+/** The partition that lists the account names. The balances are separate keys, spread over all nodes. */
 const ACCOUNTS = 'accounts'
 const balanceKey = (account: string): string => `balance/${account}`
 
@@ -144,12 +144,12 @@ export const set: Operation<SetCall> = {
 }
 
 export const transactionClients = (
-  afterSilence: (context: ClientContext) => CommitTimeoutPolicy = () => 'ask-again',
+  onCommitTimeout: (context: ClientContext) => CommitTimeoutPolicy = () => 'ask-again',
 ) => {
   const client =
     <C extends Call>({ access, work }: Operation<C>) =>
     async (context: ClientContext): Promise<Client<C>> => {
-      const transactions = new Transactions(context, afterSilence(context))
+      const transactions = new Transactions(context, onCommitTimeout(context))
       return {
         invoke: (call, signal) =>
           transactions.run(access(call), (transaction) => work(transaction, call), signal),

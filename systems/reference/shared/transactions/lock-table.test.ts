@@ -1,11 +1,17 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Claim, type LockEffects, LockTable, type Mode, type Owner } from './lock-table.ts'
+import {
+  type LockClaim,
+  type LockEffects,
+  type LockOwner,
+  LockTable,
+  type Mode,
+} from './lock-table.ts'
 
-const older: Owner = { name: 'older', began: 1 }
-const middle: Owner = { name: 'middle', began: 2 }
-const younger: Owner = { name: 'younger', began: 3 }
-const claim = (owner: Owner, lock: string, mode: Mode): Claim => ({ owner, lock, mode })
+const older: LockOwner = { name: 'older', began: 1 }
+const middle: LockOwner = { name: 'middle', began: 2 }
+const younger: LockOwner = { name: 'younger', began: 3 }
+const claim = (owner: LockOwner, lock: string, mode: Mode): LockClaim => ({ owner, lock, mode })
 const names = ({ granted }: LockEffects): readonly string[] =>
   granted.map(({ owner }) => owner.name)
 
@@ -42,7 +48,7 @@ describe('wound-wait', () => {
     expect(names(table.release('younger'))).toEqual(['older'])
   })
 
-  test('no claim overtakes an older waiting one that conflicts with it', () => {
+  test('a lock request waits behind an older waiting request that conflicts with it', () => {
     const table = new LockTable()
     table.claim(claim(older, 'x', 'S'))
     table.claim(claim(middle, 'x', 'X'))
@@ -52,7 +58,7 @@ describe('wound-wait', () => {
   })
 })
 
-describe('granularities', () => {
+describe('intention locks', () => {
   test('a transaction that scans a partition and inserts a row lets others read rows, but not write them', () => {
     const table = new LockTable()
     table.claim(claim(older, 'p', 'S'))
@@ -81,24 +87,31 @@ test('claimNow takes no lock if one of the claims conflicts', () => {
 
 /** The test's model: which modes are compatible, and which transactions hold or wait for which locks. */
 class Oracle {
-  readonly held = new Map<string, Claim[]>()
-  readonly wanted = new Map<string, Claim[]>()
+  readonly held = new Map<string, LockClaim[]>()
+  readonly wanted = new Map<string, LockClaim[]>()
   readonly pinned = new Set<string>()
 
-  compatible(one: Claim, other: Claim): boolean {
+  compatible(one: LockClaim, other: LockClaim): boolean {
     const may = new Set([
-      ...['IS IS', 'IS IX', 'IS S', 'IS SIX', 'IX IX', 'S S'],
-      ...['IX IS', 'S IS', 'SIX IS'],
+      'IS IS',
+      'IS IX',
+      'IS S',
+      'IS SIX',
+      'IX IX',
+      'S S',
+      'IX IS',
+      'S IS',
+      'SIX IS',
     ])
     return one.owner.name === other.owner.name || may.has(`${one.mode} ${other.mode}`)
   }
 }
 
-const owners: readonly Owner[] = [1, 2, 3, 4].map((began) => ({ name: `t${began}`, began }))
+const owners: readonly LockOwner[] = [1, 2, 3, 4].map((began) => ({ name: `t${began}`, began }))
 const modes: readonly Mode[] = ['IS', 'IX', 'S', 'X']
 
 type Step =
-  | { readonly kind: 'claim'; readonly claim: Claim }
+  | { readonly kind: 'claim'; readonly claim: LockClaim }
   | { readonly kind: 'pin'; readonly owner: string }
   | { readonly kind: 'release'; readonly owner: string }
 
@@ -122,7 +135,10 @@ const steps = fc.array(
 )
 
 /** Runs the steps as a node would: a waiting transaction makes no other claim and is not pinned. */
-const play = (played: readonly Step[], look: (oracle: Oracle, table: LockTable) => void): void => {
+const runSteps = (
+  stepList: readonly Step[],
+  check: (oracle: Oracle, table: LockTable) => void,
+): void => {
   const table = new LockTable()
   const oracle = new Oracle()
   const over = (name: string): void => {
@@ -139,7 +155,7 @@ const play = (played: readonly Step[], look: (oracle: Oracle, table: LockTable) 
       oracle.wanted.delete(name)
     }
   }
-  for (const step of played) {
+  for (const step of stepList) {
     const name = step.kind === 'claim' ? step.claim.owner.name : step.owner
     if (step.kind === 'release') {
       over(name)
@@ -153,15 +169,15 @@ const play = (played: readonly Step[], look: (oracle: Oracle, table: LockTable) 
         heed(table.claim(step.claim))
       }
     }
-    look(oracle, table)
+    check(oracle, table)
   }
 }
 
 describe('after any sequence of claims and releases', () => {
   test('all locks that are held are compatible', () => {
     fc.assert(
-      fc.property(steps, (played) =>
-        play(played, (oracle, table) => {
+      fc.property(steps, (stepList) =>
+        runSteps(stepList, (oracle, table) => {
           const held = [...oracle.held.values()].flat()
           for (const one of held) {
             expect(table.holds(one.owner.name, one.lock, one.mode)).toBe(true)
@@ -175,19 +191,19 @@ describe('after any sequence of claims and releases', () => {
 
   test('a transaction waits only for older or prepared ones, so there is no deadlock', () => {
     fc.assert(
-      fc.property(steps, (played) =>
-        play(played, (oracle) => {
+      fc.property(steps, (stepList) =>
+        runSteps(stepList, (oracle) => {
           const held = [...oracle.held.values()].flat()
           const waiting = [...oracle.wanted.values()].flat()
           for (const one of waiting) {
-            const inTheWay = [...held, ...waiting]
+            const blockers = [...held, ...waiting]
               .filter(({ lock }) => lock === one.lock)
               .filter((other) => !oracle.compatible(other, upgraded(one, held)))
-            const reasons = inTheWay.filter(
+            const reasons = blockers.filter(
               ({ owner }) => owner.began < one.owner.began || oracle.pinned.has(owner.name),
             )
             expect(reasons.length).toBeGreaterThan(0)
-            const unpinned = held.filter((other) => inTheWay.includes(other))
+            const unpinned = held.filter((other) => blockers.includes(other))
             for (const { owner } of unpinned)
               expect(owner.began < one.owner.began || oracle.pinned.has(owner.name)).toBe(true)
           }
@@ -197,8 +213,8 @@ describe('after any sequence of claims and releases', () => {
   })
 })
 
-/** A claim combined with the lock that its owner already holds. */
-const upgraded = (one: Claim, held: readonly Claim[]): Claim => {
+/** Returns the claim in the mode that results from combining it with the lock that its owner already holds. */
+const upgraded = (one: LockClaim, held: readonly LockClaim[]): LockClaim => {
   const own = held.find(({ owner, lock }) => owner.name === one.owner.name && lock === one.lock)
   if (own === undefined || own.mode === one.mode) return one
   const pair = [own.mode, one.mode].sort().join()

@@ -16,14 +16,14 @@ import { isRow, partitionOf } from './messages.ts'
 /** Intention shared, intention exclusive, shared, shared with intention exclusive, and exclusive. */
 export type Mode = 'IS' | 'IX' | 'S' | 'SIX' | 'X'
 
-/** A transaction. The earlier it began, the older it is; the smaller name breaks a tie. */
-export interface Owner {
+/** A transaction that holds or requests locks. For wound-wait, the one that began earlier is older; names break ties. */
+export interface LockOwner {
   readonly name: string
   readonly began: number
 }
 
-export interface Claim {
-  readonly owner: Owner
+export interface LockClaim {
+  readonly owner: LockOwner
   readonly lock: string
   readonly mode: Mode
 }
@@ -31,20 +31,20 @@ export interface Claim {
 /** The effects of a claim or a release. */
 export interface LockEffects {
   /** Claims that are now granted. */
-  readonly granted: readonly Claim[]
+  readonly granted: readonly LockClaim[]
   /** Transactions that have lost all their locks, and must not commit. */
   readonly wounded: readonly string[]
   /**
-   * Younger transactions that hold a conflicting lock but are prepared, so that only their coordinators can abort them. The
-   * caller should ask for that, because such a transaction may be waiting for the older one on another node.
+   * Younger transactions that hold a conflicting lock, but are prepared and cannot be wounded here. The caller should ask
+   * their coordinators to abort them, because they may be waiting for the older transaction on another node.
    */
   readonly prepared: readonly string[]
 }
 
 interface Lock {
-  readonly holders: Map<string, Claim>
+  readonly holders: Map<string, LockClaim>
   /** At most one claim per transaction, oldest first. */
-  waiting: readonly Claim[]
+  waiting: readonly LockClaim[]
 }
 
 export class LockTable {
@@ -54,15 +54,15 @@ export class LockTable {
   private readonly pinned = new Set<string>()
 
   /** Requests a lock, or upgrades one that the transaction already holds. */
-  claim({ owner, lock: name, mode }: Claim): LockEffects {
+  claim({ owner, lock: name, mode }: LockClaim): LockEffects {
     const lock = this.lockNamed(name)
     const held = lock.holders.get(owner.name)?.mode
-    const claim = { owner, lock: name, mode: held === undefined ? mode : both(held, mode) }
+    const claim = { owner, lock: name, mode: held === undefined ? mode : combineModes(held, mode) }
     if (held === claim.mode) return { granted: [claim], wounded: [], prepared: [] }
     this.touch(owner.name, name)
     const earlier = lock.waiting.find((one) => one.owner.name === owner.name)
     const wanted =
-      earlier === undefined ? claim : { ...claim, mode: both(earlier.mode, claim.mode) }
+      earlier === undefined ? claim : { ...claim, mode: combineModes(earlier.mode, claim.mode) }
     const others = lock.waiting.filter((one) => one !== earlier)
     lock.waiting = [...others, wanted].sort((a, b) => (isOlder(a.owner, b.owner) ? -1 : 1))
     const younger = [...lock.holders.values()]
@@ -75,8 +75,8 @@ export class LockTable {
   }
 
   /** Takes all of these locks or none, without waiting or wounding. @returns whether it took them */
-  claimNow(claims: readonly Claim[]): boolean {
-    const isFree = (claim: Claim): boolean =>
+  claimNow(claims: readonly LockClaim[]): boolean {
+    const isFree = (claim: LockClaim): boolean =>
       [...(this.locks.get(claim.lock)?.holders.values() ?? [])].every(
         (one) => !conflicts(one, claim),
       )
@@ -88,7 +88,7 @@ export class LockTable {
   /** Whether a transaction holds a lock in this mode or a stronger one. */
   holds(owner: string, lock: string, mode: Mode): boolean {
     const held = this.locks.get(lock)?.holders.get(owner)?.mode
-    return held !== undefined && both(held, mode) === held
+    return held !== undefined && combineModes(held, mode) === held
   }
 
   /** Marks a transaction as prepared, so that it can no longer be wounded. */
@@ -115,27 +115,27 @@ export class LockTable {
     this.touched.set(owner, locks.add(lock))
   }
 
-  private hold({ owner, lock: name, mode }: Claim): Claim {
+  private hold({ owner, lock: name, mode }: LockClaim): LockClaim {
     const { holders } = this.lockNamed(name)
     const held = holders.get(owner.name)?.mode
-    const claim = { owner, lock: name, mode: held === undefined ? mode : both(held, mode) }
+    const claim = { owner, lock: name, mode: held === undefined ? mode : combineModes(held, mode) }
     holders.set(owner.name, claim)
     this.touch(owner.name, name)
     return claim
   }
 
   /** Grants waiting claims. A claim never overtakes an older one that conflicts with it. */
-  private admit(name: string): readonly Claim[] {
+  private admit(name: string): readonly LockClaim[] {
     const lock = this.lockNamed(name)
-    const granted: Claim[] = []
-    const still: Claim[] = []
+    const granted: LockClaim[] = []
+    const stillWaiting: LockClaim[] = []
     for (const claim of lock.waiting) {
-      const inTheWay = [...lock.holders.values(), ...still]
-      if (inTheWay.some((one) => conflicts(one, claim))) still.push(claim)
+      const blockers = [...lock.holders.values(), ...stillWaiting]
+      if (blockers.some((one) => conflicts(one, claim))) stillWaiting.push(claim)
       else granted.push(this.hold(claim))
     }
-    lock.waiting = still
-    if (lock.holders.size + still.length === 0) this.locks.delete(name)
+    lock.waiting = stillWaiting
+    if (lock.holders.size + stillWaiting.length === 0) this.locks.delete(name)
     return granted
   }
 
@@ -157,7 +157,7 @@ export class LockTable {
   }
 }
 
-const isOlder = (one: Owner, other: Owner): boolean =>
+const isOlder = (one: LockOwner, other: LockOwner): boolean =>
   one.began < other.began || (one.began === other.began && one.name < other.name)
 
 /** For each mode, the modes that other transactions may hold at the same time (Gray and others 1976, table 1). */
@@ -169,11 +169,11 @@ const compatible: Readonly<Record<Mode, readonly Mode[]>> = {
   X: [],
 }
 
-const conflicts = (one: Claim, other: Claim): boolean =>
+const conflicts = (one: LockClaim, other: LockClaim): boolean =>
   one.owner.name !== other.owner.name && !compatible[one.mode].includes(other.mode)
 
-/** The weakest mode that includes both. */
-const both = (one: Mode, other: Mode): Mode => {
+/** Returns the weakest lock mode that is at least as strong as both arguments. */
+const combineModes = (one: Mode, other: Mode): Mode => {
   if (one === other || included[one].includes(other)) return one
   return included[other].includes(one) ? other : 'SIX'
 }

@@ -9,14 +9,14 @@ export type Access = 'read-only' | 'read-write'
 export type Write = readonly [key: string, value: Json]
 
 export type TransactionRequest =
-  /** Returns a transaction name that is unique across all runs of all nodes. */
+  /** Begins a transaction. The reply has its name, which is unique across all nodes and restarts. */
   | { readonly type: 'begin'; readonly access: Access }
   | { readonly type: 'read'; readonly transaction: string; readonly keys: readonly string[] }
   /** Reads all rows of a partition. */
   | { readonly type: 'scan'; readonly transaction: string; readonly partition: string }
-  /** An error reply is definite only if the transaction certainly did not commit. */
+  /** Commits with these writes. An error reply is definite only if the transaction certainly did not commit. */
   | { readonly type: 'commit'; readonly transaction: string; readonly writes: readonly Write[] }
-  /** Gets no reply. */
+  /** Aborts the transaction. The node sends no reply. */
   | { readonly type: 'abort'; readonly transaction: string }
 
 /** The target of a read: some keys, or all rows of a partition. */
@@ -30,15 +30,15 @@ export const partitionOf = (key: string): string => key.split(':', 1)[0]!
 export const isRow = (key: string): boolean => key.includes(':')
 
 /** Whether any of the writes changes the keys or the partition being read. */
-export const affects = (writes: readonly Write[], wanted: ReadTarget): boolean =>
+export const hasWriteTo = (writes: readonly Write[], wanted: ReadTarget): boolean =>
   writes.some(([key]) => wanted.keys?.includes(key) ?? partitionOf(key) === wanted.partition)
 
 /** Groups keys by the shard or group that stores them. */
 export const groupKeys = (
   keys: readonly string[],
-  placeOf: (key: string) => string,
+  locate: (key: string) => string,
 ): ReadonlyMap<string, readonly string[]> => {
   const groups = new Map<string, string[]>()
-  for (const key of keys) groups.set(placeOf(key), [...(groups.get(placeOf(key)) ?? []), key])
+  for (const key of keys) groups.set(locate(key), [...(groups.get(locate(key)) ?? []), key])
   return groups
 }

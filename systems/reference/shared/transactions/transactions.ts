@@ -17,9 +17,9 @@ import { type Access, partitionOf, type TransactionRequest, type Write } from '.
 /** How long a node may take to answer before the client asks again, ms. */
 const ANSWER_MS = 400
 /** The commit timeout of clients that rerun the whole transaction (seeded bug TX12), ms. */
-const IMPATIENT_ANSWER_MS = 100
+const RERUN_TIMEOUT_MS = 100
 const RETRY_MS = 20
-/** `abort` gets no reply, so the client hardly waits, ms. */
+/** The timeout of an `abort` request, ms. It is minimal because the node sends no reply. */
 const ABORT_MS = 1
 
 /** The operations available inside a transaction. A transaction reads its own writes. */
@@ -42,7 +42,7 @@ export class Transactions {
 
   constructor(
     private readonly context: ClientContext,
-    private readonly afterSilence: CommitTimeoutPolicy = 'ask-again',
+    private readonly onCommitTimeout: CommitTimeoutPolicy = 'ask-again',
   ) {}
 
   /**
@@ -56,7 +56,7 @@ export class Transactions {
     try {
       value = await work(open)
     } catch (error) {
-      // A refusal reports a value that was read, and only a commit validates that read.
+      // A failed compare-and-set reports the value that it read, so commit without writes to validate that read.
       if (error instanceof Refused) await this.commit(transaction, [], signal)
       else
         await this.send(
@@ -70,7 +70,7 @@ export class Transactions {
       await this.commit(transaction, [...open.writes], signal)
     } catch (error) {
       const isOver = signal.aborted || error instanceof DefiniteError
-      if (this.afterSilence === 'run-again' && !isOver) return this.run(access, work, signal)
+      if (this.onCommitTimeout === 'run-again' && !isOver) return this.run(access, work, signal)
       throw error
     }
     return value
@@ -87,10 +87,10 @@ export class Transactions {
   ): Promise<void> {
     const request = { type: 'commit', transaction, writes } as const
     try {
-      if (this.afterSilence === 'ask-again') await this.ask(request, signal)
-      else throwIfError(await this.send(request, signal, IMPATIENT_ANSWER_MS))
+      if (this.onCommitTimeout === 'ask-again') await this.ask(request, signal)
+      else throwIfError(await this.send(request, signal, RERUN_TIMEOUT_MS))
     } catch (error) {
-      // A transaction without writes has changed nothing, whatever its outcome.
+      // Without writes, a failed commit is a definite failure: the transaction changed nothing either way.
       if (writes.length === 0) throwDefinite(error)
       throw error
     }
@@ -100,7 +100,7 @@ export class Transactions {
   private async ask(request: TransactionRequest, signal: AbortSignal): Promise<Body> {
     for (let attempt = 1; ; attempt++) {
       const answer = await this.send(request, signal, ANSWER_MS).catch((error: unknown) => {
-        // Only the first attempt can fail definitely: after that, an earlier one may still arrive.
+        // Only an error on the first attempt is definite. On a retry, an earlier attempt may still take effect.
         if (error instanceof DefiniteError && attempt === 1) throw error
         return undefined
       })

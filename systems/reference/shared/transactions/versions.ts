@@ -8,7 +8,7 @@ export interface Version {
 }
 
 export interface History<V extends Version> {
-  /** The oldest first. */
+  /** The retained versions of one key, oldest first. */
   readonly versions: readonly V[]
   readonly isTruncated: boolean
 }

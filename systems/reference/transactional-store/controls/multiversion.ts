@@ -7,30 +7,30 @@
  * Example: T1 and T2 take snapshots at 3 and 4, and T1 commits x at 5. T2 still reads the old x, and aborts if it also
  * writes x.
  */
-import { affects, type ReadTarget } from '../../shared/transactions/messages.ts'
+import { hasWriteTo, type ReadTarget } from '../../shared/transactions/messages.ts'
 import { removeMatching } from '../../shared/world.ts'
-import type { Reader } from '../commands.ts'
-import type { Validate, WrittenVersion } from '../machine.ts'
-import { ConcurrencyControl, type Then } from './concurrency-control.ts'
+import type { ReadingTransaction } from '../commands.ts'
+import type { Validator, WrittenVersion } from '../machine.ts'
+import { type AdmitCallback, ConcurrencyControl } from './concurrency-control.ts'
 
 interface WaitingRead {
-  readonly reader: Reader
+  readonly reader: ReadingTransaction
   readonly wanted: ReadTarget
-  readonly then: Then
+  readonly then: AdmitCallback
 }
 
-export class Multiversion extends ConcurrencyControl {
+export class MultiversionControl extends ConcurrencyControl {
   override readonly validatesReads = false
   private readonly waiting: WaitingRead[] = []
   /** For seeded bug TX10: transaction → the snapshot that this shard took for it. */
   private readonly ownSnapshots = new Map<string, number>()
 
-  override admitRead(reader: Reader, wanted: ReadTarget, then: Then): void {
+  override admitRead(reader: ReadingTransaction, wanted: ReadTarget, then: AdmitCallback): void {
     this.waiting.push({ reader, wanted, then })
     this.admitWaiting()
   }
 
-  override read(reader: Reader, key: string): WrittenVersion | 'truncated' | undefined {
+  override read(reader: ReadingTransaction, key: string): WrittenVersion | 'truncated' | undefined {
     if (this.machine.has('TX11')) return this.machine.uncommitted(key)
     return this.machine.versions.asOf(key, this.snapshotOf(reader))
   }
@@ -50,13 +50,13 @@ export class Multiversion extends ConcurrencyControl {
       ({ reader, wanted }) =>
         this.machine.has('TX11') ||
         !this.machine.preparedParts.some(
-          ({ began, writes }) => began < this.snapshotOf(reader) && affects(writes, wanted),
+          ({ began, writes }) => began < this.snapshotOf(reader) && hasWriteTo(writes, wanted),
         ),
     )
     for (const { then } of ready) then(true)
   }
 
-  private snapshotOf({ transaction, began }: Reader): number {
+  private snapshotOf({ transaction, began }: ReadingTransaction): number {
     if (!this.machine.has('TX10')) return began
     const own = this.ownSnapshots.get(transaction) ?? this.machine.versions.latestAt
     this.ownSnapshots.set(transaction, own)
@@ -64,8 +64,11 @@ export class Multiversion extends ConcurrencyControl {
   }
 }
 
-/** Whether no key that the transaction writes was committed after its snapshot, or is written by a prepared transaction. */
-export const isFirstCommitter: Validate = ({ began, writes }, machine) => {
+/**
+ * The first-committer-wins check. It fails if one of the transaction's written keys was committed after its snapshot, or is
+ * written by a prepared transaction.
+ */
+export const isFirstCommitter: Validator = ({ began, writes }, machine) => {
   if (machine.has('TX9')) return true
   const written = new Set(writes.map(([key]) => key))
   return (

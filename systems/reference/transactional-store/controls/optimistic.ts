@@ -8,18 +8,18 @@
  * is still prepared or has committed. Validation compares the transaction with every prepared one on the shard.
  */
 import { partitionOf } from '../../shared/transactions/messages.ts'
-import type { Part } from '../commands.ts'
-import type { Validate } from '../machine.ts'
+import type { TransactionPart } from '../commands.ts'
+import type { Validator } from '../machine.ts'
 import { ConcurrencyControl } from './concurrency-control.ts'
 
-export class Optimistic extends ConcurrencyControl {
-  isConsistent(part: Part): boolean {
+export class OptimisticControl extends ConcurrencyControl {
+  isConsistent(part: TransactionPart): boolean {
     return isSerializable(part, this.machine)
   }
 }
 
 /** Whether the transaction would have the same effect if it ran alone, now. */
-export const isSerializable: Validate = (part, machine) => {
+export const isSerializable: Validator = (part, machine) => {
   if (!machine.isCurrent(machine.has('TX8') ? onlyFound(part) : part)) return false
   if (machine.has('TX7')) return true
   return machine.preparedParts.every(
@@ -27,13 +27,19 @@ export const isSerializable: Validate = (part, machine) => {
   )
 }
 
-const onlyFound = ({ reads, scans }: Part): Pick<Part, 'reads' | 'scans'> => ({
+const onlyFound = ({
+  reads,
+  scans,
+}: TransactionPart): Pick<TransactionPart, 'reads' | 'scans'> => ({
   reads: reads.filter(([, writer]) => writer !== null),
   scans: scans.filter(([, rows]) => rows.length > 0),
 })
 
-/** Whether one transaction writes what another one reads or writes. */
-const overwrites = ({ writes }: Part, { reads, writes: others, scans }: Part): boolean => {
+/** Whether the first transaction writes a key that the second one reads, scans or writes. */
+const overwrites = (
+  { writes }: TransactionPart,
+  { reads, writes: others, scans }: TransactionPart,
+): boolean => {
   const written = new Set(writes.map(([key]) => key))
   const partitions = new Set(writes.map(([key]) => partitionOf(key)))
   return (

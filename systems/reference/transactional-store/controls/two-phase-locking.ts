@@ -8,7 +8,7 @@
  * for T, so T aborts.
  */
 import {
-  type Claim,
+  type LockClaim,
   type LockEffects,
   type LockRequest,
   LockTable,
@@ -16,17 +16,17 @@ import {
 } from '../../shared/transactions/lock-table.ts'
 import type { ReadTarget } from '../../shared/transactions/messages.ts'
 import { removeMatching } from '../../shared/world.ts'
-import type { Part, Reader } from '../commands.ts'
-import type { Machine } from '../machine.ts'
-import { ConcurrencyControl, type Then } from './concurrency-control.ts'
+import type { ReadingTransaction, TransactionPart } from '../commands.ts'
+import type { ShardMachine } from '../machine.ts'
+import { type AdmitCallback, ConcurrencyControl } from './concurrency-control.ts'
 
 /** A transaction that is not prepared ends after this many ticks without a request. */
 const IDLE_TICKS = 15
 
 interface WaitingLocks {
   readonly owner: string
-  readonly claims: readonly Claim[]
-  readonly then: Then
+  readonly claims: readonly LockClaim[]
+  readonly then: AdmitCallback
 }
 
 export class TwoPhaseLocking extends ConcurrencyControl {
@@ -40,19 +40,20 @@ export class TwoPhaseLocking extends ConcurrencyControl {
    * @param wound asks the coordinator of a prepared transaction to abort it
    */
   constructor(
-    machine: Machine,
+    machine: ShardMachine,
     private lastEpoch: number,
     private readonly wound: (transaction: string) => void,
   ) {
     super(machine)
   }
 
-  override admitRead(reader: Reader, wanted: ReadTarget, then: Then): void {
+  override admitRead(reader: ReadingTransaction, wanted: ReadTarget, then: AdmitCallback): void {
     const claims = claimsOf(reader, this.readLocks(wanted))
-    this.acquire(reader.transaction, claims, (may) => {
-      then(may)
+    this.acquire(reader.transaction, claims, (isAdmitted) => {
+      then(isAdmitted)
       if (this.machine.has('TX5'))
-        for (const { owner, lock } of claims) this.handleTurn(this.table.release(owner.name, lock))
+        for (const { owner, lock } of claims)
+          this.handleLockEffects(this.table.release(owner.name, lock))
     })
   }
 
@@ -60,24 +61,24 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     return this.active.get(transaction)?.lockEpoch ?? 0
   }
 
-  override admitPrepare(part: Part, then: Then): void {
+  override admitPrepare(part: TransactionPart, then: AdmitCallback): void {
     const { transaction, writes } = part
     if (!this.isConsistent(part)) {
       then(false)
       return
     }
     const keys = writes.map(([key]) => key)
-    this.acquire(transaction, claimsOf(part, locksFor(keys, 'X')), (may) => {
-      if (may) this.table.pin(transaction)
-      then(may)
+    this.acquire(transaction, claimsOf(part, locksFor(keys, 'X')), (isAdmitted) => {
+      if (isAdmitted) this.table.pin(transaction)
+      then(isAdmitted)
     })
   }
 
-  isConsistent({ transaction, lockEpoch, reads, scans }: Part): boolean {
+  isConsistent({ transaction, lockEpoch, reads, scans }: TransactionPart): boolean {
     return reads.length + scans.length === 0 || lockEpoch === this.lockEpochOf(transaction)
   }
 
-  override restorePrepared(part: Part): void {
+  override restorePrepared(part: TransactionPart): void {
     const { reads, scans, writes, transaction } = part
     const read = this.readLocks({ keys: reads.map(([key]) => key) })
     const scanned = scans.flatMap(([partition]) => this.readLocks({ partition }))
@@ -90,9 +91,9 @@ export class TwoPhaseLocking extends ConcurrencyControl {
   }
 
   override end(transaction: string): void {
-    const turn = this.table.release(transaction)
+    const effects = this.table.release(transaction)
     this.abort([transaction])
-    this.handleTurn(turn)
+    this.handleLockEffects(effects)
   }
 
   override tick(): void {
@@ -102,16 +103,16 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     }
   }
 
-  private acquire(owner: string, claims: readonly Claim[], then: Then): void {
+  private acquire(owner: string, claims: readonly LockClaim[], then: AdmitCallback): void {
     const one = this.active.get(owner) ?? { lockEpoch: ++this.lastEpoch, idleTicks: 0 }
     one.idleTicks = 0
     this.active.set(owner, one)
     this.waiting.push({ owner, claims, then })
-    for (const claim of claims) this.handleTurn(this.table.claim(claim))
+    for (const claim of claims) this.handleLockEffects(this.table.claim(claim))
     if (claims.length === 0) this.grantWaiting()
   }
 
-  private handleTurn({ wounded, prepared }: LockEffects): void {
+  private handleLockEffects({ wounded, prepared }: LockEffects): void {
     for (const transaction of prepared) this.wound(transaction)
     this.abort(wounded)
     this.grantWaiting()
@@ -139,6 +140,6 @@ export class TwoPhaseLocking extends ConcurrencyControl {
 }
 
 const claimsOf = (
-  { transaction: name, began }: Reader,
+  { transaction: name, began }: ReadingTransaction,
   locks: readonly LockRequest[],
-): readonly Claim[] => locks.map(([lock, mode]) => ({ owner: { name, began }, lock, mode }))
+): readonly LockClaim[] => locks.map(([lock, mode]) => ({ owner: { name, began }, lock, mode }))
