@@ -83,7 +83,7 @@ export const CAMPAIGN_FILE = 'campaign.json'
 /** The folder of all campaigns, inside the folder of all runs. */
 export const campaignsIn = (store: string): string => join(store, storeFolders.campaigns)
 
-/** @returns undefined if the folder has no campaign @throws StoreError if its record is damaged */
+/** Reads a folder's `campaign.json`; undefined if there is none. @throws StoreError if the file is damaged */
 export const readCampaign = (folder: string): CampaignRecord | undefined => {
   const path = join(folder, CAMPAIGN_FILE)
   if (!existsSync(path)) return undefined

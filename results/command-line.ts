@@ -2,7 +2,7 @@
 import { quote as quoteForPosix, split as splitForPosix } from 'shlex'
 import { isWindows } from './platform.ts'
 
-/** cmd.exe and PowerShell treat double-quoted text alike unless it matches this. Such arguments are quoted for PowerShell. */
+/** Matches text that cmd.exe and PowerShell read differently in double quotes. Such arguments are quoted for PowerShell. */
 const SPECIAL_IN_DOUBLE_QUOTES = /["$`%!\u201c-\u201e]|\\$/
 
 const quoteForPowerShell = (word: string): string =>
@@ -42,7 +42,7 @@ export const formatVariables = (
       value === null ? [] : `$env:${name}=${quoteForPowerShell(value)};`,
     )
   return [
-    // Shells refuse to set these variables and keep their own values, so `env` must set them.
+    // Use `env` to set UID, EUID and PPID, because shells treat these variables as read-only.
     ...(entries.some(([name]) => /^(E?UID|PPID)$/.test(name)) ? ['env'] : []),
     ...entries.map(
       ([name, value]) => `${name}=${value === null ? `"\${${name}?}"` : quote(value)}`,

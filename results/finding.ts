@@ -24,10 +24,10 @@ export const findingSpec = runSpec
   })
   .extend({ cluster: runSpec.shape.cluster.exactOptional() })
 
-/** `plan.json`: a specification with the anomaly that it shows. */
+/** The schema of a finding's `plan.json`: the specification of the run, and the anomaly that the run shows. */
 export const findingPlan = z.strictObject({
   version: z.literal(1),
-  /** The version of schism that found it: a seed gives the same run only in the same version. */
+  /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
   ...findingSpec.shape,
   /** The model that was promised, and the anomaly that breaks it. */
@@ -46,7 +46,7 @@ export type FindingPlan = z.infer<typeof findingPlan>
 const size = z.strictObject({ operations: count, episodes: count, nodes: count, clients: count })
 export type RunSize = z.infer<typeof size>
 
-/** `hunt.json`: the effort of the search, and the size of the run. */
+/** The schema of `hunt.json`: how much searching the finding took, and the size of its run. */
 export const huntRecord = z.strictObject({
   version: z.literal(1),
   runs: count.describe('runs until the violation'),

@@ -25,7 +25,7 @@ export type VersionResult = z.infer<typeof versionResult>
 
 const options = z.record(z.string(), z.string())
 
-/** Without defaults, so that the command of a bug stays short. */
+/** The run parameters of a known bug. Defaults are not filled in, so that the command that reproduces the bug stays short. */
 const parameters = z
   .record(z.string(), z.json())
   .refine(
@@ -38,14 +38,14 @@ export const knownBug = z.strictObject({
   system: z.string(),
   /** The symptom that clients see. */
   title: z.string(),
-  /** Where it is described, such as an issue: `owner/repository#1`. */
+  /** Where the bug was reported, such as an issue: `owner/repository#1`. */
   source: z.string(),
-  /** The versions that fixed it. */
+  /** The versions that fixed the bug. */
   fixedIn: z.string(),
-  /** A version that has it, and one that does not. */
+  /** The `affected` version has the bug; the `control` version does not. */
   affected: z.string(),
   control: z.string(),
-  /** The parameters of a run that shows it, without the version, and the options of the system and the workload. */
+  /** The run parameters (except the version) and the system and workload options that reproduce the bug. */
   parameters,
   options: options.exactOptional(),
   /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
@@ -63,7 +63,7 @@ export const knownBug = z.strictObject({
 })
 export type KnownBug = z.infer<typeof knownBug>
 
-/** The run that shows the bug, or the same run on the version without it. */
+/** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
 export const specifyKnownBug = (bug: KnownBug, isControl: boolean) => ({
   system: bug.system,
   ...bug.parameters,
@@ -79,7 +79,7 @@ const formatOptions = (given: KnownBug['options'] = {}): readonly string[] =>
 export const formatBugOptions = (bug: KnownBug): string =>
   [...formatParameters(bug.parameters), ...formatOptions(bug.options)].join(' ')
 
-/** Describes the control: the version, and any workaround, without the bug. */
+/** Describes the setup that does not have the bug: the control version, plus any workaround options. */
 export const describeControl = ({ control, workaround }: KnownBug): string =>
   workaround === undefined ? control : `${control} with ${formatOptions(workaround).join(' ')}`
 

@@ -6,16 +6,16 @@ const microseconds = z.int().min(0).max(1_000_000)
 
 /** Small changes of timing, which make the same operations and faults interleave differently. */
 const disturbance = z.strictObject({
-  /** The seed of the run. Under another seed, a new disturbance is drawn. */
+  /** The seed that generated this disturbance. A run with another seed generates a new disturbance. */
   seed: z.int(),
   /** The nodes resume from the snapshot in this order, each after a wait. `delayUs` delays the packets from other nodes. */
   nodes: z.array(z.strictObject({ name: z.string(), waitUs: microseconds, delayUs: microseconds })),
-  /** The longest of the processor's pauses, which come about 50 times a second. */
+  /** The maximum length of a CPU pause. The CPU is paused about 50 times a second. */
   pauseUs: microseconds,
 })
 export type Disturbance = z.infer<typeof disturbance>
 
-/** The longest delay that a seed draws for a link; µs. A replica then lags by more than a client's round trip. */
+/** The maximum random delay of a network link. It is long enough for a replica to lag by more than a client's round trip. */
 export const MAX_DELAY_US = 20_000
 
 export const machinePlan = z.strictObject({
@@ -30,7 +30,7 @@ export const machinePlan = z.strictObject({
 })
 export type MachinePlan = z.infer<typeof machinePlan>
 
-/** The file in a run's folder that says how many branches from each moment still showed the anomaly. */
+/** The file with the results of `schism replay --branch`: how many reruns that diverged at each moment showed the anomaly. */
 export const BRANCHES = 'branches.json'
 
 export const branchesRecord = z.object({
@@ -42,7 +42,7 @@ export const branchesRecord = z.object({
 export type BranchesRecord = z.infer<typeof branchesRecord>
 export type BranchMoment = BranchesRecord['moments'][number]
 
-/** One search tests about this many intervals. They share its error rate. */
+/** One search makes about this many statistical tests, so the allowed error rate is divided among them. */
 const TESTS_PER_SEARCH = 10
 
 /**
@@ -57,7 +57,7 @@ const TESTS_PER_SEARCH = 10
  * 3 s do, it became inevitable between 1 s and 3 s.
  */
 export const findDecisiveInterval = (moments: readonly BranchMoment[]) => {
-  // The last moment is the run itself, which was chosen because it fails.
+  // Skip the last moment. It is the original run, which was chosen because it fails and so would bias the test.
   const branches = moments.slice(0, -1)
   const later = branches.findLastIndex(({ violations, runs }) => violations < runs) + 1
   const earlier = addUp(branches.slice(0, later))

@@ -4,7 +4,7 @@
  */
 import { unknownCodes } from '../checkers/core/checker.ts'
 
-/** Worst first. A violation is evidence, so nothing that happens afterwards can hide it. */
+/** All outcomes, worst first. A violation ranks worst, so that a later error or interrupt cannot hide it. */
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const
 export type Outcome = (typeof outcomes)[number]
 
@@ -56,10 +56,10 @@ export const reasonCodes = [
 export type ReasonCode = (typeof reasonCodes)[number]
 export type InfrastructureCode = (typeof infrastructureCodes)[number]
 
-/** Why an outcome is not valid, apart from a violation. */
+/** Explains an error, an interruption or a missing verdict. */
 export interface Reason {
   readonly code: ReasonCode
-  /** One line for people. */
+  /** A one-line, human-readable explanation. */
   readonly message: string
   /** The checker that has no verdict. */
   readonly checker?: string
@@ -89,7 +89,7 @@ export const outcomeOfReason = (reason: Reason): Outcome => {
 const rank = (outcome: Outcome): number => outcomes.indexOf(outcome)
 
 /**
- * The conclusion that follows from some reasons, which it lists worst first. Without any, it is valid.
+ * Derives the outcome from the worst reason, and sorts the reasons worst first. Without reasons, the outcome is valid.
  * @example conclude([{ code: 'out-of-time', message: '…' }]).outcome // 'unknown'
  */
 export const conclude = (reasons: readonly Reason[], hasViolation = false): Conclusion => {
@@ -98,7 +98,7 @@ export const conclude = (reasons: readonly Reason[], hasViolation = false): Conc
   return { outcome: sorted[0] ? outcomeOfReason(sorted[0]) : 'valid', reasons: sorted }
 }
 
-/** The conclusion that has one reason. */
+/** Builds a conclusion from a single reason. */
 export const concludeWith = (code: ReasonCode, message: string): Conclusion =>
   conclude([{ code, message }])
 

@@ -18,7 +18,7 @@ export const isInside = (folder: string, path: string): boolean => {
   return way !== '' && way.split('/')[0] !== '..' && !isAbsolute(way)
 }
 
-/** Splits a text that may begin with a path, such as `C:\data:/data:ro`. The colon of a drive letter does not count. */
+/** Splits text such as `C:\data:/data:ro` at its colons, except for the colon after a leading Windows drive letter. */
 export const splitAtColons = (text: string): readonly string[] =>
   text.split(isWindows ? /(?<!^[a-z]):|:(?![\\/])/i : ':')
 
@@ -29,7 +29,7 @@ const BUSY_PAUSE_MS = 25
 /** Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open. */
 export const isBusy = (error: unknown): boolean => isWindows && BUSY.includes(Object(error).code)
 
-/** Renames a file over another. On Windows it waits up to a second for the readers of the old one. */
+/** Renames a file over another. On Windows it retries for up to a second while the old file is open. */
 export const replaceFile = (from: string, to: string): void => {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -42,7 +42,7 @@ export const replaceFile = (from: string, to: string): void => {
   }
 }
 
-/** A new file survives a power failure only after its folder is synced. Windows refuses to sync a folder. */
+/** Syncs a folder, so that new files in it survive a power failure. Does nothing on Windows, which cannot sync folders. */
 export const syncFolder = (folder: string): void => {
   if (isWindows) return
   const file = openSync(folder, 'r')

@@ -2,15 +2,15 @@
 import { closeSync, fstatSync, readSync } from 'node:fs'
 import { openRegular } from './regular-file.ts'
 
-/** Returns the last `most` bytes as text, and the number of bytes before them. */
+/** Returns the last `maxBytes` bytes as text, and the number of bytes before them. */
 export const readTail = (
   path: string,
-  most: number,
+  maxBytes: number,
 ): { readonly text: string; readonly unreadBytes: number } => {
   const descriptor = openRegular(path)
   try {
     const { size } = fstatSync(descriptor)
-    const bytes = Buffer.alloc(Math.min(size, most))
+    const bytes = Buffer.alloc(Math.min(size, maxBytes))
     const length = readSync(descriptor, bytes, 0, bytes.length, size - bytes.length)
     return { text: bytes.toString('utf8', 0, length), unreadBytes: size - bytes.length }
   } finally {

@@ -8,7 +8,7 @@ import { type RunRecord, runRecord } from './run.ts'
 import { optionName, parameterNames } from './run-parameters.ts'
 import { files } from './store.ts'
 
-/** What `schism replay --branch` found; undefined if it has not run. @throws StoreError */
+/** Reads the results of `schism replay --branch`; undefined if it has not run. @throws StoreError */
 export const readBranches = (folder: string): BranchesRecord | undefined =>
   existsSync(join(folder, BRANCHES)) ? readJson(join(folder, BRANCHES), branchesRecord) : undefined
 

@@ -15,12 +15,12 @@ import {
 } from 'node:fs'
 
 export interface FileRules {
-  /** For a file that the user has named, and that may be anywhere. */
+  /** Whether to follow symbolic links. Set it only for a path that the user has named. */
   readonly followsLinks?: boolean
   readonly maxBytes?: number
 }
 
-/** A string in Node holds at most 512 MB, and parsing takes several times the size of the text. */
+/** The default size limit. A Node string holds at most 512 MB, and parsing needs several times the size of the text. */
 const MAX_BYTES = 256 * 2 ** 20
 
 const describeKind = (stats: Stats): string => {
@@ -34,11 +34,11 @@ const requireRegular = (stats: Stats): void => {
   if (!stats.isFile()) throw new Error(`expected a regular file, found ${describeKind(stats)}`)
 }
 
-/** @returns a descriptor for reading @throws for anything but a regular file; the message does not name the path */
+/** Opens a regular file for reading, and returns its descriptor. @throws for any other kind of file, without naming the path */
 export const openRegular = (path: string, { followsLinks = false }: FileRules = {}): number => {
-  // Merely opening a device can have effects.
+  // Check the file's type before opening it, because merely opening a device can have side effects.
   requireRegular(followsLinks ? statSync(path) : lstatSync(path))
-  // The flags and the second check cover a file that was swapped in between.
+  // The file could be replaced between the check and the open. These flags and a second check guard against that race.
   const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = constants
   const descriptor = openSync(path, O_RDONLY | O_NONBLOCK | (followsLinks ? 0 : O_NOFOLLOW))
   try {

@@ -7,7 +7,7 @@
  */
 import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
 
-/** Where a run takes place. `programs` and `hosts` follow from the system; the user chooses among the others. */
+/** The backends that can execute a run. `--program` and `--hosts` imply their backends; `--cluster` selects the others. */
 export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const
 export type ClusterName = (typeof clusterNames)[number]
 
@@ -17,7 +17,7 @@ export const MAX_NODES = 5000
 
 const clientPlacements = ['spread', 'pairs', 'together'] as const
 
-/** The number of the node that a client uses, counting only nodes that serve clients. */
+/** Returns the index of the node that a client connects to, among the nodes that serve clients. */
 export const placeClient = (
   client: number,
   placement: (typeof clientPlacements)[number],
@@ -45,7 +45,7 @@ type Parameter = OptionDeclaration & {
   readonly alias?: string
 }
 
-/** Listed in the order of the command that repeats a run. A duration's name ends with its unit. */
+/** All run parameters, in the order in which the repeat command lists them. A duration's name ends with its unit. */
 export const runParameters = {
   workload: {
     type: 'text',

@@ -35,7 +35,7 @@ export const runSpec = z.object({
 })
 export type RunSpec = z.infer<typeof runSpec>
 
-/** The fields of a specification that say which code to load. */
+/** The fields of a `RunSpec` that determine which system, workload and plug-in code to load. */
 export type SystemSpec = Pick<
   RunSpec,
   'system' | 'userSystem' | 'variables' | 'workloadFile' | 'plugIns'
@@ -64,7 +64,7 @@ export const runRecord = z.object({
   ),
   /** The promise that is checked: the vendor's claim for the data type, or the `promise` parameter. */
   claim: z.object({ model: z.string(), withoutLoss: z.string().exactOptional(), says: z.string() }),
-  /** How soon after the last fault the system must serve again; absent: the system promises nothing. */
+  /** How soon after the last fault the system must serve again; absent if the system makes no such promise. */
   progress: z.object({ withinMs: z.number().positive() }).optional(),
   /** Versions and machine: schism, node, engine, kernel, cpus, image and its digest, … */
   environment: z.record(z.string(), z.string()),

@@ -10,15 +10,15 @@ const json: z.ZodType<Json> = z.json()
 const count = z.number().int().positive()
 
 /** `plus` is the delay after the trigger fires; `within` is the timeout for the trigger. Both are in seconds. */
-const patience = {
+const triggerTiming = {
   plus: z.number().nonnegative().exactOptional(),
   within: z.number().positive().exactOptional(),
 }
 
 /** An event that an episode can wait for. For `when`, counting begins with the main phase. */
 export const trigger = z.union([
-  /** This many operations were acknowledged, over all clients. */
-  z.strictObject({ after: z.strictObject({ ok: count }), ...patience }),
+  /** Fires when this many operations have been acknowledged, counted over all clients. */
+  z.strictObject({ after: z.strictObject({ ok: count }), ...triggerTiming }),
   z.discriminatedUnion(
     'on',
     [
@@ -26,7 +26,7 @@ export const trigger = z.union([
       z.strictObject({
         on: z.literal('leader-change'),
         nth: count.exactOptional(),
-        ...patience,
+        ...triggerTiming,
       }),
       /** A node logs a line that matches the regular expression, for the nth time (default 1). */
       z.strictObject({
@@ -35,7 +35,7 @@ export const trigger = z.union([
         nth: count.exactOptional(),
         node: z.string().exactOptional(),
         role: z.string().exactOptional(),
-        ...patience,
+        ...triggerTiming,
       }),
       /** Another episode, given by its name or its index (from 0), was installed or healed. */
       z.strictObject({
@@ -43,7 +43,7 @@ export const trigger = z.union([
         episode: z.union([z.string(), z.number().int().nonnegative()], {
           error: 'expected the name of an episode or its place in the list (from 0)',
         }),
-        ...patience,
+        ...triggerTiming,
       }),
     ],
     { error: 'expected one of leader-change, log, installed, healed' },
@@ -60,7 +60,7 @@ export const plannedEpisode = z
     when: trigger.exactOptional(),
     /** The duration in seconds; with `until`, the maximum duration. */
     for: z.number().positive(),
-    /** Ends the episode early. Counting begins when the fault is installed. */
+    /** A trigger that ends the episode early. It counts only events after the fault was injected. */
     until: trigger.exactOptional(),
     fault: z.string(),
     plan: json,
@@ -80,7 +80,7 @@ const plannedCall = z.strictObject({
   thread: z.number().int().nonnegative(),
   f: z.string(),
   key: z.union([z.string(), z.number()]).exactOptional(),
-  // Such a field hides the method, so clients and checkers could not turn the value into text.
+  // Reject a field named `toString`. It would hide the method, so clients and checkers could not convert the value to text.
   value: json.refine((value) => !JSON.stringify(value).includes('"toString":'), {
     error: 'found a field "toString": expected another name',
   }),
@@ -105,7 +105,7 @@ const evidence: z.ZodType<Evidence> = z.object({
 })
 
 const common = {
-  /** Its index in the planned schedule, from 0. */
+  /** The episode's index in the planned schedule, from 0. */
   episode: z.number().int().nonnegative(),
   fault: z.string(),
   planned: plannedEpisode,
@@ -118,7 +118,7 @@ export const executedEpisode = z.union([
     /** `at` is when the fault was requested, and `for` is the time until its healing was requested; in seconds. */
     at: z.number(),
     for: z.number(),
-    /** The plan with its roles resolved. */
+    /** The fault's settings, with roles such as `leader` replaced by node names. */
     plan: json,
     targets: z.array(z.string()),
     done: json,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { countRunsNeeded, describeAbsence } from './sequential-test.ts'
 
-/** Of all orders of the runs, the share in which every violation is among the first `runs`. */
+/** Returns the fraction of all orderings of the runs in which every violation falls within the first `runs` runs. */
 const countOrders = (violations: number, runs: number, more: number): number => {
   const orders = Array.from({ length: 2 ** (runs + more) }, (_, bits) => bits).filter(
     (bits) => bits.toString(2).replaceAll('0', '').length === violations,
@@ -9,7 +9,7 @@ const countOrders = (violations: number, runs: number, more: number): number => 
   return orders.filter((bits) => bits < 2 ** runs).length / orders.length
 }
 
-test('the test stops after the fewest clean runs that chance cannot explain', () => {
+test('the number of clean runs needed is the smallest that is statistically significant', () => {
   for (let runs = 2; runs <= 5; runs++)
     for (let violations = 2; violations <= runs; violations++) {
       const needed = countRunsNeeded({ violations, runs }, 0.11)

@@ -29,7 +29,7 @@ export const countRunsNeeded = ({ violations, runs }: Share, errorRate = ERROR_R
   return more
 }
 
-/** Such as `1 in 9`, `2 in 3` or `all`. */
+/** Formats a violation rate as `1 in 9`, `2 in 3` or `all`. */
 const describeRate = ({ violations, runs }: Share): string => {
   if (violations === runs) return 'all'
   return 2 * violations > runs

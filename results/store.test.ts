@@ -64,11 +64,11 @@ describe('a store', () => {
     expect(readFileSync(join(store, 'latest'), 'utf8')).toBe('precious')
   })
 
-  test('that does not exist holds no runs', () => {
+  test('lists no runs if its folder does not exist', () => {
     expect(listRuns(join(root, 'nowhere'))).toEqual([])
   })
 
-  test('rejects ids that could escape it', () => {
+  test('rejects run ids that could point outside the store', () => {
     for (const id of ['..', '../x', 'a/b', '', '.hidden', 'latest', 'a\0b', 'x'.repeat(200)])
       expect(() => runFolder(root, id), JSON.stringify(id)).toThrow(StoreError)
   })
@@ -78,7 +78,7 @@ describe('a store', () => {
     expect(() => createRunFolder(root, 'twice')).toThrow(/twice cannot be made: it exists already/)
   })
 
-  test('that is a file is refused in one line', () => {
+  test('is rejected with a one-line error if its path is a file', () => {
     const file = join(root, 'a-file')
     writeFileSync(file, '')
     expect(() => createRunFolder(file, 'run')).toThrow(/a-file cannot be used as a store/)
@@ -120,7 +120,7 @@ describe('a history log', () => {
     },
   ]
 
-  test('reads back as it was written, fields in order, undefined as null', () => {
+  test('reads back the events that were written, with fields in order and undefined as null', () => {
     const folder = createRunFolder(root, 'round-trip')
     const log = new HistoryLog(join(folder, 'history.jsonl'))
     for (const event of events) log.append(event)

@@ -53,14 +53,14 @@ export const files = {
   verdict: 'verdict.json',
   report: 'report.html',
   logs: 'logs',
-  /** The report as text, in runs whose history may have been removed. */
+  /** A text version of the report. It is written for runs whose history may be removed later. */
   summary: 'summary.txt',
 } as const
 
 /** The file that records the executed fault schedule. */
 export const EXECUTED = 'executed.json'
 
-/** The file that makes a folder a finding. */
+/** The plan file of a finding. A folder counts as a finding if it contains this file. */
 export const FINDING_PLAN = 'plan.json'
 
 /** Whether a path is one of the files that schism writes into a run's folder. */
@@ -129,15 +129,15 @@ export const writeVerdict = (folder: string, verdict: VerdictRecord): void =>
 /** Writes a file atomically. */
 export const writeAtomically = (folder: string, name: string, text: string): void => {
   const path = join(folder, name)
-  const aside = join(folder, `.${name}.${process.pid}.tmp`)
+  const temporary = join(folder, `.${name}.${process.pid}.tmp`)
   withFileError(path, 'cannot be written', () => {
     try {
-      // An untrusted folder may have a symbolic link with this name, and writing would follow it.
-      rmSync(aside, { force: true })
-      writeFileSync(aside, text, { flag: 'wx', flush: true })
-      replaceFile(aside, path)
+      // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow it.
+      rmSync(temporary, { force: true })
+      writeFileSync(temporary, text, { flag: 'wx', flush: true })
+      replaceFile(temporary, path)
     } finally {
-      rmSync(aside, { force: true })
+      rmSync(temporary, { force: true })
     }
   })
 }
@@ -180,7 +180,7 @@ export class HistoryLog {
       const whole = done === 0 ? 0 : bytes.lastIndexOf(NEWLINE, done - 1) + 1
       this.#lines = bytes.toString('utf8', whole)
       this.#written += whole
-      takeBack(this.#file, this.#written)
+      removeTornLine(this.#file, this.#written)
       throw failure(this.#path, 'cannot be written', error)
     }
   }
@@ -199,14 +199,14 @@ export class HistoryLog {
 
 export const LATEST = 'latest'
 const NEWLINE = 10
-/** A caller that forgets to flush must not fill the memory. */
+/** The history log flushes by itself at this size, so that its buffer stays bounded if the caller never flushes. */
 const FLUSH_CHARACTERS = 8 * 1024 * 1024
 
 const writeJson = (folder: string, name: string, value: unknown): void =>
   writeAtomically(folder, name, `${JSON.stringify(value, null, 2)}\n`)
 
 /** Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end. */
-const takeBack = (file: number, length: number): void => {
+const removeTornLine = (file: number, length: number): void => {
   try {
     ftruncateSync(file, length)
   } catch {
@@ -219,14 +219,14 @@ const takeBack = (file: number, length: number): void => {
  * is kept.
  */
 export const pointLatest = (store: string, id: string): void => {
-  const aside = join(store, `.${LATEST}.${process.pid}.tmp`)
+  const temporary = join(store, `.${LATEST}.${process.pid}.tmp`)
   try {
     const present = lstatSync(join(store, LATEST), { throwIfNoEntry: false })
     if (present?.isSymbolicLink() === false) return
-    linkFolder(id, aside)
-    replaceLink(aside, join(store, LATEST))
+    linkFolder(id, temporary)
+    replaceLink(temporary, join(store, LATEST))
   } catch {
-    rmSync(aside, { force: true })
+    rmSync(temporary, { force: true })
   }
 }
 

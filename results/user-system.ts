@@ -44,11 +44,11 @@ export const hostsSystem = z.strictObject({
 })
 export type HostsSystem = z.infer<typeof hostsSystem>
 
-/** A string is the path of a file that exports a system. */
+/** The schema of a user's system. A plain string is the path of a file that exports a system. */
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
 export type UserSystem = z.infer<typeof userSystem>
 
-/** The option for each field, in the order of a command. The workload is a parameter of the run. */
+/** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
 export const systemOptionNames = {
   program: 'program',
   nodeNames: 'node-names',

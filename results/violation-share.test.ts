@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { describeShare, wilsonInterval, withInterval } from './violation-share.ts'
 
 describe("Wilson's interval", () => {
-  // Brown, Cai and DasGupta, "Interval Estimation for a Binomial Proportion" (2001), by hand.
+  // Brown, Cai and DasGupta, "Interval Estimation for a Binomial Proportion" (2001), give the formula for these values.
   test.each([
     [5, 10, 0.2366, 0.7634],
     [1, 10, 0.0179, 0.4042],
@@ -16,7 +16,7 @@ describe("Wilson's interval", () => {
   })
 })
 
-test('a share is described with its interval', () => {
+test('a violation rate is printed with its confidence interval', () => {
   expect(describeShare(withInterval({ violations: 1, runs: 2 }))).toBe(
     'a violation in 1 of 2 runs (95 % confidence interval: 9 % to 91 %)',
   )

@@ -21,7 +21,7 @@ const compose = (
   return new ComposeProject([path], { shell: environment })
 }
 
-/** The container spec of a service when all services take part in the test. */
+/** Returns a service's container spec, assuming that all services take part in the test. */
 const start = (file: ComposeProject, service: string) =>
   specOf(file, { service, node: service, participants: file.names }, (name) => [name])
 
@@ -74,7 +74,7 @@ describe('a compose file', () => {
     expect(file.names).toEqual(['seed', 'node1', 'node2', 'web'])
   })
 
-  test('merges anchors and fills variables in', () => {
+  test('merges YAML anchors and interpolates variables', () => {
     expect(imageOf(file, 'node1')).toEqual({ reference: 'registry.example/node:1.2' })
     expect(file.variablesOf('node1')).toEqual({ SIZE: '3', VERBOSE: 'true', ID: '1' })
   })
@@ -85,7 +85,7 @@ describe('a compose file', () => {
     expect(other.variables).toEqual({ TAG: '9' })
   })
 
-  test('extends services: maps are merged, a command is replaced', () => {
+  test('merges maps and replaces the command when one service extends another', () => {
     expect(start(file, 'node2').argv).toEqual(['serve', '--id', '2 2'])
     expect(file.variablesOf('node2')).toEqual({
       SIZE: '3',
@@ -127,7 +127,7 @@ describe('a compose file', () => {
     expect(start(file, 'node1').dataFolder).toBe('/scratch')
   })
 
-  test('lists the container’s TCP ports, published or not', () => {
+  test('lists all TCP ports of a container, whether or not they are published', () => {
     expect(portsOf(file, 'seed')).toEqual([7000, 9000, 9001])
     expect(portsOf(file, 'node1')).toEqual([7000])
     expect(portsOf(file, 'web')).toEqual([])
@@ -156,7 +156,7 @@ describe('a compose file', () => {
     expect(membersOf(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
   })
 
-  test('mounts read-only binds and copies writable ones', () => {
+  test('mounts read-only bind mounts, and copies writable bind mounts into the container', () => {
     writeFileSync(join(folder, 'node.conf'), 'a = 1')
     mkdirSync(join(folder, 'content'))
     const one = compose(
@@ -169,7 +169,7 @@ describe('a compose file', () => {
     expect(spec.settings?.volumes).toEqual([{ name: 'a-2', to: '/data' }])
   })
 
-  test("the engine's socket and kernel files are left out, also if this machine lacks them", () => {
+  test("the engine's socket and kernel files are left out, even if this machine lacks them", () => {
     const one = compose(
       'services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}',
     )
@@ -231,7 +231,7 @@ services:
   expect(file.remarks.join()).toMatch(/containers can write to \/conf/)
 })
 
-test('differences from the volumes in the file are reported', () => {
+test('reports each volume that the run mounts differently than the file says', () => {
   writeFileSync(join(folder, 'some.conf'), '')
   const file = compose(
     'services: {a: {image: a, scale: 2, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}',
@@ -256,7 +256,7 @@ describe('an invalid compose file is rejected with a precise message', () => {
       `services:\n  a:\n    image: "\${NONE:?say which}"\n`,
       /^file:3:5: services\.a\.image: .*say which/,
     ],
-  ])('%j', (text, message) => {
+  ])('the file %j is rejected', (text, message) => {
     expect(refusal(() => compose(text))).toMatch(message)
   })
 
@@ -305,7 +305,7 @@ describe('an invalid compose file is rejected with a precise message', () => {
     )
   })
 
-  test('an alias bomb is rejected', () => {
+  test('a file whose YAML aliases expand exponentially is rejected', () => {
     const level = (n: number): string =>
       `l${n}: &l${n} [${Array.from({ length: 9 }, () => `*l${n - 1}`).join(', ')}]`
     const text = ['l0: &l0 [x]', ...[1, 2, 3, 4, 5, 6].map(level), 'services: {}'].join('\n')

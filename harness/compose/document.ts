@@ -15,8 +15,8 @@ import {
 import { messageOf, UsageError } from '../errors.ts'
 import { interpolate, type Variables } from './interpolate.ts'
 
-/** Integers as docker compose reads them: with underscores, octal after a 0, and of any length. */
-const wholeNumber: ScalarTag = {
+/** Parses integers as docker compose does: they may have underscores and any length, and a leading 0 means octal. */
+const integerTag: ScalarTag = {
   tag: 'tag:yaml.org,2002:int',
   default: true,
   test: /^[-+]?\d[\d_]*$/,
@@ -30,9 +30,9 @@ const wholeNumber: ScalarTag = {
 export type Path = readonly PropertyKey[]
 
 /** A file that expands more aliases than this is rejected as an alias bomb. */
-const MOST_ALIASES = 1000
+const MAX_ALIASES = 1000
 
-/** Real compose files are far shallower. The limit catches an alias inside its own anchor. */
+/** The maximum nesting depth. The limit stops the endless recursion of a YAML alias inside its own anchor. */
 const MAX_DEPTH = 32
 
 export class ComposeDocument {
@@ -50,7 +50,7 @@ export class ComposeDocument {
     this.document = parseDocument(text, {
       lineCounter: this.lines,
       merge: true,
-      customTags: (tags) => [wholeNumber, ...tags],
+      customTags: (tags) => [integerTag, ...tags],
       prettyErrors: false,
       logLevel: 'error',
     })
@@ -60,36 +60,36 @@ export class ComposeDocument {
       const what = isSecond
         ? 'expected one YAML document, found several: put each into its own file'
         : first.message
-      throw new UsageError(`${this.placeAt(first.pos[0])}: ${messageOf(what)}`)
+      throw new UsageError(`${this.positionAt(first.pos[0])}: ${messageOf(what)}`)
     }
     try {
       this.cleared = this.removeReset()
-      this.value = this.document.toJS({ maxAliasCount: MOST_ALIASES })
+      this.value = this.document.toJS({ maxAliasCount: MAX_ALIASES })
     } catch (error) {
       throw new UsageError(`${file}: ${messageOf(error)}`)
     }
   }
 
   /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
-  filled(variables: Variables): unknown {
+  interpolated(variables: Variables): unknown {
     const fill = (value: unknown, path: Path): unknown => {
       if (typeof value === 'string') {
         try {
           return interpolate(value, variables)
         } catch (error) {
-          throw this.wrong(path, messageOf(error))
+          throw this.errorAt(path, messageOf(error))
         }
       }
       if (typeof value !== 'object' || value === null) return value
       if (path.length === MAX_DEPTH)
-        throw this.wrong(
+        throw this.errorAt(
           path.slice(0, 3),
           `nested more than ${MAX_DEPTH} deep, or an alias contains itself: expected a finite value`,
         )
       if (Array.isArray(value)) return value.map((item, at) => fill(item, [...path, at]))
-      // JavaScript treats this key specially, so merging and validation would silently drop it.
+      // Reject `__proto__`. JavaScript treats this key specially, so merging and validation would silently drop it.
       if (Object.hasOwn(value, '__proto__'))
-        throw this.wrong([...path, '__proto__'], 'this name is reserved: expected another one')
+        throw this.errorAt([...path, '__proto__'], 'this name is reserved: expected another one')
       return Object.fromEntries(
         Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]),
       )
@@ -113,30 +113,30 @@ export class ComposeDocument {
   }
 
   /** Builds a one-line error: `file:line:column: path: message`. */
-  wrong(path: Path, message: string): UsageError {
+  errorAt(path: Path, message: string): UsageError {
     const name = path.length === 0 ? '' : `${path.map(String).join('.')}: `
-    return new UsageError(`${this.place(path)}: ${name}${message}`)
+    return new UsageError(`${this.positionOf(path)}: ${name}${message}`)
   }
 
   /** The length of the longest prefix of `path` that exists in this file. */
-  reach(path: Path): number {
+  matchedDepth(path: Path): number {
     for (let length = path.length; length > 0; length--)
       if (this.offset(path.slice(0, length)) !== undefined) return length
     return 0
   }
 
-  /** `file:line:column` of a path, or of its nearest parent in the file. */
-  private place(path: Path): string {
-    const offset = this.offset(path.slice(0, this.reach(path)))
-    return offset === undefined ? this.file : this.placeAt(offset)
+  /** Returns `file:line:column` for a path. If the file lacks the path, uses the path's nearest parent. */
+  private positionOf(path: Path): string {
+    const offset = this.offset(path.slice(0, this.matchedDepth(path)))
+    return offset === undefined ? this.file : this.positionAt(offset)
   }
 
-  private placeAt(offset: number): string {
+  private positionAt(offset: number): string {
     const { line, col } = this.lines.linePos(offset)
     return `${this.file}:${line}:${col}`
   }
 
-  /** The position of a key, or of an item of a list. */
+  /** Returns the character offset of the map key or list item at `path`. */
   private offset(path: Path): number | undefined {
     if (path.length === 0) return undefined
     const around = this.document.getIn(path.slice(0, -1), true)

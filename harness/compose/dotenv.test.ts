@@ -22,11 +22,11 @@ describe('an env file', () => {
     ['SHELL_VAR\nNONE\nA=1', { SHELL_VAR: 'shell', A: '1' }],
     ['A=1\r\nB=2\r\n', { A: '1', B: '2' }],
     ['\uFEFFA=1', { A: '1' }],
-  ])('%j is parsed', (text, values) => {
+  ])('%j is parsed as %j', (text, values) => {
     expect(read(text)).toEqual(values)
   })
 
-  test('prefers its own variables to those of earlier files', () => {
+  test('interpolates its own variables in preference to the variables of earlier files', () => {
     const earlier = { HOST: 'localhost', PORT: '1' }
     const read = readVariables(`HOST=leader\nURL=\${HOST}:$PORT`, () => undefined, earlier)
     expect(read).toEqual({ HOST: 'leader', URL: 'leader:1' })

@@ -11,11 +11,11 @@ export type Values = Readonly<Record<string, string>>
 /** Returns the value of an environment variable; undefined if it is not set. */
 type LookUp = (name: string) => string | undefined
 
-/** @param earlier the variables of earlier files @throws Error that begins with the line's number */
-export const readVariables = (text: string, around: LookUp, earlier: Values = {}): Values => {
+/** Parses an env file. `earlier` has the variables of earlier files. @throws Error that begins with the line number */
+export const readVariables = (text: string, lookUp: LookUp, earlier: Values = {}): Values => {
   const found = new Map<string, string>()
   const value = (name: string): string | undefined =>
-    around(name) ?? found.get(name) ?? getOwnValue(earlier, name)
+    lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {}, dollar: 'kept' })
   let rest = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
   const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
@@ -26,7 +26,8 @@ export const readVariables = (text: string, around: LookUp, earlier: Values = {}
     try {
       const [head, name, sign] =
         /^(?:export[^\S\n]+)?([\w.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/.exec(rest) ?? []
-      if (name === undefined) throw new Error(`expected NAME=value, found ${quoted(rest)}`)
+      if (name === undefined)
+        throw new Error(`expected NAME=value, found ${quoteWithoutValue(rest)}`)
       rest = rest.slice(head!.length)
       if (sign === undefined) {
         const inherited = value(name)
@@ -43,14 +44,14 @@ export const readVariables = (text: string, around: LookUp, earlier: Values = {}
 }
 
 /** Reads a file whose values are taken literally (`format: raw`). */
-export const readRaw = (text: string, around: LookUp, earlier: Values = {}): Values =>
+export const readRaw = (text: string, lookUp: LookUp, earlier: Values = {}): Values =>
   Object.fromEntries(
     text.split(/\r?\n/).flatMap((line) => {
       if (line.trim() === '' || line.startsWith('#')) return []
       const at = line.indexOf('=')
       const [name, value] =
         at < 0
-          ? [line, around(line) ?? getOwnValue(earlier, line)]
+          ? [line, lookUp(line) ?? getOwnValue(earlier, line)]
           : [line.slice(0, at), line.slice(at + 1)]
       return value === undefined ? [] : [[name, value] as const]
     }),
@@ -94,5 +95,5 @@ const unescaped = (text: string): string =>
   )
 
 /** Quotes a line for an error message. Omits the value, which may be secret. */
-const quoted = (text: string): string =>
+const quoteWithoutValue = (text: string): string =>
   JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))

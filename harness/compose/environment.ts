@@ -64,12 +64,12 @@ export class Environment {
   }
 }
 
-/** Far larger than any real compose file or env file. */
+/** The size limit for compose files and env files. Real files are far smaller. */
 const MAX_BYTES = 16 * 2 ** 20
 
-/** @throws UsageError if a required file cannot be read */
+/** Reads a compose file or an env file. @throws UsageError if a required file cannot be read */
 export const readText = (path: string, need: Need): string | undefined => {
-  // The usual way to say "no variables".
+  // Users pass /dev/null to mean "no variables", so treat it as an empty file.
   if (path === devNull) return ''
   try {
     return readRegular(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()

@@ -11,7 +11,7 @@ export interface Variables {
   readonly dollar?: 'kept'
 }
 
-/** @throws Error for an invalid expression, or for a missing required variable (`${NAME:?message}`) */
+/** Expands the variables in `text`. @throws Error for an invalid expression or a missing required variable */
 export const interpolate = (text: string, variables: Variables): string => {
   const [value, end] = expand(text, 0, variables, 'text')
   if (end < text.length) throw new Error(`unexpected } in ${JSON.stringify(text)}`)
@@ -58,8 +58,8 @@ const variable = (
     return ['$', at + 1]
   if (name === undefined)
     throw new Error(`${JSON.stringify(text)}: expected \${NAME} or $$ at ${JSON.stringify(rest)}`)
-  // As in a shell, the text after the sign can fail or warn only if it is used.
-  // Unused text is read as if every variable were set.
+  // As in a shell, the text after an operator such as `:-` may cause an error or a warning only if the text is used.
+  // So unused text is expanded as if every variable were set.
   const isUsed = isSet(variables.value(name), sign) === sign.endsWith('+')
   const inner = isUsed ? variables : { ...variables, value: () => 'set' }
   const [other, end] = expand(text, at + head!.length, inner, 'braces')

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { findIgnoredKeys } from './keys.ts'
 
-/** The specification's keys, by the part of a file that has them. */
+/** The keys that the Compose specification defines, grouped by section of the file. */
 const specification = {
   service: `annotations attach blkio_config build cap_add cap_drop cgroup cgroup_parent command configs container_name
     cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset credential_spec depends_on
@@ -24,13 +24,16 @@ const specification = {
   volume: 'driver driver_opts external labels name',
 } as const
 
-test.each(Object.entries(specification))('every %s key is known', (part, keys) => {
-  const raw = Object.fromEntries(keys.split(/\s+/).map((key) => [key, 'something']))
-  const found = findIgnoredKeys(part as keyof typeof specification, raw)
-  expect(found.filter(({ reason }) => reason === 'unknown key')).toEqual([])
-})
+test.each(Object.entries(specification))(
+  'schism knows every %s key of the Compose specification',
+  (part, keys) => {
+    const raw = Object.fromEntries(keys.split(/\s+/).map((key) => [key, 'something']))
+    const found = findIgnoredKeys(part as keyof typeof specification, raw)
+    expect(found.filter(({ reason }) => reason === 'unknown key')).toEqual([])
+  },
+)
 
-test('default values are not reported', () => {
+test('an ignored key is not reported if it has its default value', () => {
   expect(
     findIgnoredKeys('service', { ipc: null, privileged: false, network_mode: 'bridge' }),
   ).toEqual([])

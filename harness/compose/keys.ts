@@ -6,7 +6,7 @@ import { getOwnValue } from '../../checkers/core/maps.ts'
 import type { Raw } from './merge.ts'
 import { buildSchema, mountSchema, networkSchema, serviceSchema } from './schema.ts'
 
-interface Part {
+interface SectionKeys {
   /** Keys that schism uses. */
   readonly known: readonly string[]
   /** Keys without an effect on a test: logging, publishing, descriptions, updates. */
@@ -17,7 +17,7 @@ interface Part {
 
 const limits = 'use the faults cpu and memory to limit nodes'
 export const restarts = 'a node that ends is restarted only by a heal, or before the final reads'
-const usual = 'each run has a new bridge network'
+const newNetworkReason = 'each run has a new bridge network'
 
 const parts = {
   service: {
@@ -63,14 +63,14 @@ const parts = {
   },
   healthcheck: {
     known: ['test', 'disable'],
-    // schism repeats the check until it succeeds, for up to a minute.
+    // These timings have no effect, because schism repeats the health check until it succeeds, for up to a minute.
     harmless: 'interval timeout retries start_period start_interval',
     ignored: {},
   },
   membership: {
     known: ['aliases', 'ipv4_address', 'ipv6_address'],
     harmless: 'priority gw_priority',
-    ignored: { [usual]: 'link_local_ips mac_address driver_opts interface_name' },
+    ignored: { [newNetworkReason]: 'link_local_ips mac_address driver_opts interface_name' },
   },
   mount: {
     known: Object.keys(mountSchema.shape),
@@ -83,7 +83,7 @@ const parts = {
   network: {
     known: Object.keys(networkSchema.shape),
     harmless: 'name internal attachable labels',
-    ignored: { [usual]: 'driver driver_opts external enable_ipv4' },
+    ignored: { [newNetworkReason]: 'driver driver_opts external enable_ipv4' },
   },
   volume: {
     known: [],
@@ -93,7 +93,7 @@ const parts = {
       'each run has a new, empty volume, so that a test cannot change yours': 'external',
     },
   },
-} as const satisfies Readonly<Record<string, Part>>
+} as const satisfies Readonly<Record<string, SectionKeys>>
 
 /** Ignored keys are not reported if they have one of these default values. */
 const defaults: Readonly<Record<string, readonly unknown[]>> = {
@@ -103,12 +103,12 @@ const defaults: Readonly<Record<string, readonly unknown[]>> = {
   enable_ipv4: [true],
 }
 
-/** The keys of a part that schism ignores, with the reason. */
+/** Returns the keys that schism ignores in one section of a compose file, such as a service, with the reasons. */
 export const findIgnoredKeys = (
   part: keyof typeof parts,
   raw: Raw,
 ): readonly { readonly key: string; readonly reason: string }[] => {
-  const { known, harmless, ignored }: Part = parts[part]
+  const { known, harmless, ignored }: SectionKeys = parts[part]
   const names = (text: string): readonly string[] => text.split(/\s+/)
   return Object.entries(raw).flatMap(([key, value]) => {
     if (known.includes(key) || names(harmless).includes(key) || key.startsWith('x-')) return []

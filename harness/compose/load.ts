@@ -57,7 +57,13 @@ const schema = z.looseObject({
 const sections = ['services', 'networks', 'volumes', 'configs', 'secrets'] as const
 export type Sections = Readonly<Record<(typeof sections)[number], Readonly<Record<string, Raw>>>>
 
-const nothing: Sections = { services: {}, networks: {}, volumes: {}, configs: {}, secrets: {} }
+const emptySections: Sections = {
+  services: {},
+  networks: {},
+  volumes: {},
+  configs: {},
+  secrets: {},
+}
 
 interface LoadContext {
   readonly environment: Environment
@@ -71,9 +77,9 @@ interface LoadContext {
   readonly within: readonly string[]
 }
 
-/** @throws UsageError in one line with file, line and column */
+/** Reads and merges compose files. @throws UsageError that names the file, line and column */
 export const loadProject = (files: readonly string[], context: LoadContext): Sections =>
-  files.reduce((before, file) => putOver(file, before, context), nothing)
+  files.reduce((before, file) => mergeFile(file, before, context), emptySections)
 
 /** Returns the project's `name` from the last file that sets it. */
 export const findProjectName = (
@@ -83,12 +89,15 @@ export const findProjectName = (
   files
     .map((file) => {
       const document = new ComposeDocument(file, readText(file, 'required')!)
-      const filled = document.filled({ value: (name) => environment.value(name), unset: () => {} })
+      const filled = document.interpolated({
+        value: (name) => environment.value(name),
+        unset: () => {},
+      })
       return isRecord(filled) && typeof filled.name === 'string' ? filled.name : undefined
     })
     .findLast((name) => name !== undefined)
 
-const putOver = (file: string, before: Sections, context: LoadContext): Sections => {
+const mergeFile = (file: string, before: Sections, context: LoadContext): Sections => {
   const { document, found, own } = read(file, context)
   const services = Object.fromEntries(
     Object.keys(own.services).map((name) => [
@@ -99,7 +108,7 @@ const putOver = (file: string, before: Sections, context: LoadContext): Sections
   const included = (found.include ?? []).reduce((known, { path, ...more }) => {
     const all = path.map((one) => resolve(context.folder, one))
     const again = path.find((one) => context.within.includes(resolve(context.folder, one)))
-    if (again !== undefined) throw document.wrong(['include'], `${again} includes itself`)
+    if (again !== undefined) throw document.errorAt(['include'], `${again} includes itself`)
     const folder = resolve(context.folder, more.project_directory ?? dirname(all[0]!))
     const files = more.env_file?.map((one) => resolve(context.folder, one))
     const environment = context.environment.with(
@@ -108,8 +117,8 @@ const putOver = (file: string, before: Sections, context: LoadContext): Sections
     )
     const within = [...context.within, resolve(file)]
     return mergeSections(known, loadProject(all, { ...context, environment, folder, within }))
-  }, nothing)
-  const cleared = document.cleared.reduce(without, before)
+  }, emptySections)
+  const cleared = document.cleared.reduce(withoutPath, before)
   return mergeSections(cleared, mergeSections(included, { ...own, services }))
 }
 
@@ -118,11 +127,11 @@ const read = (file: string, context: LoadContext) => {
   context.documents.push(document)
   const { environment, folder, unset } = context
   const result = schema.safeParse(
-    document.filled({ value: (name) => environment.value(name), unset }) ?? undefined,
+    document.interpolated({ value: (name) => environment.value(name), unset }) ?? undefined,
   )
   if (!result.success) {
     const { path, message } = findBestIssue(result.error.issues)
-    throw document.wrong(path, message)
+    throw document.errorAt(path, message)
   }
   const found = result.data
   const each = (some: Readonly<Record<string, Raw>>, change: (one: Raw) => Raw) =>
@@ -137,14 +146,14 @@ const read = (file: string, context: LoadContext) => {
   return { document, found, own }
 }
 
-interface Extending {
+interface ExtendsContext {
   readonly services: Readonly<Record<string, Raw>>
   readonly file: string
   readonly document: ComposeDocument
   readonly context: LoadContext
 }
 
-/** Longer chains of `extends` would overflow the stack. */
+/** The maximum length of a chain of `extends`. The limit prevents a stack overflow. */
 const MAX_EXTENDS = 100
 
 const describeType = (value: unknown): string => {
@@ -154,39 +163,39 @@ const describeType = (value: unknown): string => {
   return Array.isArray(value) ? 'a list' : 'a map'
 }
 
-/** Merges a service over the one that it extends. */
-const extendService = (name: string, place: Extending, way: readonly string[]): Raw => {
+/** Resolves `extends`: merges a service over its base service. */
+const extendService = (name: string, place: ExtendsContext, chain: readonly string[]): Raw => {
   const { extends: base, ...own } = place.services[name]!
   if (base === undefined || base === null) return own
-  const refuse = (message: string) => place.document.wrong(['services', name, 'extends'], message)
+  const refuse = (message: string) => place.document.errorAt(['services', name, 'extends'], message)
   const { service: from, file } = isRecord(base) ? base : { service: base, file: undefined }
   if (typeof from !== 'string')
     throw refuse(`expected the name of a service, found ${describeType(from)}`)
   if (file !== undefined && file !== null && typeof file !== 'string')
     throw refuse(`expected the path of a file, found ${describeType(file)}`)
-  const there = typeof file === 'string' ? readOther(file, place, refuse) : place
+  const there = typeof file === 'string' ? readServicesFrom(file, place, refuse) : place
   if (!Object.hasOwn(there.services, from))
     throw refuse(
       `unknown service ${JSON.stringify(from)}${suggestion(from, Object.keys(there.services))}`,
     )
   const step = `${resolve(there.file)} ${from}`
-  if (way.includes(step)) throw refuse(`${from} extends itself`)
-  if (way.length === MAX_EXTENDS)
+  if (chain.includes(step)) throw refuse(`${from} extends itself`)
+  if (chain.length === MAX_EXTENDS)
     throw refuse(`expected a chain of at most ${MAX_EXTENDS} services`)
-  const below = extendService(from, there, [...way, step])
-  const cleared = place.document.cleared.reduce(without, {
-    ...nothing,
+  const below = extendService(from, there, [...chain, step])
+  const cleared = place.document.cleared.reduce(withoutPath, {
+    ...emptySections,
     services: { [name]: below },
   })
   return mergeParts(getOwnValue(cleared.services, name) ?? {}, own)
 }
 
 /** Reads the services of another file, resolving its relative paths against its own folder. */
-const readOther = (
+const readServicesFrom = (
   file: string,
-  { context }: Extending,
+  { context }: ExtendsContext,
   refuse: (message: string) => Error,
-): Extending => {
+): ExtendsContext => {
   const path = resolve(context.folder, file)
   if (!existsSync(path)) throw refuse(`no file at ${path}`)
   const there = { ...context, folder: dirname(path) }
@@ -208,12 +217,12 @@ const mergeSections = (before: Sections, later: Sections): Sections =>
   ) as unknown as Sections
 
 /** Returns a copy without the value at the given path. */
-const without = <T extends object>(from: T, [key, ...rest]: Path): T => {
+const withoutPath = <T extends object>(from: T, [key, ...rest]: Path): T => {
   const { [String(key)]: there, ...others } = from as Raw
   if (!Object.hasOwn(from, String(key))) return from
   return (
     rest.length > 0 && typeof there === 'object' && there !== null
-      ? { ...from, [String(key)]: without(there, rest) }
+      ? { ...from, [String(key)]: withoutPath(there, rest) }
       : others
   ) as T
 }

@@ -15,7 +15,7 @@ beforeEach(() => {
   folder = join(root, String(++cases))
 })
 
-/** Writes files: path → text. */
+/** Writes files, given as a map from path to content. */
 const write = (files: Readonly<Record<string, string>>): void => {
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
@@ -33,7 +33,7 @@ const read = (
     { shell, envFiles: envFiles.map((path) => join(folder, path)) },
   )
 
-describe('a second file', () => {
+describe('a second compose file', () => {
   test('changes keys, joins lists, replaces commands, and adds services', () => {
     write({
       'a.yml': `services:
@@ -103,8 +103,8 @@ describe('a second file', () => {
   })
 })
 
-describe('other files', () => {
-  test('are included with their own folder and variables, and may be changed', () => {
+describe('other compose files', () => {
+  test('use their own folder and variables when included, and their services may be overridden', () => {
     write({
       'a.yml': `include: [more/b.yml]\nservices: {kv: {image: "a:\${TAG}", depends_on: [db]}}`,
       '.env': 'TAG=outer',
@@ -162,7 +162,7 @@ describe('variables', () => {
     expect(read(['a.yml'], { COMPOSE_PROJECT_NAME: 'given' }).name).toBe('given')
   })
 
-  test('of a container also come from env_file, and optional files may be missing', () => {
+  test('are also read from a service’s env_file, and an optional env_file may be missing', () => {
     write({
       'a.yml': `services:
   kv:

@@ -16,7 +16,7 @@ type Scalar = string | number | bigint | boolean
 const isScalarList = (value: unknown): value is readonly Scalar[] =>
   Array.isArray(value) && value.every((item) => typeof item !== 'object')
 
-/** A list of `NAME=value` as a map. */
+/** Converts a list of `NAME=value` entries to a map. */
 export const assignmentsOf = (list: readonly Scalar[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(
     list.map(String).map((entry) => {
@@ -62,25 +62,30 @@ export const normalizeService = (service: Raw): Raw =>
     ]),
   )
 
-/** Fields that are replaced, not merged. */
-const replaced = new Set(['command', 'entrypoint', 'healthcheck.test', 'ipam.config'])
+/** A later file replaces these fields instead of merging with them. */
+const replacedFields = new Set(['command', 'entrypoint', 'healthcheck.test', 'ipam.config'])
 /** In these maps, a key without a value overrides an earlier value instead of being skipped. */
-const assigned = new Set(['environment', 'labels', 'annotations', 'sysctls', 'build.args'])
-/** Lists whose entries replace earlier ones with the same path in the container. */
-const placed = new Set(['volumes', 'configs', 'secrets', 'devices'])
+const assignmentFields = new Set(['environment', 'labels', 'annotations', 'sysctls', 'build.args'])
+/** In these lists, a later entry replaces an earlier entry that has the same path in the container. */
+const listsByTarget = new Set(['volumes', 'configs', 'secrets', 'devices'])
 
 /** Merges `later` over `before`. Services must be normalized. @param within the dotted path of the parent */
 export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {
-    const [there, path] = [getOwnValue(both, key), `${within}${key}`]
-    if (there === undefined || there === null || replaced.has(path)) both[key] = value
+    const [earlierValue, path] = [getOwnValue(both, key), `${within}${key}`]
+    if (earlierValue === undefined || earlierValue === null || replacedFields.has(path))
+      both[key] = value
     // A key without a value changes nothing.
     else if (value === null) continue
-    else if (Array.isArray(there) && Array.isArray(value))
-      both[key] = placed.has(path) ? joinByTarget(there, value) : [...there, ...value]
-    else if (isRecord(there) && isRecord(value))
-      both[key] = assigned.has(path) ? { ...there, ...value } : mergeParts(there, value, `${path}.`)
+    else if (Array.isArray(earlierValue) && Array.isArray(value))
+      both[key] = listsByTarget.has(path)
+        ? joinByTarget(earlierValue, value)
+        : [...earlierValue, ...value]
+    else if (isRecord(earlierValue) && isRecord(value))
+      both[key] = assignmentFields.has(path)
+        ? { ...earlierValue, ...value }
+        : mergeParts(earlierValue, value, `${path}.`)
     else both[key] = value
   }
   return both
@@ -93,7 +98,7 @@ const joinByTarget = (
   ...new Map([...before, ...later].map((entry) => [targetOf(entry), entry])).values(),
 ]
 
-/** The path of a mount, a config or a secret in the container. */
+/** Returns the path at which a mount, a config or a secret appears in the container. */
 const targetOf = (entry: unknown): unknown => {
   if (isRecord(entry)) return entry.target ?? entry.source
   if (typeof entry !== 'string') return entry

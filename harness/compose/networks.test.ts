@@ -30,7 +30,7 @@ test('a network is IPv4-only unless the file enables IPv6', () => {
   expect(planOf(`${plain}networks: {default: {enable_ipv6: true}}`).ipv6).toBe(true)
 })
 
-test('a service’s first container gets its fixed address, and unassigned addresses are filled with free ones', () => {
+test('a service’s first container gets its fixed address, and other containers get free addresses', () => {
   const plan = planOf(`
 services:
   a: {image: x, networks: {inner: {ipv4_address: 10.93.7.101}}}
@@ -52,7 +52,7 @@ networks:
   ])
 })
 
-test('the network with most addresses is used, and ignored addresses are reported', () => {
+test('the network with the most fixed addresses is used, and ignored addresses are reported', () => {
   const text = `
 services:
   a: {image: x, networks: {front: {ipv4_address: 10.1.0.5}, back: {ipv4_address: 10.2.0.5}}}

@@ -12,7 +12,7 @@ interface Participant {
   readonly name: string
 }
 
-/** @param services determine the network; must be the same services whose subnets (`listSubnets`) were checked */
+/** Plans the run's subnet and fixed addresses. `services` must be the list whose subnets were checked with `listSubnets`. */
 export const networkOf = (
   file: ComposeProject,
   participants: readonly Participant[],
@@ -34,7 +34,7 @@ export const networkOf = (
   }
 }
 
-/** The subnets of the file that the host will route to the containers. */
+/** Lists the compose file's subnets that the host will route to the containers. */
 export const listSubnets = (
   file: ComposeProject,
   services: readonly string[],
@@ -72,7 +72,7 @@ interface Subnet {
   readonly gateway?: string | undefined
 }
 
-/** A network's subnets. If the file has no IPv4 subnet (an external network, say), uses the first fixed address's /24. */
+/** Returns a network's subnets. If the file gives no IPv4 subnet, uses the /24 of the first fixed address. */
 const subnetsOf = (
   file: ComposeProject,
   services: readonly string[],
@@ -91,20 +91,20 @@ const subnetsOf = (
     (first === undefined ? undefined : { subnet: first.ipv4.replace(/\d+$/, '0/24') })
   const range = ipv4 === undefined ? undefined : parseCidr(ipv4.subnet)
   if (ipv4 !== undefined && range === undefined)
-    throw file.wrong(
+    throw file.errorAt(
       ['networks', network, 'ipam', 'config'],
       `subnet ${ipv4.subnet}: expected one such as 172.28.0.0/16`,
     )
   for (const { service, ipv4: address } of given)
     if (!rangesOverlap(range!, parseCidr(address)!))
-      throw file.wrong(
+      throw file.errorAt(
         ['services', service, 'networks', network, 'ipv4_address'],
         `${address} is not in ${ipv4!.subnet}`,
       )
   return { ipv4, ipv6: named.find(({ subnet }) => subnet.includes(':')) }
 }
 
-/** Returns all networks of these services, and the main network, whose addresses the run uses. */
+/** Lists the networks of these services, and picks the main network. The run uses only the main network's addresses. */
 const networksOf = (
   file: ComposeProject,
   services: readonly string[],

@@ -11,7 +11,7 @@ export const isRemote = (context: string): boolean =>
 const absolute = (folder: string, path: string): string =>
   path.startsWith('~') ? join(homedir(), path.slice(1)) : resolve(folder, path)
 
-/** @param service must be normalized (`normalizeService`) */
+/** Makes the paths in a service absolute. The service must have passed through `normalizeService`. */
 export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
   const at = (path: unknown): unknown => (typeof path === 'string' ? absolute(folder, path) : path)
   const { build, env_file: files, volumes } = service

@@ -30,18 +30,18 @@ export interface ComposeOptions {
 }
 
 export class ComposeProject {
-  /** The first file, as the user gave it. */
+  /** The path of the first compose file, as the user typed it. */
   readonly file: string
   /** The project's name: `COMPOSE_PROJECT_NAME`, else `name` in the files, else the folder's name. */
   readonly name: string
-  /** Remark → the services that it is about. Grows as services are read. */
-  private readonly known = new Map<string, Set<string>>()
+  /** Maps each remark for the user to the services that it concerns. Remarks are added as services are parsed. */
+  private readonly servicesByRemark = new Map<string, Set<string>>()
   private readonly environment: Environment
   private readonly documents: ComposeDocument[] = []
   private readonly sections: Sections
   private readonly read = new Map<string, Service>()
 
-  /** @param files later ones win @throws UsageError in one line with file, line and column */
+  /** Later files override earlier files. @throws UsageError that names the file, line and column */
   constructor(files: readonly string[], { shell, envFiles = [] }: ComposeOptions) {
     this.file = files[0]!
     const folder = dirname(resolve(this.file))
@@ -61,17 +61,17 @@ export class ComposeProject {
       unset: (one) => unset.add(one),
       within: [],
     })
-    if (this.names.length === 0) throw this.wrong(['services'], 'expected at least one service')
+    if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
     for (const one of unset)
       this.remark(`variable ${one} is not set, so it is replaced by an empty string`)
   }
 
-  /** The names of all services, in their order. */
+  /** The names of all services, in file order. */
   get names(): readonly string[] {
     return Object.keys(this.sections.services)
   }
 
-  /** The environment variables that the project used: a repeated run needs them too. */
+  /** The environment variables that the compose files used. The command that repeats the run must set them. */
   get variables(): Values {
     return this.environment.used
   }
@@ -80,7 +80,7 @@ export class ComposeProject {
     return this.environment.value(name)
   }
 
-  /** @throws UsageError if the service is invalid */
+  /** Returns a service's validated definition. @throws UsageError if the service is invalid */
   service(name: string): Service {
     const known = this.read.get(name)
     if (known !== undefined) return known
@@ -98,7 +98,7 @@ export class ComposeProject {
     return service
   }
 
-  /** A network's description, which is empty if the file has none. */
+  /** Returns a network's definition. It is empty if the file does not define the network. */
   network(name: string): Network {
     const raw = getOwnValue(this.sections.networks, name) ?? {}
     return this.parsed(networkSchema, raw, ['networks', name])
@@ -115,7 +115,7 @@ export class ComposeProject {
     return Object.keys(this.sections[kind])
   }
 
-  /** Adds remarks on ignored keys of the networks and volumes that services use. */
+  /** Tells the user which keys schism ignores in the networks and volumes of these services. */
   remarkShared(services: readonly string[]): void {
     const used = (kind: 'networks' | 'volumes', name: string): boolean =>
       services.some((service) => {
@@ -133,21 +133,23 @@ export class ComposeProject {
   }
 
   /** Builds a one-line error that starts with the position of `path`. */
-  wrong(path: Path, message: string): UsageError {
+  errorAt(path: Path, message: string): UsageError {
     // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
-    const [nearest] = this.documents.toReversed().toSorted((a, b) => b.reach(path) - a.reach(path))
-    return nearest!.wrong(path, message)
+    const [nearest] = this.documents
+      .toReversed()
+      .toSorted((a, b) => b.matchedDepth(path) - a.matchedDepth(path))
+    return nearest!.errorAt(path, message)
   }
 
   /** Adds a line that is shown before the run. */
   remark(line: string, service?: string): void {
-    const services = this.known.get(line) ?? new Set()
+    const services = this.servicesByRemark.get(line) ?? new Set()
     if (service !== undefined) services.add(service)
-    this.known.set(line, services)
+    this.servicesByRemark.set(line, services)
   }
 
   get remarks(): readonly string[] {
-    return [...this.known].map(([line, services]) => {
+    return [...this.servicesByRemark].map(([line, services]) => {
       const about = services.size === 0 ? '' : `service${services.size === 1 ? '' : 's'} `
       return `${this.file}: ${about}${[...services].join(', ')}${about === '' ? '' : ': '}${line}`
     })
@@ -166,7 +168,7 @@ export class ComposeProject {
     return { ...files, ...own }
   }
 
-  /** Takes missing values from the environment, and leaves out those that are not set there. */
+  /** Fills in variables without a value from the environment. Omits a variable if the environment lacks it too. */
   valuesOf(assignments: Readonly<Record<string, string | null>>): Values {
     return Object.fromEntries(
       Object.entries(assignments).flatMap(([name, value]) => {
@@ -184,7 +186,7 @@ export class ComposeProject {
     addPasswordsIn([...entrypoint, ...command, ...(healthcheck?.test ?? [])].join(' '))
   }
 
-  /** Adds remarks on the ignored keys of a part. */
+  /** Tells the user which keys schism ignores in one section of the file. */
   private remarkKeys(
     place: string,
     part: Parameters<typeof findIgnoredKeys>[0],
@@ -200,10 +202,10 @@ export class ComposeProject {
     const result = type.safeParse(value)
     if (result.success) return result.data
     const { path: within, message } = findBestIssue(result.error.issues)
-    throw this.wrong([...path, ...within], message)
+    throw this.errorAt([...path, ...within], message)
   }
 }
 
-/** The volume or path of a mount. */
+/** Returns the source of a mount: a volume name or a local path. */
 const sourceOf = (volume: NonNullable<Service['volumes']>[number]): string | undefined =>
   typeof volume === 'string' ? splitAtColons(volume)[0] : volume.source

@@ -48,13 +48,16 @@ test.each([
   [{ volumes: ['../p-outside:/s:ro'] }, /outside the project/],
   [{ volumes: ['./link:/s:ro'] }, /outside the project/],
   [{ volumes: ['./above:/s:ro'] }, /outside the project/],
-])('%j needs the options that its refusal prints', async (service, message) => {
-  const { exitCode, stderr } = await testService(service)
-  expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])
-  const options = split(stderr.split(', add ')[1]!)
-  expect((await testService(service, ...options.slice(2))).exitCode).toBe(254)
-  expect((await testService(service, ...options)).exitCode).toBe(253)
-})
+])(
+  'the service %j is rejected until the user passes the options that the error suggests',
+  async (service, message) => {
+    const { exitCode, stderr } = await testService(service)
+    expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])
+    const options = split(stderr.split(', add ')[1]!)
+    expect((await testService(service, ...options.slice(2))).exitCode).toBe(254)
+    expect((await testService(service, ...options)).exitCode).toBe(253)
+  },
+)
 
 test.each([
   { cap_drop: ['ALL'], cap_add: ['CHOWN', 'CAP_SETUID'] },
@@ -62,11 +65,11 @@ test.each([
   { env_file: '/dev/null' },
   { ulimits: { memlock: -1, nofile: 65_536, rtprio: 0 } },
   { ipam: { config: [{ subnet: '198.19.254.0/24' }] } },
-])('%j needs no consent', async (service) => {
+])('the service %j is accepted without extra permissions', async (service) => {
   expect((await testService(service)).exitCode).toBe(253)
 })
 
-test('a socket cannot be a secret', async () => {
+test('a secret whose file is a socket is rejected', async () => {
   expect(await testService({ secrets: ['socket'] })).toMatchObject({
     exitCode: 254,
     stderr: expect.stringContaining('is a socket, pipe or device, expected a file'),
@@ -78,7 +81,7 @@ test.each([
   [{ env_file: '/dev/zero' }, 'a device'],
   [{ extends: { file: 'pipe', service: 'a' } }, 'a named pipe'],
   [{ build: { context: '.', dockerfile: 'pipe' } }, 'a named pipe'],
-])('%j is refused instead of read for ever', async (service, kind) => {
+])('the service %j is rejected, because it would read %s', async (service, kind) => {
   expect(await testService(service)).toMatchObject({
     exitCode: 254,
     stderr: expect.stringContaining(`expected a regular file, found ${kind}`),

@@ -11,13 +11,13 @@ import type { Path } from './document.ts'
 import { listSubnets } from './networks.ts'
 import type { ComposeProject } from './read.ts'
 
-/** Comes from the command line or the configuration, never from the compose file. */
+/** The privileges that the user grants to containers, on the command line or in the config. A compose file cannot grant any. */
 export interface Consent {
   readonly allowCapabilities?: readonly string[]
   readonly allowMounts?: readonly string[]
 }
 
-interface Right {
+interface Privilege {
   readonly path: Path
   readonly danger: string
   /** The command-line option that grants this privilege. */
@@ -30,7 +30,8 @@ const DEFAULT_CAPABILITIES =
   SETFCAP SETGID SETPCAP SETUID SYS_CHROOT`.split(/\s+/)
 
 /**
- * @param specs keyed by service
+ * Checks that the user has granted every privilege that the containers request.
+ * @param specs the container specs, keyed by service
  * @throws UsageError that names the first privilege without consent, and lists the options that grant all of them
  */
 export const requireConsent = (
@@ -47,16 +48,16 @@ export const requireConsent = (
   const [first] = missing
   if (first === undefined) return
   const options = [...new Set(missing.map(({ option }) => option))].join(' ')
-  throw file.wrong(first.path, `${first.danger}; if you trust these containers, add ${options}`)
+  throw file.errorAt(first.path, `${first.danger}; if you trust these containers, add ${options}`)
 }
 
-/** Docker ignores case and the `CAP_` prefix. */
+/** Normalizes a capability's name as Docker does, ignoring case and the `CAP_` prefix. */
 const normalize = (capability: string): string => capability.toUpperCase().replace(/^CAP_/, '')
 
 const listCapabilities = (
   specs: ReadonlyMap<string, NodeSpec>,
   { allowCapabilities = [] }: Consent,
-): readonly Right[] => {
+): readonly Privilege[] => {
   const allowed = [...DEFAULT_CAPABILITIES, ...allowCapabilities.map(normalize)]
   return [...specs].flatMap(([service, { settings }]) =>
     (settings?.capabilities ?? [])
@@ -74,7 +75,7 @@ const listCapabilities = (
 const listPriorities = (
   specs: ReadonlyMap<string, NodeSpec>,
   { allowCapabilities = [] }: Consent,
-): readonly Right[] => {
+): readonly Privilege[] => {
   if (allowCapabilities.map(normalize).includes('SYS_NICE')) return []
   return [...specs].flatMap(([service, { settings }]) =>
     (settings?.limits ?? [])
@@ -88,7 +89,7 @@ const listPriorities = (
   )
 }
 
-/** Consent must name the subnet. NET_ADMIN does not imply it, because NET_ADMIN affects only the container's own network. */
+/** Lists subnets that still need the user's consent. Granting NET_ADMIN is not enough, since it affects only the container. */
 export const listUnconfirmedSubnets = (
   file: ComposeProject,
   services: readonly string[],
@@ -96,12 +97,15 @@ export const listUnconfirmedSubnets = (
 ) =>
   listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
 
-/** Checks this machine's addresses even if Docker is remote, because the tunnel captures schism's connections to the subnet. */
+/**
+ * Lists subnets that conflict with this machine's routes and lack consent. The check applies even if Docker is remote,
+ * because schism then sends its connections to those subnets through a tunnel.
+ */
 const listRoutes = (
   file: ComposeProject,
   services: readonly string[],
   consent: Consent,
-): readonly Right[] =>
+): readonly Privilege[] =>
   listUnconfirmedSubnets(file, services, consent).flatMap(({ network, subnet }) => {
     const reason = findSubnetConflict(subnet, readOwnAddresses())
     if (reason === undefined) return []
@@ -115,12 +119,12 @@ const listRoutes = (
     ]
   })
 
-/** A folder outside the project may be the user's home. Mounting it would expose its files to Docker and the containers. */
+/** Lists mounts from outside the project that lack consent. Such a mount could expose the user's home to the containers. */
 const listMounts = (
   file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
   { allowMounts = [] }: Consent,
-): readonly Right[] => {
+): readonly Privilege[] => {
   const allowed = allowMounts.map(findRealPath)
   const projects = [process.cwd(), dirname(file.file)].map(findRealPath)
   const services = new Map(

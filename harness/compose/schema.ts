@@ -13,7 +13,7 @@ const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
 })
 const text = scalar.transform(String)
 
-/** Accepts strings too, because an interpolated variable is always a string. */
+/** A boolean field. It also accepts "true" and "false", because an interpolated variable is always a string. */
 const flag = z.union(
   [z.boolean(), z.enum(['true', 'false']).transform((found) => found === 'true')],
   {
@@ -21,7 +21,7 @@ const flag = z.union(
   },
 )
 
-/** A key without a value counts as absent. */
+/** Makes a field optional. A key without a value (YAML null) counts as absent. */
 const optional = <T extends z.ZodType>(type: T) =>
   type.nullish().transform((value) => value ?? undefined)
 
@@ -30,18 +30,18 @@ const oneOrMore = z
   .transform((list): readonly string[] => list)
 
 /** The text before the first unquoted `;`, `&`, `|`, `<` or `>`, where docker compose ends a command. */
-const plainPart = /^(?:[^\\'";&|<>]|\\[\s\S]|'[^']*'|"(?:[^"\\]|\\[\s\S])*")*/
+const beforeShellOperator = /^(?:[^\\'";&|<>]|\\[\s\S]|'[^']*'|"(?:[^"\\]|\\[\s\S])*")*/
 
 const splitCommand = (line: string, context: z.RefinementCtx): string[] => {
   try {
-    return split(plainPart.exec(line)![0])
+    return split(beforeShellOperator.exec(line)![0])
   } catch (error) {
     context.addIssue(`expected a shell command: ${messageOf(error)}`)
     return []
   }
 }
 
-/** A list, or text that is split like a shell command. */
+/** A command: either a list of arguments, or a string that is split as a shell would split it. */
 const command = z.union([z.string().transform(splitCommand), z.array(text)], {
   error: 'expected text or a list of words',
 })
@@ -148,14 +148,14 @@ const networks = z.record(
   { error: 'expected a list of networks' },
 )
 
-const whole = z.coerce.number().int()
+const integer = z.coerce.number().int()
 
-/** The maximum matches the limit of `--nodes` for one service. */
-const replicas = whole.min(0).max(99)
+/** A service's number of replicas. It has the same maximum as `--nodes`. */
+const replicas = integer.min(0).max(99)
 
 const limit = z.union([
-  whole.transform((both) => ({ soft: both, hard: both })),
-  z.object({ soft: whole, hard: whole }),
+  integer.transform((both) => ({ soft: both, hard: both })),
+  z.object({ soft: integer, hard: integer }),
 ])
 
 /** One service, with `extends` resolved. */

@@ -10,13 +10,13 @@ import type { ComposeProject } from './read.ts'
 
 export interface Selection {
   readonly tested: readonly string[]
-  /** All other services that are started. */
+  /** The services that are started but not tested. */
   readonly helpers: readonly string[]
-  /** The services that clients connect to, tested or not. */
+  /** The services that clients connect to. They may be tested services or helpers. */
   readonly serving: readonly string[]
 }
 
-/** Each entry is a glob over service names. */
+/** The services that the user asked for, as globs over service names. */
 interface WantedServices {
   readonly services: readonly string[]
   /** Defaults to `services`. */
@@ -24,7 +24,7 @@ interface WantedServices {
   readonly helpers?: readonly string[]
 }
 
-/** @throws UsageError for a glob that matches nothing */
+/** Resolves the user's globs to services, and adds their dependencies. @throws UsageError if a glob matches nothing */
 export const selectServices = (
   file: ComposeProject,
   { services, clientServices = [], helpers = [] }: WantedServices,
@@ -33,7 +33,8 @@ export const selectServices = (
   const beside = matchServices(file, helpers)
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
   const needed = new Set([...tested, ...serving, ...beside])
-  for (const name of needed) for (const other of neededBy(file, name)) needed.add(other)
+  for (const name of needed)
+    for (const other of listDirectDependencies(file, name)) needed.add(other)
   for (const name of needed) refuseCycle(file, [name], new Set())
   const rest = file.names.filter((name) => !needed.has(name))
   if (rest.length > 0)
@@ -71,7 +72,7 @@ export const listDependencies = (
   const isOneShot = (name: string): boolean =>
     started.some((other) => file.service(other).depends_on?.[name]?.until === 'completed')
   return started
-    .flatMap((from) => [...new Set(neededBy(file, from))].map((to) => ({ from, to })))
+    .flatMap((from) => [...new Set(listDirectDependencies(file, from))].map((to) => ({ from, to })))
     .filter(({ from, to }) => tested.includes(from) || tested.includes(to))
     .filter(({ from, to }) => !isOneShot(from) && !isOneShot(to))
 }
@@ -80,7 +81,7 @@ export const replicasOf = (file: ComposeProject, service: string): number => {
   const { scale, deploy } = file.service(service)
   const replicas = scale ?? deploy?.replicas ?? 1
   if (replicas === 0)
-    throw file.wrong(['services', service], 'expected at least one replica, found 0')
+    throw file.errorAt(['services', service], 'expected at least one replica, found 0')
   return replicas
 }
 
@@ -95,7 +96,7 @@ export const linksOf = (
   })
 
 /** A service's direct dependencies, from `depends_on` and `links`. */
-const neededBy = (file: ComposeProject, name: string): readonly string[] => {
+const listDirectDependencies = (file: ComposeProject, name: string): readonly string[] => {
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { required }]) => ({ service, required, key: 'depends_on' }),
   )
@@ -107,7 +108,7 @@ const neededBy = (file: ComposeProject, name: string): readonly string[] => {
   return [...waited, ...linked].flatMap(({ service, required, key }) => {
     if (file.names.includes(service)) return [service]
     if (!required) return []
-    throw file.wrong(
+    throw file.errorAt(
       ['services', name, key],
       `unknown service ${JSON.stringify(service)}${suggestion(service, file.names)}`,
     )
@@ -115,20 +116,24 @@ const neededBy = (file: ComposeProject, name: string): readonly string[] => {
 }
 
 /**
- * Searches depth-first for a dependency cycle through `way[0]`.
+ * Searches depth-first for a dependency cycle through `chain[0]`.
  * @param visited services already searched; without it, the search could follow exponentially many paths
  * @throws UsageError if there is such a cycle
  */
-const refuseCycle = (file: ComposeProject, way: readonly string[], visited: Set<string>): void => {
-  const last = way.at(-1)!
+const refuseCycle = (
+  file: ComposeProject,
+  chain: readonly string[],
+  visited: Set<string>,
+): void => {
+  const last = chain.at(-1)!
   visited.add(last)
-  for (const other of neededBy(file, last)) {
-    if (other === way[0])
-      throw file.wrong(
+  for (const other of listDirectDependencies(file, last)) {
+    if (other === chain[0])
+      throw file.errorAt(
         ['services', last, 'depends_on'],
-        `${other} depends on itself: ${[...way, other].join(' -> ')}`,
+        `${other} depends on itself: ${[...chain, other].join(' -> ')}`,
       )
-    if (!visited.has(other)) refuseCycle(file, [...way, other], visited)
+    if (!visited.has(other)) refuseCycle(file, [...chain, other], visited)
   }
 }
 

@@ -33,7 +33,7 @@ export const specOf = (
   const service = file.service(place.service)
   const { entrypoint, command } = service
   const { dataFolder, ...storage } = storageOf(file, place)
-  const granted = grantsOf(file, place.service)
+  const granted = listConfigFiles(file, place.service)
   return {
     argv: [...(entrypoint ?? []), ...(command ?? [])],
     env: file.variablesOf(place.service),
@@ -54,14 +54,14 @@ export const imageOf = (file: ComposeProject, name: string): Image => {
   const { image, build } = file.service(name)
   if (build === undefined) {
     if (image !== undefined) return { reference: image }
-    throw file.wrong(['services', name], 'expected image or build')
+    throw file.errorAt(['services', name], 'expected image or build')
   }
   const path = ['services', name, 'build']
   const { context: folder, dockerfile = 'Dockerfile', dockerfile_inline: text, args = {} } = build
-  if (isRemote(folder)) throw file.wrong(path, `${folder}: expected a local folder`)
+  if (isRemote(folder)) throw file.errorAt(path, `${folder}: expected a local folder`)
   if (text === undefined && !existsSync(resolve(folder, dockerfile)))
-    throw file.wrong(path, `no Dockerfile at ${resolve(folder, dockerfile)}`)
-  // A named pipe among these would block the build.
+    throw file.errorAt(path, `no Dockerfile at ${resolve(folder, dockerfile)}`)
+  // Read these files now to reject named pipes, which would block the build.
   for (const name of [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore'])
     readText(resolve(folder, name), 'optional')
   return {
@@ -99,7 +99,7 @@ export const portsOf = (file: ComposeProject, name: string): readonly number[] =
       /(?:^|:)(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(entry) ?? []
     const [from, to] = [Number(first), Number(last ?? first)]
     if (first === undefined || from > to || to > MAX_PORT)
-      throw file.wrong(
+      throw file.errorAt(
         ['services', name, key, at],
         `${JSON.stringify(entry)}: expected a port such as 6379 or 8080:80`,
       )
@@ -110,7 +110,7 @@ export const portsOf = (file: ComposeProject, name: string): readonly number[] =
 }
 
 /** Compose allows `256m`, but the `bytes` package needs `256mb`. */
-const withByte = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
+const withByteSuffix = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
 
 /** Turns `name:[::1]` into `name:::1`. */
 const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1')
@@ -126,11 +126,11 @@ const settingsOf = (service: Service): ContainerSettings => {
     capabilities: service.cap_add,
     withoutCapabilities: service.cap_drop,
     groups: service.group_add,
-    // A shell as the main process ends if its input is closed.
+    // Keep stdin open on request, because a container that runs a shell exits when its stdin closes.
     openInput: service.stdin_open || service.tty || undefined,
     sysctls: sysctls && Object.fromEntries(kernel),
     limits: ulimits && Object.entries(ulimits).map(([name, limit]) => ({ name, ...limit })),
-    sharedMemoryBytes: parseBytes.parse(withByte(service.shm_size ?? '')) ?? undefined,
+    sharedMemoryBytes: parseBytes.parse(withByteSuffix(service.shm_size ?? '')) ?? undefined,
     init: service.init || undefined,
     readOnly: service.read_only || undefined,
     health: healthOf(service),
@@ -148,7 +148,9 @@ const aliasesOf = (
     linksOf(file, other).flatMap((link) => (link.service === service ? [link.alias] : [])),
   )
   const names = [
-    ...[service, container_name ?? `${file.name}-${service}-${number}`, hostname],
+    service,
+    container_name ?? `${file.name}-${service}-${number}`,
+    hostname,
     ...Object.values(networks).flatMap(({ aliases = [] }) => aliases),
     ...links,
   ]
@@ -170,7 +172,7 @@ const afterOf = (
 }
 
 /** The files that configs and secrets put into a container. */
-const grantsOf = (
+const listConfigFiles = (
   file: ComposeProject,
   name: string,
 ): {
@@ -194,18 +196,18 @@ const grantsOf = (
   return { texts, binds }
 }
 
-/** In bytes. A larger file is unlikely to be a password or key, so it is not redacted. */
-const LARGEST_SECRET = 2 ** 14
+/** Secret files up to this size are redacted from output. A larger file is unlikely to be a password or a key. */
+const MAX_SECRET_BYTES = 2 ** 14
 
 const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {
   if ('text' in source) addSecret(source.text)
-  // An unreadable file is reported when it is copied.
+  // Ignore read errors here. They are reported later, when the file is copied into the container.
   else catchMessages(() => addSecretFile(source.path))
 }
 
 const addSecretFile = (path: string): void => {
   const stats = statSync(path)
-  if (stats.isFile() && stats.size <= LARGEST_SECRET) addSecret(readFileSync(path, 'utf8'))
+  if (stats.isFile() && stats.size <= MAX_SECRET_BYTES) addSecret(readFileSync(path, 'utf8'))
 }
 
 interface Wanted {
@@ -221,26 +223,26 @@ const sourceOf = (
 ): { readonly path: string } | { readonly text: string } => {
   const from = file.source(kind, source)
   if (from === undefined)
-    throw file.wrong(
+    throw file.errorAt(
       ['services', service, kind],
       `unknown ${kind.slice(0, -1)} ${JSON.stringify(source)}${suggestion(source, file.namesOf(kind))}`,
     )
   if (from.file !== undefined) {
-    if (!existsSync(from.file)) throw file.wrong([kind, source], `no file at ${from.file}`)
+    if (!existsSync(from.file)) throw file.errorAt([kind, source], `no file at ${from.file}`)
     const found = statSync(from.file)
     if (found.isFile() || found.isDirectory()) return { path: from.file }
-    throw file.wrong([kind, source], `${from.file} is a socket, pipe or device, expected a file`)
+    throw file.errorAt([kind, source], `${from.file} is a socket, pipe or device, expected a file`)
   }
   const { content, environment } = from
   const text = content ?? (environment === undefined ? undefined : file.variable(environment))
   if (text !== undefined) return { text }
-  throw file.wrong(
+  throw file.errorAt(
     [kind, source],
     'expected file, content or the name of an environment variable that is set',
   )
 }
 
-/** The secrets that a build may see, by their ids. */
+/** Returns the secrets that are passed to a service's image build, keyed by ID. */
 const buildSecretsOf = (file: ComposeProject, name: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     (file.service(name).build?.secrets ?? []).map(({ source, target = source }) => {

@@ -22,7 +22,7 @@ interface Mount {
   readonly options?: string
 }
 
-/** A container of a service, and all services that take part in the test. */
+/** Identifies one container of a service. It also lists all services that take part in the test. */
 export interface ServiceContainer {
   readonly service: string
   readonly node: string
@@ -30,7 +30,7 @@ export interface ServiceContainer {
 }
 
 export const storageOf = (file: ComposeProject, place: ServiceContainer) => {
-  const kept = mountsOf(file, place.service).map((mount) => provide(file, mount, place))
+  const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
   const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
   const [dataFolder, ...further] = own
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
@@ -38,7 +38,7 @@ export const storageOf = (file: ComposeProject, place: ServiceContainer) => {
     return { to: to!, options }
   })
   return {
-    /** The container's first own volume, which disk faults affect. */
+    /** The path of the container's first unshared volume. Disk faults act on this folder. */
     dataFolder,
     volumes: [
       ...kept.flatMap(({ shared }) => shared ?? []),
@@ -56,35 +56,35 @@ export const storageOf = (file: ComposeProject, place: ServiceContainer) => {
   }
 }
 
-/** How a mount is provided. */
-interface Provided {
+/** How schism implements one mount of the compose file. */
+interface MountPlan {
   /** A folder on the container's own volume. */
   readonly own?: string
   readonly shared?: VolumeMount
   readonly bind?: BindMount
   readonly copy?: Copy
   readonly memory?: { readonly to: string; readonly options: string }
-  /** Why it is not mounted. */
+  /** The reason why the mount is skipped. */
   readonly leftOut?: string
-  /** Whether its local source does not exist. Docker, too, mounts an empty folder then. */
+  /** True if the mount's local source does not exist. Like Docker, schism then mounts an empty folder. */
   readonly isMissing?: boolean
 }
 
-/** These paths refer to the Docker host, which may be another machine. They are skipped whether or not they exist here. */
-const OF_THE_HOST = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
-/** Containers get this machine's time zone, if it has these files. */
+/** Matches kernel files, devices and sockets of the Docker host. These are never mounted, even if they exist locally. */
+const HOST_SYSTEM_PATH = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
+/** Matches the time zone files. If this machine has them, containers get its time zone. */
 const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
 
-const provide = (file: ComposeProject, mount: Mount, place: ServiceContainer): Provided => {
+const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer): MountPlan => {
   const { kind, from, to, readOnly, options = '' } = mount
   if (kind === 'tmpfs') return { memory: { to, options } }
   if (kind === 'volume')
     return from !== undefined && isShared(file, from, place)
       ? { shared: { name: from, to } }
       : { own: to }
-  // On Windows, `/proc` has become `C:\proc`.
+  // Recover the path as it was written: on Windows, path resolution has turned `/proc` into `C:\proc`.
   const written = from!.replace(/^[a-z]:/i, '').replaceAll('\\', '/')
-  if (OF_THE_HOST.test(written))
+  if (HOST_SYSTEM_PATH.test(written))
     return { leftOut: 'containers get no sockets, devices or kernel files of the host' }
   const found = findSource(file, from!, place)
   if (found === undefined && TIME_ZONE.test(written))
@@ -105,7 +105,7 @@ const findSource = (
   try {
     return statSync(path, { throwIfNoEntry: false })
   } catch (error) {
-    throw file.wrong(
+    throw file.errorAt(
       ['services', service, 'volumes'],
       `expected a file or folder to mount: ${messageOf(error)}`,
     )
@@ -135,7 +135,7 @@ export const remarkVolumes = (file: ComposeProject, place: ServiceContainer): vo
     if (kind === 'volume' && readOnly)
       file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
   for (const mount of mountsOf(file, service)) {
-    const { leftOut, isMissing } = provide(file, mount, place)
+    const { leftOut, isMissing } = planMount(file, mount, place)
     if (isMissing)
       file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
     if (leftOut !== undefined)
@@ -157,9 +157,9 @@ const isShared = (
 const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {
     const refuse = (message: string): never => {
-      throw file.wrong(['services', service, 'volumes', at], message)
+      throw file.errorAt(['services', service, 'volumes', at], message)
     }
-    if (typeof volume === 'string') return shortMount(volume)
+    if (typeof volume === 'string') return parseShortMount(volume)
     const { type, source, target, read_only: readOnly = false, tmpfs = {} } = volume
     switch (type) {
       case 'tmpfs':
@@ -174,7 +174,7 @@ const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
     }
   })
 
-const shortMount = (entry: string): Mount => {
+const parseShortMount = (entry: string): Mount => {
   const [first, second, mode = ''] = splitAtColons(entry)
   const readOnly = mode.split(',').includes('ro')
   if (second === undefined) return { kind: 'volume', from: undefined, to: first!, readOnly }

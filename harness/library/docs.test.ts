@@ -33,7 +33,7 @@ test('the examples compile under strict TypeScript', async () => {
   expect([all, exitCode]).toEqual(['', 0])
 })
 
-test('the race fails with the output that the page shows, and the other examples pass', async () => {
+test('the race example fails with the documented output, and the other examples pass', async () => {
   const { stdout } = await run(
     'vitest',
     'run',
@@ -53,7 +53,7 @@ test('the race fails with the output that the page shows, and the other examples
   expect(numPassedTests).toBe(2)
 })
 
-test('CommonJS, as Jest has it, gets the matchers and a report', async () => {
+test('the matchers work and save a report when loaded as CommonJS, as Jest does', async () => {
   const script = `
     globalThis.expect = { extend: (matchers) => Object.assign(expect, matchers) }
     require('schism/jest')

@@ -8,7 +8,7 @@ import type { Claim, System } from '../plugin/system.ts'
 import { NO_CLIENT, noClient } from './no-client.ts'
 
 export interface ClientChoice {
-  /** `NAME` or `NAME:ARGUMENT`. */
+  /** The value of `--client`: `NAME` or `NAME:ARGUMENT`. */
   readonly client: string
   /** Whether the nodes implement the optional leader query of `http` and `stdio`. */
   readonly askLeader?: boolean
@@ -27,7 +27,7 @@ export interface ChosenClient {
   ): Pick<System, 'options' | 'clients' | 'claims' | 'primaries'>
 }
 
-/** @throws UsageError */
+/** Parses `--client` and looks up its protocol in the catalog. @throws UsageError */
 export const chooseClient = (
   { client: asked, askLeader }: ClientChoice,
   catalog: Catalog,

@@ -30,13 +30,13 @@ export interface FaultCommands {
 const COMMAND_MS = 30_000
 /** How long a fault may take to appear or clear, and the polling interval, in ms. */
 const EVIDENCE_MS = 10_000
-const LOOK_MS = 200
+const POLL_MS = 200
 
-/** An exit code is no evidence if the shell could not start the command, or if ssh could not connect (255). */
-const isAnswer = (exitCode: number | undefined): boolean =>
+/** Whether the exit code came from the command itself. It did not if the shell could not start it, or if ssh failed (255). */
+const isCommandResult = (exitCode: number | undefined): boolean =>
   exitCode !== undefined && exitCode !== 255 && !isNotStarted(exitCode)
 
-/** @throws UsageError if a fault lacks one of its commands */
+/** Builds faults from the user's shell commands. @throws UsageError if a fault lacks one of its three commands */
 export const commandFaults = (given: FaultCommands): ReadonlyMap<string, Fault> => {
   const kinds = (['fault', 'heal', 'evidence'] as const).map((kind) => {
     const entries = (given[`${kind}Command`] ?? []).map((text) => {
@@ -100,7 +100,7 @@ const defineFault = (
         evidence,
         cluster,
         targets,
-        (code) => code !== 0 && isAnswer(code),
+        (code) => code !== 0 && isCommandResult(code),
       )
       if (found.held) return found
       // Mark the nodes so that the heal at the end of the run retries them.
@@ -116,7 +116,7 @@ const awaitEvidence = async (
   nodes: readonly string[],
   isWanted: (exitCode: number | undefined) => boolean,
 ): Promise<Evidence> => {
-  for (const end = cluster.uptimeMs() + EVIDENCE_MS; ; await cluster.sleep(LOOK_MS)) {
+  for (const end = cluster.uptimeMs() + EVIDENCE_MS; ; await cluster.sleep(POLL_MS)) {
     const results = await Promise.all(nodes.map((node) => runCommand(command, cluster, node)))
     const held = results.every(({ exitCode }) => isWanted(exitCode))
     if (held || cluster.uptimeMs() > end)
@@ -132,7 +132,7 @@ const fillIn = (template: string, { nodes }: Cluster, node: string): string => {
 const runCommand = (template: string, cluster: Cluster, node: string) =>
   withTempFolder(async (folder) => {
     const command = fillIn(template, cluster, node)
-    // A server that the command starts in the background would keep a pipe open, and die when schism closes it.
+    // Send output to a file. A server started in the background would keep a pipe open, and die when schism closes it.
     const path = join(folder, 'output')
     const output = openSync(path, 'w')
     const shell = spawn(command, {
@@ -147,7 +147,7 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
       killTree(shell)
     }, COMMAND_MS)
     const [code] = await once(shell, 'exit').finally(() => clearTimeout(timer))
-    // On Windows a killed command exits with 1, which would be mistaken for a real result.
+    // Discard the exit code after a timeout. On Windows a killed command exits with 1, which looks like a real result.
     const exitCode: number | undefined = isLate ? undefined : (code ?? undefined)
     const ending =
       exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`

@@ -17,7 +17,7 @@ import { expandArgv, readFileVariables } from './login.ts'
 
 interface TestedService {
   readonly name: string
-  /** The port that clients use; absent if the service takes none. */
+  /** The port that clients use; absent if no clients connect to the service. */
   readonly port?: number
   readonly environment: Target['environment']
   readonly health: readonly string[] | undefined
@@ -50,17 +50,17 @@ export default function describeClients(asked: AskedClients, catalog: Catalog): 
   }
 }
 
-/** The service of a container. Replicas are numbered: `redis-2`. */
+/** Returns the service that a container belongs to. For example, the replica `redis-2` belongs to `redis`. */
 export const findService = (services: readonly string[], member: string): string =>
   services.includes(member) ? member : member.replace(/-\d+$/, '')
 
 /** A starting server may reject logins until it has created the user. After this long, the rejection is final. */
-const REFUSED_MS = 3000
+const LOGIN_GRACE_MS = 3000
 
 class ServiceAccess {
-  /** Node → login details read from its container, in addition to those in the compose file. */
+  /** The login details that were read from each node's container. They supplement the details in the compose file. */
   private readonly learned = new Map<string, Pick<Target, 'environment' | 'command'>>()
-  /** Node → when it started rejecting logins. */
+  /** The time at which each node started rejecting logins. */
   private readonly refusedSince = new Map<string, number>()
 
   constructor(
@@ -73,7 +73,7 @@ class ServiceAccess {
     return this.services[names.indexOf(findService(names, node.name))]!
   }
 
-  /** What the client needs to connect to a node. */
+  /** Returns the address and login details that a client needs to connect to a node. */
   target(context: ClientContext): Target {
     const { cluster, node } = context
     return {
@@ -114,7 +114,7 @@ class ServiceAccess {
     )
   }
 
-  /** Whether a server has been rejecting logins for longer than `REFUSED_MS`. */
+  /** Whether a server has been rejecting logins for longer than `LOGIN_GRACE_MS`. */
   private isLocked(node: string, reason: string): boolean {
     if (this.chosen.protocol.refusal?.test(reason) !== true) {
       this.refusedSince.delete(node)
@@ -122,7 +122,7 @@ class ServiceAccess {
     }
     const since = this.refusedSince.get(node) ?? monotonicMs()
     this.refusedSince.set(node, since)
-    return monotonicMs() - since > REFUSED_MS
+    return monotonicMs() - since > LOGIN_GRACE_MS
   }
 
   /** Reads and caches a node's credentials, which may be in files inside the container. */

@@ -30,7 +30,7 @@ import { NO_PORT, noClient } from './no-client.ts'
 
 /** Services of a compose file as a system: `schism test --compose … --service … --client …`. */
 export interface ComposeSystem extends ClientChoice, Consent {
-  /** The compose files; later ones win. */
+  /** The compose files. Later files override earlier files. */
   readonly compose: readonly string[]
   /** Env files to read instead of the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
@@ -44,7 +44,7 @@ export interface ComposeSystem extends ClientChoice, Consent {
   readonly port?: number
 }
 
-/** @throws UsageError in one line that names file, line and column, or the option */
+/** Builds a system from compose files. @throws UsageError that names the position in the file, or the invalid option */
 export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = process.env) => {
   const client = chooseClient(asked, catalog)
   const file = new ComposeProject(asked.compose, {
@@ -68,7 +68,7 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
   const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
     const place = { service, node: service, participants: composed.participants }
-    // Finds errors before anything runs.
+    // Called only to validate the service's image before anything runs.
     imageOf(file, service)
     specs.set(
       service,
@@ -97,7 +97,7 @@ const withoutOtherProtocols = (
   { file, asked, catalog }: { file: ComposeProject; asked: ComposeSystem; catalog: Catalog },
 ): Selection => {
   const { client, protocol } = chooseClient(asked, catalog)
-  // A client program may speak any protocol.
+  // Keep the selection if the user chose the client services, or if the client may speak any protocol.
   if (asked.clientServices?.length || client === 'stdio' || protocol === noClient) return selection
   const others = [...catalog.protocols.values()]
     .map(({ port }) => port)
@@ -198,12 +198,12 @@ const portOf = (file: ComposeProject, service: string, protocol: Protocol): numb
     return protocol.port
   if (ports.length === 1) return ports[0]!
   if (ports.length === 0)
-    throw file.wrong(
+    throw file.errorAt(
       ['services', service],
       'no port for the clients: add it to "ports" or "expose", name other services with --client-service, ' +
         'or use an option such as --port 8080',
     )
-  throw file.wrong(
+  throw file.errorAt(
     ['services', service],
     `several ports (${ports.join(', ')}): choose the one for the clients, such as --port ${ports[0]}`,
   )

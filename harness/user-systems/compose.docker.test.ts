@@ -122,7 +122,7 @@ describe('services of a compose file in containers', () => {
     expect(await inNode('node-2', 'cat /shared/by-node')).toBe('two')
   })
 
-  test('keep their data through a kill, which spares helpers, and lose it in a wipe', async () => {
+  test('keep their data after a kill and lose it after a wipe, and a kill does not affect helpers', async () => {
     const { kill, start, wipe, isWiped } = cluster.processes!
     await kill(['node-1', 'node-2'])
     await start(['node-1', 'node-2'])

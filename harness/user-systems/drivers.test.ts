@@ -18,7 +18,7 @@ const drivers = [
   'undici',
 ]
 
-/** Runs code in a new process. All drivers are CommonJS, so Node lists them in `require.cache`, also if they were imported. */
+/** Runs code in a new process and lists the drivers that it loaded. They are CommonJS, so they all appear in `require.cache`. */
 const listLoaded = (code: string): readonly string[] => {
   const text = `(async () => { ${code} })().then(() => console.log(Object.keys(require.cache).join('\\n')))`
   const files = execFileSync(process.execPath, ['-e', text], { cwd: root, encoding: 'utf8' })
@@ -37,7 +37,7 @@ const listImported = (first: string): readonly string[] => {
   return drivers.filter((name) => packages.has(name))
 }
 
-test('importing the entries of the package loads no driver', () => {
+test('importing the entry points of the package loads no database driver', () => {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const scripts = Object.keys(exports).filter((key) => key !== './package.json')
   expect(
@@ -49,7 +49,7 @@ test('importing the entries of the package loads no driver', () => {
   expect(listLoaded(imports.join('\n'))).toEqual([])
 })
 
-test('no system or client imports a second driver', () => {
+test('each system and each client imports at most one database driver', () => {
   const imported = (['systems', 'protocols'] as const).flatMap((kind) =>
     listPlugInNames(kind).map((name) => {
       const source = relative(root, findPlugInFile(kind, name)!)

@@ -36,7 +36,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the guide to testing your own system', () => {
-  test('begins with a package that needs no scripts to install, and has no source maps without their sources', () => {
+  test('uses a package that installs without scripts and has no dangling source maps', () => {
     expect(installed).toContain('added')
     expect(installed).not.toMatch(/warn(?! install-scripts)/i)
     const own = join(folder, 'node_modules', 'schism')
@@ -55,7 +55,7 @@ describe('the guide to testing your own system', () => {
     ...sections,
     ...readGuide('guides/extending.md'),
     ...readGuide('guides/applications.md'),
-  ])('$title', async ({ title, steps }) => {
+  ])('the commands of the section $title end as documented', async ({ title, steps }) => {
     let at = folder
     for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
       at = await runGuideStep(step, at)
@@ -95,7 +95,7 @@ describe('the guide to testing your own system', () => {
     expect(again.stdout, again.stderr).toMatch(/^VALID /)
   })
 
-  test('a client program that prints garbage in the middle of a run ends it', async () => {
+  test('a client program that prints garbage in the middle of a run aborts the run', async () => {
     const compose = join(root, 'examples', 'stdio', 'docker-compose.yml')
     const client = `read -r init; echo '{"type":"init_ok"}'; read -r request; echo out of cheese`
     const words = [

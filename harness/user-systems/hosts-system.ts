@@ -17,15 +17,15 @@ import { commandFaults, type FaultCommands } from './command-faults.ts'
 import { type OwnCluster, withoutContainers } from './own-cluster.ts'
 
 export interface HostsSystem extends ClientChoice, FaultCommands {
-  /** `HOST`, `HOST:PORT` or `NAME=HOST:PORT`. */
+  /** The servers, each as `HOST`, `HOST:PORT` or `NAME=HOST:PORT`. */
   readonly hosts: readonly string[]
 }
 
 /** The timeout of the first readiness check, and the polling interval, in ms. */
 const FIRST_ANSWER_MS = 10_000
-const ASK_MS = 200
+const POLL_MS = 200
 
-/** The returned catalog contains only the faults that the user defined with commands. @throws UsageError */
+/** Builds a system from running servers. Its catalog has only the faults that the user defined with commands. @throws UsageError */
 export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
@@ -93,7 +93,7 @@ const connect = (
     primaries: async () => (await system.primaries?.(cluster, new AbortController().signal)) ?? [],
     awaitReady: async (deadlineMs, signal) => {
       const deadline = cluster.uptimeMs() + (wasReady ? deadlineMs : FIRST_ANSWER_MS)
-      for (; !signal.aborted; await cluster.sleep(ASK_MS, signal))
+      for (; !signal.aborted; await cluster.sleep(POLL_MS, signal))
         try {
           await system.ready(cluster, signal)
           wasReady = true
@@ -116,14 +116,14 @@ const connect = (
   return cluster
 }
 
-/** Names and hosts are inserted into shell commands, so special characters are rejected. */
+/** Matches `[NAME=]HOST[:PORT]`. It excludes special characters, because names and hosts are inserted into shell commands. */
 const HOST = /^(?:(\w[\w.-]*)=)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::(\d+))?$/i
 
 const parseHosts = (
   hosts: readonly string[],
   usualPort: number | undefined,
 ): readonly ClusterNode[] => {
-  // Do not quote the hosts: a password with a comma would be split across entries, and part of it could leak.
+  // Keep the hosts out of the error message: a password with a comma would be split across entries, and part of it could leak.
   if (hosts.some((text) => text.includes('@')))
     throw new UsageError(
       '--hosts: found a login, expected HOST:PORT or NAME=HOST:PORT; give user and password in variables such as PGPASSWORD',

@@ -14,7 +14,7 @@ test.each([
     ['sh', '-c', `echo "it's`],
     ['sh', '-c', 'echo', `"it's`],
   ],
-])('wordsIn splits %j', (argv, words) => {
+])('the command %j expands to %j', (argv, words) => {
   expect(expandArgv(argv, { PASSWORD: 'secret' })).toEqual(words)
 })
 
@@ -24,6 +24,6 @@ test.each([
   [['postgres', '-p', '5433'], 5433],
   [['mysqld', '--port=3307'], 3307],
   [['server', '--portable', '1', '--peer-port', '2'], undefined],
-])('portIn parses %j', (argv, port) => {
+])('the port in the command %j is %s', (argv, port) => {
   expect(portIn(argv)).toBe(port)
 })

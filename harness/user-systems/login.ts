@@ -15,7 +15,7 @@ export const expandArgv = (argv: readonly string[], environment: Values): readon
       const value = (name: string): string | undefined => getOwnValue(environment, name)
       return split(word).map((one) => interpolate(one, { value, unset: () => {} }))
     } catch {
-      // The script uses shell syntax that we cannot parse.
+      // The script uses shell syntax that we cannot parse, so split it at whitespace.
       return word.split(/\s+/)
     }
   })

@@ -23,7 +23,7 @@ const runProgram = (mode: string, nodes = '1') =>
 const readVerdict = (): VerdictRecord =>
   JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
 
-/** On an overloaded host, `unknown` is the correct verdict for a system that does not respond. */
+/** Expects a no-progress violation. `unknown` is accepted too, because it is the correct verdict on an overloaded host. */
 const expectNoProgress = (exitCode: number): void => {
   const { anomalies, reasons } = readVerdict()
   if (exitCode === 2) expect(reasons.map(({ code }) => code)).toContain('starved-host')
@@ -41,7 +41,7 @@ test.each([
   ['garbage-code', 1, 'malformed-answer'],
   ['print-garbage', 1, 'protocol-error'],
 ])(
-  'a program in the mode %s exits with %i, also when it is checked again',
+  'testing a program in the mode %s exits with %i, and so does rechecking its run',
   { tags: ['matrix'] },
   async (mode, code, type) => {
     expect((await runProgram(mode)).exitCode).toBe(code)
@@ -52,7 +52,7 @@ test.each([
 )
 
 test.each(['die', 'hang'])(
-  'a program in the mode %s makes no progress',
+  'a program in the mode %s is reported as making no progress',
   { tags: ['matrix'] },
   async (mode) => {
     expectNoProgress((await runProgram(mode)).exitCode)
@@ -66,7 +66,7 @@ test('a node that answers no client leaves the run without a verdict', {
   expect(readVerdict().reasons.map(({ code }) => code)).toContain('not-recovered')
 })
 
-test('a program that ends before it serves is not ready, and the report quotes its exception', async () => {
+test('a program that exits at startup is reported as not ready, with its exception', async () => {
   const { exitCode } = await schism('test', '--program', 'node missing.mjs', '-w', 'echo')
   expect([exitCode, errorsOf(readVerdict())]).toMatchObject([
     253,
@@ -84,7 +84,7 @@ test('the report of a crash names the node and the exception', async () => {
   expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(1)
 })
 
-test('a valid run is unknown once its last event is cut off', async () => {
+test('a valid run is rechecked as unknown if its history has lost its last event', async () => {
   await runProgram('correct')
   const file = join(latest, 'history.jsonl')
   writeFileSync(file, readFileSync(file, 'utf8').replace(/.*"phase":"end".*\n/, ''))
@@ -95,7 +95,7 @@ test('a valid run is unknown once its last event is cut off', async () => {
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-test('a server that stops answering, also to the readiness check, makes no progress', {
+test('a server that stops answering even the readiness check is reported as making no progress', {
   tags: ['slow'],
 }, async () => {
   let requests = 0

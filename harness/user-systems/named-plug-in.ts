@@ -3,7 +3,7 @@ import type { UserSystem } from '../../results/user-system.ts'
 import { type Catalog, loadPlugIn, loadPlugIns } from '../catalog.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 
-/** The catalog with the built-in system or client that `given` names. */
+/** Loads the built-in system or client that `given` names, and adds it to the catalog. */
 export const withNamedPlugIn = async (catalog: Catalog, given: UserSystem): Promise<Catalog> => {
   if (typeof given === 'string')
     return looksLikeFile(given) ? catalog : addPlugIn(catalog, 'systems', given)
@@ -17,7 +17,7 @@ const addPlugIn = async (
 ): Promise<Catalog> => {
   if (catalog[kind].has(name)) return catalog
   const plugIn = await loadPlugIn(kind, name)
-  // The error for an unknown name suggests one of the others.
+  // If the name is unknown, load all plug-ins of this kind, so that the error can suggest a similar name.
   const added = plugIn === undefined ? await loadPlugIns(kind) : [[name, plugIn] as const]
   return { ...catalog, [kind]: new Map<string, unknown>([...added, ...catalog[kind]]) }
 }

@@ -5,10 +5,10 @@ import type { Protocol } from '../plugin/protocol.ts'
 
 export const NO_CLIENT = 'none'
 
-/** The port of a service that declares none, such as a worker. */
+/** A placeholder port for a service that declares no ports, such as a worker. */
 export const NO_PORT = 0
 
-/** In ms. Without a timeout, connecting to a partitioned node hangs while the kernel backs off exponentially. */
+/** The connect timeout. Without it, connecting to a partitioned node hangs while the kernel backs off exponentially. */
 const CONNECT_MS = 1000
 
 export const noClient: Protocol = {

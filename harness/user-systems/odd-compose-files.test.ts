@@ -1,4 +1,4 @@
-/** Whatever a compose file holds, schism makes a system of it or refuses it with a usage error that names the file. */
+/** Tests that every compose file either becomes a system or is rejected with a usage error that names the file. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ const write = (name: string, text: string): string => {
 }
 write('more.env', 'B=2\n')
 
-/** The settings of all containers, as JSON; or the usage error, without the folder. */
+/** Loads compose files. Returns the container settings as JSON, or the usage error with the folder's path removed. */
 const describeProject = (...texts: readonly string[]): string => {
   const compose = texts.map((text, place) => write(`c${place}.yml`, text))
   try {
@@ -73,7 +73,7 @@ const oddTexts = [
   ...['1-99999999999', '$constructor', '${', "$'a\\'", '"', 'a', 'b', 'BIG_NUMBER'],
 ]
 
-test('a project with odd edits becomes a system, or is refused with the name of a file', () => {
+test('a randomly mutated project either loads or is rejected with an error that names a file', () => {
   const plain = JSON.stringify(project)
   expect(describeProject(plain)).toContain('"argv":["serve","--port","1"]')
   let accepted = 0
@@ -110,7 +110,7 @@ test.each([
   ['scale: 1000000000', 'c0.yml:4:5: services.a.scale: Too big: expected number to be <=99'],
   [`command: "$$'a\\\\'"`, 'c0.yml:4:5: services.a.command: expected'],
   ['volumes: [./more.env/x:/x]', 'c0.yml:4:5: services.a.volumes: expected a file or folder'],
-])('a malformed service is rejected with its position: %#', (line, message) => {
+])('a malformed service is rejected with its position (case %#)', (line, message) => {
   expect(describeProject(service(line)).slice(0, message.length)).toBe(message)
 })
 

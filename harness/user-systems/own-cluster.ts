@@ -7,7 +7,7 @@ import type { System } from '../plugin/system.ts'
 
 export interface OwnCluster {
   readonly name: 'programs' | 'hosts'
-  /** The abilities that a hunt may use if the user names no faults. */
+  /** The fault-injection abilities that a hunt uses by default, when the user names no faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
   /** @throws EnvironmentError if this host cannot inject one of these faults */

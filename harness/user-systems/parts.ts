@@ -1,6 +1,6 @@
 /**
  * Builds a user's system from parts: other systems that run beside its own nodes, and the clients of a protocol. A part
- * sees only its own nodes, so it needs to know nothing about the whole.
+ * sees only its own nodes, so it does not depend on the combined system.
  */
 import { findVersion, imageFor } from '../cluster/versions.ts'
 import { BrokenClient, messageOf, UsageError } from '../errors.ts'
@@ -14,15 +14,15 @@ import type { OpenTarget, Protocol, Target } from '../plugin/protocol.ts'
 import type { Claim, System } from '../plugin/system.ts'
 
 export interface PartSettings {
-  /** As `--nodes`; default: the system's usual size. */
+  /** The part's number of nodes, like `--nodes`. Default: the system's default size. */
   readonly nodes?: number
-  /** As `--version`; default: the usual one. */
+  /** The part's version, like `--version`. Default: the system's default version. */
   readonly version?: string
-  /** As `--option`; "schism list" shows them. */
+  /** The part's options, like `--option`. `schism list` shows the available options. */
   readonly options?: Readonly<Record<string, string | number>>
 }
 
-/** A system with the settings under which it runs as a part. */
+/** A system that runs inside a larger system (see `withParts`), with its settings. */
 export interface Part extends PartSettings {
   readonly system: System
 }
@@ -51,7 +51,7 @@ class PlacedPart {
     this.own = system.members(nodes)
     this.members = this.own.map((member) => ({
       name: member.name,
-      // Faults count majorities by role, so the servers of two parts must not share one.
+      // Give each part its own roles, because faults choose majorities among the nodes of one role.
       role: member.role === 'server' ? name : `${name}-${member.role}`,
       serves: false,
     }))
@@ -113,7 +113,7 @@ export const withParts = (own: System, given: Readonly<Record<string, Part>>): S
   const systems = [own, ...parts.map(({ system }) => system)]
   const spareDisks = systems.flatMap((system) => system.spareDisks ?? [])
   const readyMs = systems.flatMap((system) => system.readyMs ?? [])
-  // Upgrades would give your image to the nodes of the parts.
+  // Drop `upgrades`, because an upgrade would start the parts' nodes from the main system's image.
   const { upgrades: _, hasAllInDataFolder: __, ...kept } = own
   return {
     ...(leading && {
@@ -168,7 +168,7 @@ export interface ClientSettings {
   readonly claims: { readonly [T in DataType]?: Claim }
   /** The port of the nodes that serve clients; default: the protocol's usual one. */
   readonly port?: number
-  /** As after the colon in `--client NAME:ARGUMENT`: a password, a prefix of paths or a command. */
+  /** The client's argument, as in `--client NAME:ARGUMENT`: a password, a path prefix or a command. */
   readonly argument?: string
   /** Variables from which the client takes its login, such as `POSTGRES_USER`. */
   readonly environment?: Readonly<Record<string, string>>

@@ -31,23 +31,23 @@ export interface ProgramSystem {
   readonly program: string
   /** The Maelstrom workload that the program implements. */
   readonly workload: string
-  /** Separated by commas; default `n0`, `n1` and so on. */
+  /** The node names, separated by commas. Default: `n0`, `n1` and so on. */
   readonly nodeNames?: string
   /** The system's name in results. Defaults to the file's name. */
   readonly name?: string
 }
 
-const USUAL_NODES = 5
+const DEFAULT_NODES = 5
 
-/** Three times as long as Maelstrom waits after the last fault. */
+/** How long a program may take to recover after the last fault. This is three times as long as Maelstrom waits. */
 const RECOVERY_MS = 30_000
 
-/** The returned catalog contains only this workload and the faults that work on programs. @throws UsageError */
+/** Builds a system from a Maelstrom program. Its catalog has only this workload and the applicable faults. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = requirePlugIn('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
   const names = given.nodeNames === undefined ? undefined : parseNodeNames(given.nodeNames)
-  const usualNodes = names?.length ?? USUAL_NODES
+  const usualNodes = names?.length ?? DEFAULT_NODES
   const system: System = {
     ...withoutContainers,
     summary: given.program,
@@ -75,7 +75,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     name: 'programs',
     abilities: processAbilities,
     requireFaults,
-    // Most programs keep nothing on disk, and Maelstrom delivers no message twice.
+    // By default, skip process faults and duplicates: most programs keep nothing on disk, and Maelstrom never duplicates.
     usualAbilities: processAbilities.filter((one) => one !== 'processes' && one !== 'duplicate'),
     defaults: ({ nodes = usualNodes }) => ({
       timeLimitS: 6,
@@ -129,7 +129,7 @@ const parseNodeNames = (text: string): readonly string[] => {
       throw wrong('expected a number of nodes, or names such as n1,n2,n3')
     if (isClient(name) || [...serviceNames, 'clients', 'messages'].includes(name))
       throw wrong(`${name} is reserved`)
-    // macOS and Windows would give `a` and `A` the same files.
+    // Compare names case-insensitively, because macOS and Windows would give `a` and `A` the same files.
     if (names.findIndex((other) => other.toLowerCase() === name.toLowerCase()) < nth)
       throw wrong(`${name} occurs twice`)
   }

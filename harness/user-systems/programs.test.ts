@@ -67,7 +67,7 @@ test.each([
   ['txn-rw-register', '', 'found by rw-register'],
   ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
 ])(
-  '%s: one node passes, and two that share nothing fail',
+  'the %s workload passes with one node, and fails with two nodes that do not replicate',
   { tags: ['matrix'] },
   async (workload, hurry, anomaly) => {
     const program = `${writeNode()} ${workload}`
@@ -165,12 +165,16 @@ test.each([
      if (answer.offsets && requests % 2) Object.assign(answer, error(20))`,
     /^0 VALID/,
   ],
-])('kafka: a program that %s', { tags: ['matrix'] }, async (_, mistake, expected) => {
-  const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
-  expect(await run(writeNode(mistake), words)).toMatch(expected)
-})
+])(
+  'the kafka workload correctly judges a program that %s',
+  { tags: ['matrix'] },
+  async (_, mistake, expected) => {
+    const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
+    expect(await run(writeNode(mistake), words)).toMatch(expected)
+  },
+)
 
-test('messages before the final reads count, and a service does not answer an unknown type', async () => {
+test('messages sent before the final reads are counted, and a service ignores unknown message types', async () => {
   const late = `if (requests === 1) setTimeout(() => {
     for (let nth = 0; nth < 100; nth++) console.log(JSON.stringify({ src: dest, dest: 'lin-kv', body: { type: 'error' } }))
   }, 2000)`
@@ -196,7 +200,7 @@ test('a hunt prints a command that repeats its violation', async () => {
   expect((await schism(...command.split(' '))).stdout).toMatch(/^VIOLATION .*duplicated/)
 })
 
-test('a node keeps its folder through a kill, and is really stopped by a pause', async () => {
+test('a node keeps its files after a kill, and stops running during a pause', async () => {
   const counting = `
     const file = process.env.SCHISM_DATA + '/starts'
     if (requests === 1) require('fs').appendFileSync(file, 'x'), ids = 1e6 * require('fs').statSync(file).size`
@@ -218,7 +222,7 @@ test('a node keeps its folder through a kill, and is really stopped by a pause',
   )
 })
 
-test('no node outlives a schism that is killed', async () => {
+test('all nodes exit when the schism process is killed', async () => {
   const program = writeNode(
     `setInterval(() => {}, 1e3); require('fs').writeFileSync('pid', '' + process.pid); return`,
   )
@@ -254,7 +258,7 @@ describe('the example program in', () => {
   )
 })
 
-test('docs/tutorials/maelstrom-programs.md works block by block', {
+test('every code block in docs/tutorials/maelstrom-programs.md works', {
   tags: ['slow'],
   timeout: 600_000,
 }, async () => {

@@ -81,7 +81,7 @@ describe('an application in a compose file', () => {
     expect(await servingIn({ ...both, client: 'stdio:x' })).toEqual(['api', 'queue'])
   })
 
-  test('gets partitions along its dependencies', async () => {
+  test('gets partitions between services that depend on each other', async () => {
     const { schedule } = await plan(workers, { faults: ['partition'], timeLimitS: 600 })
     const plans = schedule.episodes.map((episode) => episode.plan)
     expect(plans[0]).toMatchObject({ shape: 'isolate' })
@@ -106,7 +106,7 @@ describe('an application in a compose file', () => {
 })
 
 describe('services of a compose file', () => {
-  test('form a system with helpers, renamed to avoid a built-in system’s name', async () => {
+  test('form a system with helpers, and the system is renamed if a built-in system has its name', async () => {
     const { spec, system, remarks } = await resolved(nodes)
     expect(spec.system).toBe('own-etcd')
     expect(system.members(2).map((member) => member.name)).toEqual(['node1', 'node2'])
@@ -126,7 +126,7 @@ describe('services of a compose file', () => {
     )
   })
 
-  test('are repeated with the variables that their file takes from the environment', async () => {
+  test('get a repeat command that sets the environment variables that the file uses', async () => {
     const compose = [
       file('variable.yml', `services: {a: {image: "a:\${SCHISM_TAG:-1}", expose: [1]}}`),
     ]
@@ -162,14 +162,14 @@ describe('services of a compose file', () => {
     )
   })
 
-  test('one service alone may have any number of nodes', async () => {
+  test('may have any number of nodes if only one service is tested', async () => {
     const { system } = await resolved({ ...nodes, services: ['node1'] })
     expect(system.members(1).map(({ name }) => name)).toEqual(['node1'])
     expect(system.members(3).map(({ name }) => name)).toEqual(['node1-1', 'node1-2', 'node1-3'])
     expect(system.sizes.allowed).toContain(5)
   })
 
-  test('may have numbers in their own names', async () => {
+  test('may have names that contain numbers', async () => {
     const compose = [
       file(
         'numbered.yml',
@@ -231,7 +231,7 @@ describe('services of a compose file', () => {
     expect(await refusal({ ...nodes, ...change })).toMatch(message)
   })
 
-  test('a helper that could not start is refused before anything runs', async () => {
+  test('a helper whose env_file is missing is rejected before anything runs', async () => {
     const compose = [
       file(
         'helper.yml',
@@ -257,7 +257,7 @@ describe('services of a compose file', () => {
 const whole = `summary: '', image: { packages: [] }, version: '', sizes: {}, options: {}, members() {},
   spec() {}, ready() {}, clients: {}, claims() {}`
 
-describe('a file', () => {
+describe('a system file', () => {
   test('in TypeScript loads with its imports, and gives the system its name', async () => {
     file('helper.ts', 'export const text: string = "from a helper"')
     const given = file(

@@ -36,20 +36,20 @@ export interface ResolvedSystem {
   /** Stored with each run, so that another process can load the same system. */
   readonly spec: SystemSpec
   readonly system: System
-  /** Absent if the system runs in containers or in the simulator. */
+  /** The backend of a `--program` or `--hosts` system. Absent if the system runs in containers or in the simulator. */
   readonly cluster?: OwnCluster
   /** How the deterministic VM loads the system. Absent if `cluster` is set. */
   readonly source?: SystemSource
-  /** The catalog that was given, with this system in it. */
+  /** The caller's catalog, with this system added. */
   readonly catalog: Catalog
-  /** Lines to show before the run, on how it differs from the compose file. */
+  /** Messages that tell the user how the run differs from the compose file. They are shown before the run. */
   readonly remarks: readonly string[]
 }
 
 /** Loads a system, a user's plug-ins, and the built-in ones that they need. @throws UsageError */
 export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   const { system: name, userSystem: given = name, variables = {}, workloadFile, plugIns } = spec
-  // Workloads import the checkers that they use, and `resolveSystem` loads the system or the client.
+  // Skip these kinds of plug-in: workloads import their own checkers, and `resolveSystem` loads the system or the client.
   const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
   return resolveSystem(given, {
     catalog,
@@ -60,7 +60,7 @@ export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   })
 }
 
-interface Surroundings extends OwnFiles {
+interface ResolveContext extends OwnFiles {
   readonly catalog: Catalog
   /** Relative paths are resolved against this folder. */
   readonly folder: string
@@ -70,7 +70,7 @@ interface Surroundings extends OwnFiles {
 /** Resolves a system. A string is a catalog name or a file path. @throws UsageError that says where the problem is */
 export const resolveSystem = async (
   asked: UserSystem,
-  surroundings: Surroundings,
+  surroundings: ResolveContext,
 ): Promise<ResolvedSystem> => {
   const catalog = await withOwnPlugIns(surroundings.catalog, surroundings)
   const found = await findSystem(asked, { ...surroundings, catalog })
@@ -80,7 +80,7 @@ export const resolveSystem = async (
 
 const findSystem = async (
   asked: UserSystem,
-  { catalog: known, folder, variables }: Surroundings,
+  { catalog: known, folder, variables }: ResolveContext,
 ): Promise<ResolvedSystem> => {
   const catalog = await withNamedPlugIn(known, asked)
   // Keep the user's spelling of the path for messages, unless it would resolve to a different file.

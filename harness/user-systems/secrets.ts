@@ -27,6 +27,6 @@ export const hideSystemSecrets = (system: UserSystem, { protocols }: Catalog): U
     protocols.get(client)?.argument?.isSecret ? referToSecret(text) : hideSecrets(text),
   )
 
-/** @throws UsageError if a variable is not set */
+/** Replaces references to secrets with their values from the environment. @throws UsageError if a variable is not set */
 export const revealSystemSecrets = (system: UserSystem): UserSystem =>
   mapSecretTexts(system, revealSecrets)

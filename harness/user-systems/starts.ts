@@ -45,7 +45,7 @@ export type TemplateName = keyof typeof templates
 const testProgram = (file: string): string =>
   `npx schism test --program ./${file} --workload broadcast --faults partition`
 
-/** The languages of `program`. */
+/** The languages in which the `program` template is available. */
 export const languages = {
   javascript: { file: 'node.mjs', next: [testProgram('node.mjs')] },
   python: { file: 'node.py', next: [testProgram('node.py')] },
@@ -53,7 +53,7 @@ export const languages = {
   rust: { file: 'node.rs', next: ['rustc --edition 2021 node.rs', testProgram('node')] },
 }
 
-/** The path to `examples/` differs between the sources and the compiled code. */
+/** The `examples/` folder. Two paths are tried, because the compiled code lies one level deeper than the sources. */
 const examples = ['../../examples', '../../../examples']
   .map((path) => join(import.meta.dirname, path))
   .find((path) => existsSync(path))

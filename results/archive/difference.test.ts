@@ -145,7 +145,7 @@ describe('run rows', () => {
     expect(ids({ search: 'stale etcd' })).toEqual([])
   })
 
-  test('share a configuration regardless of seed, start time, version and fault order', () => {
+  test('have the same configuration key regardless of seed, start time, version and fault order', () => {
     const of = (change: Partial<RunRow>) => configurationKey(row(change))
     const same = { seed: 5, startedAt: '2027', systemVersion: '4', faults: ['pause', 'kill'] }
     expect(of({ ...same, id: 'x', outcome: 'violation' })).toBe(of({}))

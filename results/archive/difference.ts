@@ -66,13 +66,13 @@ export const difference = (one: Side, other: Side): RunDifference => {
       outcome: run === undefined ? 'damaged' : outcomeOf(verdict),
       missing: [...missing],
     })),
-    plan: paired(both(({ stored }) => fieldsOf(stored.run)))
+    plan: joinByName(both(({ stored }) => flattenRun(stored.run)))
       .filter(isDifferent)
       .map(({ name: field, values: [a, b] }) => ({
         field,
-        values: field === 'schedule' ? [episodesOf(a), episodesOf(b)] : [a, b],
+        values: field === 'schedule' ? [summarizeSchedule(a), summarizeSchedule(b)] : [a, b],
       })),
-    checkers: paired(
+    checkers: joinByName(
       both(({ stored }) =>
         Object.entries(stored.verdict?.checkers ?? {}).map(([name, { valid }]) => [
           name,
@@ -82,22 +82,22 @@ export const difference = (one: Side, other: Side): RunDifference => {
     )
       .filter(isDifferent)
       .map(({ name: checker, values: valid }) => ({ checker, valid })),
-    anomalies: paired(both(({ stored }) => countAnomalies(stored.verdict)))
+    anomalies: joinByName(both(({ stored }) => countAnomalies(stored.verdict)))
       .filter(isDifferent)
       .map(({ name, values: [a, b] }) => {
         const [checker = '', type = ''] = name.split(' ')
         return { type, checker, counts: [a ?? 0, b ?? 0] }
       }),
-    kinds: paired(
+    kinds: joinByName(
       both(({ numbers }) => numbers?.kinds.map(({ f, ...values }) => [f, values]) ?? []),
     ).map(({ name: f, values }) => ({ f, values })),
-    faults: paired(both(({ numbers }) => numbers?.faults.map((own) => [own.fault, own]) ?? [])).map(
-      ({ name: fault, values: [a, b] }) => ({
-        fault,
-        planned: [a?.planned ?? 0, b?.planned ?? 0],
-        held: [a?.held ?? 0, b?.held ?? 0],
-      }),
-    ),
+    faults: joinByName(
+      both(({ numbers }) => numbers?.faults.map((own) => [own.fault, own]) ?? []),
+    ).map(({ name: fault, values: [a, b] }) => ({
+      fault,
+      planned: [a?.planned ?? 0, b?.planned ?? 0],
+      held: [a?.held ?? 0, b?.held ?? 0],
+    })),
     totals: both(({ numbers }) => {
       if (numbers === undefined) return null
       const { kinds, faults, ...totals } = numbers
@@ -108,12 +108,12 @@ export const difference = (one: Side, other: Side): RunDifference => {
 
 interface Compared<T> {
   readonly name: string
-  /** Null for a run without a value of this name. */
+  /** The value in each of the two runs; null if that run has no such value. */
   readonly values: Pair<T | null>
 }
 
 /** Full outer join of two lists by name. */
-const paired = <T>(sides: Pair<Iterable<readonly [string, T]>>): readonly Compared<T>[] => {
+const joinByName = <T>(sides: Pair<Iterable<readonly [string, T]>>): readonly Compared<T>[] => {
   const [a, b] = [new Map(sides[0]), new Map(sides[1])]
   return [...new Set([...a.keys(), ...b.keys()])].map((name) => ({
     name,
@@ -128,16 +128,22 @@ const countAnomalies = (verdict: VerdictRecord | undefined): ReadonlyMap<string,
   tally(verdict?.anomalies.map(({ type, checker }) => `${checker} ${type}`) ?? [])
 
 /** Fields that are not compared, because they are reported elsewhere or differ between any two runs. */
-const OWN: ReadonlySet<string> = new Set(['version', 'id', 'startedAt', 'clockOrigin', 'command'])
+const UNCOMPARED_FIELDS: ReadonlySet<string> = new Set([
+  'version',
+  'id',
+  'startedAt',
+  'clockOrigin',
+  'command',
+])
 
 /** Flattens `run.json` into pairs of a field name and a short text. */
-const fieldsOf = (run: RunRecord | undefined): readonly (readonly [string, string])[] => {
+const flattenRun = (run: RunRecord | undefined): readonly (readonly [string, string])[] => {
   if (run === undefined) return []
   const { schedule, members, environment, options, claim, ...rest } = run
   const named = (group: string, values: Readonly<Record<string, string>>) =>
     Object.entries(values).map(([name, value]) => [`${group}.${name}`, value] as const)
   const fields = [
-    ...Object.entries(rest).filter(([name]) => !OWN.has(name)),
+    ...Object.entries(rest).filter(([name]) => !UNCOMPARED_FIELDS.has(name)),
     ...named('options', options),
     ['members', members.map(({ name, role }) => `${name} (${role})`)],
     ['promised', claim.model],
@@ -153,16 +159,16 @@ const text = (value: unknown): string => {
 }
 
 /** Summarizes a schedule: the number of episodes, and the fault and start time of the first few. */
-const episodesOf = (text: string | null): string | null => {
+const summarizeSchedule = (text: string | null): string | null => {
   if (text === null) return null
   const { episodes, calls } = JSON.parse(text) as RunRecord['schedule']
-  const told = episodes.slice(0, TOLD).map(({ fault, at }) => {
+  const told = episodes.slice(0, MAX_LISTED_EPISODES).map(({ fault, at }) => {
     const start = at === undefined ? 'when triggered' : `at ${at} s`
     return `${fault} ${start}`
   })
-  const more = episodes.length > TOLD ? ', …' : ''
+  const more = episodes.length > MAX_LISTED_EPISODES ? ', …' : ''
   const given = calls === undefined ? '' : `, ${calls.length} calls`
   return `${episodes.length} episodes${told.length === 0 ? '' : ': '}${told.join(', ')}${more}${given}`
 }
 
-const TOLD = 6
+const MAX_LISTED_EPISODES = 6

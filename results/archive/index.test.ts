@@ -42,7 +42,7 @@ const outcomes = (index = new RunIndex(store)) =>
   index.rows().map(({ id, outcome }) => `${id} ${outcome}`)
 
 describe('the index of a store', () => {
-  test('has a row for every run, newest first, with the data from its files', () => {
+  test('has a row for every run, newest first, with the data from the run’s files', () => {
     keep('a', 'register', '2026-01-02T00:00:00.000Z')
     keep('b', 'set', '2026-01-03T00:00:00.000Z')
     writeRun(createRunFolder(store, 'c'), {
@@ -205,7 +205,7 @@ describe('resolving a run', () => {
     expect(resolveRun(store, 'run')).toBe(short)
   })
 
-  test('takes the newest run for latest if the link is missing, and fails if there are no runs', () => {
+  test('resolves "latest" to the newest run if the link is missing, and fails if there are no runs', () => {
     keep('a', 'set')
     const newest = keep('b', 'set')
     rmSync(join(store, 'latest'))

@@ -16,14 +16,14 @@ import { type RunRow, readRow } from './row.ts'
 export const INDEX = '.index.json'
 
 /** A run's row with the mtime of its folder. */
-interface Indexed {
+interface IndexEntry {
   readonly changedMs: number
   readonly row: RunRow
 }
 
 /** The first line of the index file. The second line holds the runs. */
-interface Head {
-  /** Changes whenever the shape of a row changes. */
+interface IndexHeader {
+  /** The version of the index format. Increase it whenever the fields of a row change. */
   readonly version: number
   /** Checksum of the second line. If it and the version match, the rows need no schema validation. */
   readonly sha256: string
@@ -31,9 +31,9 @@ interface Head {
 
 const VERSION = 1
 
-/** The rows of a store, kept up to date. */
+/** A cached list of the runs in a store, with one summary row for each run. */
 export class RunIndex {
-  private known = new Map<string, Indexed>()
+  private known = new Map<string, IndexEntry>()
   private sorted: readonly RunRow[] = []
 
   /** @throws StoreError if the folder is not a store */
@@ -46,11 +46,11 @@ export class RunIndex {
   /** All runs, newest first. Stats every run's folder, and reads only the runs that changed. */
   rows(): readonly RunRow[] {
     const before = this.known
-    const now = new Map<string, Indexed>()
+    const now = new Map<string, IndexEntry>()
     let changed = false
-    for (const id of foldersOf(this.store)) {
+    for (const id of listRunFolders(this.store)) {
       const kept = before.get(id)
-      const one = current(join(this.store, id), kept)
+      const one = refreshEntry(join(this.store, id), kept)
       if (one !== undefined) now.set(id, one)
       changed ||= one !== kept
     }
@@ -68,11 +68,11 @@ export class RunIndex {
 
   private write(): void {
     const runs = JSON.stringify([...this.known.values()])
-    const head: Head = { version: VERSION, sha256: sha256(runs) }
+    const head: IndexHeader = { version: VERSION, sha256: sha256(runs) }
     try {
       writeAtomically(this.store, INDEX, `${JSON.stringify(head)}\n${runs}\n`)
     } catch (error) {
-      // A read-only store works without an index file.
+      // Ignore a failure to write the index, so that a read-only store can still be listed.
       if (!(error instanceof StoreError)) throw error
     }
   }
@@ -84,22 +84,22 @@ const newestFirst = (a: RunRow, b: RunRow): number => {
 }
 
 /** Returns the cached entry if the folder is unchanged, and rereads the run otherwise. Undefined if the folder is not a run. */
-const current = (folder: string, kept: Indexed | undefined): Indexed | undefined => {
+const refreshEntry = (folder: string, kept: IndexEntry | undefined): IndexEntry | undefined => {
   const changedMs = statSync(folder, { throwIfNoEntry: false })?.mtimeMs
   if (changedMs === undefined) return undefined
-  // Folder mtimes are coarse, so a verdict can be written without changing the mtime.
+  // Reread an unfinished run once it has a verdict. Folder mtimes are coarse, so writing the verdict may not change them.
   const isSettled = kept?.row.outcome !== 'unfinished' || !existsSync(join(folder, files.verdict))
   if (kept?.changedMs === changedMs && isSettled) return kept
   if (!existsSync(join(folder, files.run))) return undefined
   return { changedMs, row: readRow(folder) }
 }
 
-const read = (path: string): readonly Indexed[] => {
+const read = (path: string): readonly IndexEntry[] => {
   try {
     const [first = '', runs = ''] = readRegular(path).toString().split('\n')
-    const head = JSON.parse(first) as Head
+    const head = JSON.parse(first) as IndexHeader
     const isWhole = head.version === VERSION && head.sha256 === sha256(runs)
-    return isWhole ? (JSON.parse(runs) as readonly Indexed[]) : []
+    return isWhole ? (JSON.parse(runs) as readonly IndexEntry[]) : []
   } catch {
     return []
   }
@@ -108,19 +108,19 @@ const read = (path: string): readonly Indexed[] => {
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 /** The folders of a store that may be runs. */
-const foldersOf = (store: string): readonly string[] =>
+const listRunFolders = (store: string): readonly string[] =>
   withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
     .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
     .map(({ name }) => name)
 
-/** A mistyped path must not look like an empty store. @throws StoreError if the path is not a store */
+/** Throws a StoreError if the path is not a store, so that a mistyped path does not look like an empty store. */
 const requireStore = (store: string): void => {
   if (!existsSync(store))
     throw new StoreError(`${store} is not a store: no such folder; "schism test" makes it`)
   if (existsSync(join(store, files.run)))
     throw new StoreError(`${store} is a run's folder, not a store: the folder above it is one`)
-  const folders = foldersOf(store)
-  // Shards write to ci-1, ci-2, …
+  const folders = listRunFolders(store)
+  // Ignore numeric suffixes, because CI shards write to `ci-1`, `ci-2` and so on.
   const known: readonly string[] = Object.values(storeFolders)
   const entries = readdirSync(store).filter(
     (name) => !name.startsWith('.') && !known.includes(name.replace(/-\d+$/, '')),

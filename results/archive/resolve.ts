@@ -7,7 +7,7 @@ import { files, LATEST, listRuns, runFolder, StoreError, storeFolders } from '..
 
 /** Returns the folder of the run. @throws StoreError if no run or more than one run matches */
 export const resolveRun = (store: string, text: string): string => {
-  // Some file systems have no links.
+  // Resolve `STORE/latest` even if the link is missing, because some file systems do not support links.
   if (basename(text) === LATEST && text !== LATEST && !existsSync(text))
     return latest(dirname(text))
   if (withSlashes(text).includes('/') || existsSync(join(text, files.run))) return asFolder(text)
@@ -18,18 +18,18 @@ export const resolveRun = (store: string, text: string): string => {
   const exact = meant.find(({ id }) => id === text)
   const [only, another] = exact === undefined ? meant : [exact]
   if (only === undefined)
-    throw new StoreError(`${store}: no run ${quoted(text)}${near(runs, text)}`)
+    throw new StoreError(`${store}: no run ${quoted(text)}${suggestSimilar(runs, text)}`)
   if (another === undefined) return only.folder
-  const some = meant.slice(0, SHOWN).map(({ id }) => id)
-  const more = meant.length > SHOWN ? `, … (${meant.length} runs)` : ''
+  const some = meant.slice(0, MAX_LISTED_RUNS).map(({ id }) => id)
+  const more = meant.length > MAX_LISTED_RUNS ? `, … (${meant.length} runs)` : ''
   throw new StoreError(`${quoted(text)} may be any of ${some.join(', ')}${more}: give more of it`)
 }
 
-/** `ci` and `bisect` keep their runs apart, so that they do not change what `latest` means. */
+/** Lists the nested stores of `schism ci` and `schism bisect`. They are separate so that their runs do not move `latest`. */
 const listInnerStores = (store: string): readonly string[] =>
   [join(store, storeFolders.ci, 'runs'), join(store, storeFolders.bisect)].filter(existsSync)
 
-const SHOWN = 4
+const MAX_LISTED_RUNS = 4
 
 const quoted = (text: string): string => JSON.stringify(text.slice(0, 130))
 
@@ -51,7 +51,7 @@ const latest = (store: string): string => {
   return newest.folder
 }
 
-const near = (runs: readonly { readonly id: string }[], text: string): string => {
+const suggestSimilar = (runs: readonly { readonly id: string }[], text: string): string => {
   const [best] = runs
     .map(({ id }) => ({ id, off: distance(id, text) }))
     .sort((a, b) => a.off - b.off)

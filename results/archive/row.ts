@@ -13,7 +13,7 @@ import { files, StoreError } from '../store.ts'
 import { readJson } from './read-json.ts'
 import { reason } from './verdict.ts'
 
-/** The outcomes of a verdict, plus `unfinished` (still running, or killed) and `damaged` (unreadable files). */
+/** The outcomes of a verdict, plus `unfinished` (still running, or killed) and `makeDamagedRow` (unreadable files). */
 export const rowOutcomes = [...outcomes, 'unfinished', 'damaged'] as const
 
 const count = z.number().int().nonnegative()
@@ -78,24 +78,24 @@ const verdictPart = z.object({
   checkers: z.record(z.string(), z.object({ stats: z.record(z.string(), z.unknown()).optional() })),
 })
 
-/** Reads a run's row. Damaged files give a `damaged` row instead of an exception. */
+/** Reads a run's row. Damaged files give a `makeDamagedRow` row instead of an exception. */
 export const readRow = (folder: string): RunRow => {
   try {
     for (const name of [files.run, files.verdict]) refuseLink(join(folder, name))
-    return { ...planned(folder), ...judged(folder) }
+    return { ...readPlanFields(folder), ...readVerdictFields(folder) }
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
-    return damaged(folder, error.message)
+    return makeDamagedRow(folder, error.message)
   }
 }
 
-/** Error messages quote the file's content, so following a symbolic link could leak another file. */
+/** Rejects a symbolic link. Error messages quote the file's content, so following a link could leak another file. */
 const refuseLink = (path: string): void => {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink())
     throw new StoreError(`${path} is a link, which no file of a run is`)
 }
 
-const planned = (folder: string) => {
+const readPlanFields = (folder: string) => {
   const plan = readJson(join(folder, files.run), planPart)
   const { claim, environment, ...same } = plan
   return {
@@ -109,7 +109,7 @@ const planned = (folder: string) => {
 
 type Judgement = Pick<RunRow, 'outcome' | 'says' | 'anomalies' | 'counts'>
 
-const judged = (folder: string): Judgement => {
+const readVerdictFields = (folder: string): Judgement => {
   const path = join(folder, files.verdict)
   if (statSync(path, { throwIfNoEntry: false }) === undefined)
     return { outcome: 'unfinished', says: 'no verdict yet', anomalies: [] }
@@ -119,13 +119,13 @@ const judged = (folder: string): Judgement => {
   const says = outcome === 'valid' ? '' : (found ?? reasons[0]?.message ?? '')
   return {
     outcome,
-    says: printableLine(says, SAYS_MAX),
+    says: printableLine(says, MAX_MESSAGE_LENGTH),
     anomalies: [...new Set(anomalies.map(({ type }) => type))],
     ...defined({ counts: countsOf(checkers) }),
   }
 }
 
-const SAYS_MAX = 200
+const MAX_MESSAGE_LENGTH = 200
 
 /** Extracts operation counts and latencies from the result of the `stats` checker. */
 const countsOf = (
@@ -148,7 +148,7 @@ const countsOf = (
   }
 }
 
-const damaged = (folder: string, says: string): RunRow => ({
+const makeDamagedRow = (folder: string, says: string): RunRow => ({
   id: basename(folder),
   startedAt: statSync(folder, { throwIfNoEntry: false })?.mtime.toISOString() ?? '',
   system: '',
@@ -165,7 +165,7 @@ const damaged = (folder: string, says: string): RunRow => ({
   schism: '',
   promised: '',
   outcome: 'damaged',
-  says: printableLine(says, SAYS_MAX),
+  says: printableLine(says, MAX_MESSAGE_LENGTH),
   anomalies: [],
 })
 

@@ -54,7 +54,15 @@ export const configurationKey = (row: RunRow): string => {
   const options = Object.entries(row.options).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const faults = row.faults.toSorted()
   return JSON.stringify([
-    ...[system, workload, template ?? '', cluster, nodes, timeLimitS, rate, concurrency],
-    ...[options, faults],
+    system,
+    workload,
+    template ?? '',
+    cluster,
+    nodes,
+    timeLimitS,
+    rate,
+    concurrency,
+    options,
+    faults,
   ])
 }

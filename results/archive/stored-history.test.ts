@@ -34,7 +34,7 @@ const keep = (count = events.length): string => {
 const stored = (folder: string) => readStoredHistory(readStored(folder))
 
 describe('a stored run', () => {
-  test('that is intact has nothing missing', () => {
+  test('loads without any reported problem if its files are intact', () => {
     const { history, numbers, missing } = stored(keep())
     expect(history.length).toBe(events.length)
     expect([numbers?.operations, missing]).toEqual([expect.any(Number), []])

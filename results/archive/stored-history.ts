@@ -14,20 +14,21 @@ export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
   const path = join(folder, files.history)
   try {
     if (existsSync(path) && isMissingOrEmpty(path))
-      return without(missing, `${path}: the run ended before its first event`)
+      return withoutHistory(missing, `${path}: the run ended before its first event`)
     const { history, notes } = readRunHistory(path)
     return { history, numbers: computeRunStats(history), missing: [...missing, ...notes] }
   } catch (error) {
-    if (error instanceof FormatError) return before(path, error, missing)
-    if (error instanceof StoreError) return without(missing, error.message)
+    if (error instanceof FormatError) return salvagePrefix(path, error, missing)
+    if (error instanceof StoreError) return withoutHistory(missing, error.message)
     throw error
   }
 }
 
 /** Salvages the events before the first malformed line. */
-const before = (path: string, { message }: FormatError, missing: readonly string[]) => {
+const salvagePrefix = (path: string, { message }: FormatError, missing: readonly string[]) => {
   const [, line] = /^:(\d+): /.exec(message.slice(path.length)) ?? []
-  if (line === undefined || statSync(path).size > PREFIX_BYTES) return without(missing, message)
+  if (line === undefined || statSync(path).size > MAX_SALVAGE_BYTES)
+    return withoutHistory(missing, message)
   const lines = readRegular(path)
     .toString()
     .split('\n', Number(line) - 1)
@@ -36,13 +37,13 @@ const before = (path: string, { message }: FormatError, missing: readonly string
     const why = `${message}; what stands before it is shown`
     return { history, numbers: computeRunStats(history), missing: [...missing, why] }
   } catch (error) {
-    if (error instanceof FormatError) return without(missing, message)
+    if (error instanceof FormatError) return withoutHistory(missing, message)
     throw error
   }
 }
 
 /** Larger damaged files are not salvaged, because salvaging loads the whole file into memory. */
-const PREFIX_BYTES = 256 * 2 ** 20
+const MAX_SALVAGE_BYTES = 256 * 2 ** 20
 
 /** Loads a run as one side of a comparison. */
 export const loadComparisonSide = (folder: string): Side => {
@@ -51,7 +52,7 @@ export const loadComparisonSide = (folder: string): Side => {
   return { stored: { ...stored, missing }, numbers }
 }
 
-const without = (missing: readonly string[], why: string) => ({
+const withoutHistory = (missing: readonly string[], why: string) => ({
   history: History.from([]),
   numbers: undefined,
   missing: [...missing, why],

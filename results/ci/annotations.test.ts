@@ -18,7 +18,7 @@ describe('annotations', () => {
     expect(lines[0]).toContain('stale value')
   })
 
-  test('are limited to ten per kind, and the tenth counts the rest', () => {
+  test('are limited to ten per kind, and the tenth says how many were omitted', () => {
     const cases = Array.from({ length: 25 }, (_, nth) => [
       caseOf({ name: `v${nth}`, ...ended.violation }),
       caseOf({ name: `u${nth}`, ...ended.unknown }),

@@ -10,7 +10,7 @@ import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 /** Maximum annotations per kind and step, and characters per title and message. GitHub truncates messages at 4,096 bytes. */
 export const annotationLimits = { each: 10, title: 200, message: 1000 }
 
-/** Returns one workflow command per line. */
+/** Formats the annotations as GitHub workflow commands, one per line. */
 export const annotations = (record: CiRecord): readonly string[] => {
   const cases = worstFirst(record.cases)
   const errors = [

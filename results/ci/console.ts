@@ -5,24 +5,26 @@ import { describeCounts, describeRepeats, describeShard, describeSkippedCases } 
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
 /** Maximum number of cases that are printed in full. */
-const DETAILED = 5
+const MAX_DETAILED_CASES = 5
 /** Maximum number of further cases, printed on one line each. */
-const LINES = 100
+const MAX_CASE_LINES = 100
 /** Maximum length of a list of skipped cases, in characters. */
-const LEFT_OUT = 3000
+const MAX_SKIPPED_LENGTH = 3000
 
 /** Returns the report without a trailing newline. Colours follow chalk's level. */
 export const ciReport = (record: CiRecord): string => {
   const bad = worstFirst(record.cases).filter(({ result }) => result !== 'passed')
-  const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, DETAILED)
+  const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, MAX_DETAILED_CASES)
   const rest = bad.filter((one) => !detailed.includes(one) && one.result !== 'not-run')
-  const left = rest.length - LINES
+  const left = rest.length - MAX_CASE_LINES
   const shard = describeShard(record)
   return [
     ...detailed.map(detailOf),
-    ...(rest.length === 0 ? [] : [rest.slice(0, LINES).map(formatCaseLine).join('\n')]),
+    ...(rest.length === 0 ? [] : [rest.slice(0, MAX_CASE_LINES).map(formatCaseLine).join('\n')]),
     ...(left > 0 ? [`and ${left} more`] : []),
-    ...describeSkippedCases(record).map((text) => chalk.yellow(printableLine(text, LEFT_OUT))),
+    ...describeSkippedCases(record).map((text) =>
+      chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH)),
+    ),
     ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,
   ].join('\n\n')
@@ -41,6 +43,6 @@ const colours: Readonly<Record<CaseRecord['result'], (text: string) => string>> 
   passed: chalk.green,
 }
 
-/** A case on one line. */
+/** Formats a case's result, name and message on one line. */
 export const formatCaseLine = ({ result, name, says, expected }: CaseRecord): string =>
   `${colours[result](result.padEnd(9))}  ${printableLine(name, 120)}: ${printableLine(expected ?? says, 300)}`

@@ -2,7 +2,7 @@
 import { pluralize } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
-/** For example `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`. */
+/** Counts the cases by result, as in `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`. */
 export const describeCounts = (cases: readonly CaseRecord[]): string => {
   const counts = countByResult(cases)
   const parts = [
@@ -19,7 +19,7 @@ export const describeCounts = (cases: readonly CaseRecord[]): string => {
 export const describeShard = ({ shard }: CiRecord): string =>
   shard === undefined ? '' : `shard ${shard.index} of ${shard.of}`
 
-/** The verdict, the faults that belong to its proof, and how it compares with what was expected. */
+/** Describes a case's verdict, the faults involved in its proof, and whether the verdict was expected. */
 export const describeVerdict = ({
   says,
   proofFaults = '',
@@ -55,17 +55,18 @@ export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): read
     names.set(says, some)
   }
   const all = shard === undefined ? 'all cases need' : 'all cases of this shard need'
-  const needed = neededMs === undefined ? '' : ` (${all} a budget of about ${budgetText(neededMs)})`
+  const needed =
+    neededMs === undefined ? '' : ` (${all} a budget of about ${formatBudget(neededMs)})`
   return [...names].map(([says, some]) => {
-    const more = some.length > NAMED ? ` and ${some.length - NAMED} more` : ''
-    const named = some.slice(0, NAMED).join('; ')
+    const more = some.length > MAX_NAMED_CASES ? ` and ${some.length - MAX_NAMED_CASES} more` : ''
+    const named = some.slice(0, MAX_NAMED_CASES).join('; ')
     return `${pluralize(some.length, 'case')} ${says}${needed}: ${named}${more}`
   })
 }
 
 /** Formats a duration for `--budget`, rounded up: `50s`, `12m`. */
-const budgetText = (ms: number): string =>
+const formatBudget = (ms: number): string =>
   ms <= 120_000 ? `${Math.ceil(ms / 10_000) * 10}s` : `${Math.ceil(ms / 60_000)}m`
 
 /** Maximum number of cases that are listed by name for each reason. */
-const NAMED = 20
+const MAX_NAMED_CASES = 20

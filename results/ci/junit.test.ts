@@ -39,7 +39,7 @@ const suitesOf = (record: CiRecord): readonly Suite[] =>
   parser.parse(junit(record)).testsuites.testsuite
 
 describe('a JUnit file', () => {
-  test('passes a schema that rejects broken documents', async () => {
+  test('is valid under the JUnit XML schema, and a broken document is not', async () => {
     const document = junit(oneOfEach())
     expect(await errorsOf(document)).toEqual([])
     expect(await errorsOf(document.replace('<failure ', '<defeat '))).not.toEqual([])

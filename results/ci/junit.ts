@@ -9,37 +9,37 @@ import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** GitLab rejects files of 30 MB and documents of 250,000 objects. One case takes about a hundred objects. */
+/** Size limits for the JUnit file. GitLab rejects 30 MB or 250,000 XML objects, and one case takes about 100 objects. */
 export const junitLimits = { bytes: 25_000_000, cases: 2000, detail: 16_384 }
 
 /** Builds the document. If it is too large, shortens the details first, then drops the least severe cases and says so. */
 export const junit = (record: CiRecord, { bytes, ...limits } = junitLimits): string => {
   let cases = Math.min(limits.cases, record.cases.length)
-  let detail = Math.min(limits.detail, Math.floor(bytes / (cases + 1) / ESCAPED))
-  let document = documentOf(record, cases, detail)
+  let detail = Math.min(limits.detail, Math.floor(bytes / (cases + 1) / MAX_ESCAPE_BYTES))
+  let document = buildDocument(record, cases, detail)
   while (Buffer.byteLength(document) > bytes && cases > 0) {
-    if (detail > SHORTEST) detail = SHORTEST
+    if (detail > MIN_DETAIL_BYTES) detail = MIN_DETAIL_BYTES
     else cases = Math.floor(cases / 2)
-    document = documentOf(record, cases, detail)
+    document = buildDocument(record, cases, detail)
   }
   return document
 }
 
 /** Maximum size of an escaped character, in bytes. */
-const ESCAPED = 6
-const SHORTEST = 256
+const MAX_ESCAPE_BYTES = 6
+const MIN_DETAIL_BYTES = 256
 
 /** Builds a document with at most `cases` cases and `detail` bytes of detail for each. */
-const documentOf = (record: CiRecord, cases: number, detail: number): string => {
-  const told = worstFirst(record.cases).slice(0, cases)
-  const left = record.cases.length - told.length
+const buildDocument = (record: CiRecord, cases: number, detail: number): string => {
+  const listed = worstFirst(record.cases).slice(0, cases)
+  const left = record.cases.length - listed.length
   const problems = [
     ...record.problems.map(({ message }) => message),
     ...(left > 0 ? [`${left} more cases stand in ci.json alone`] : []),
   ]
   const suites = [
     ...problems.map((problem) => suiteOf(record, problemOf(problem))),
-    ...told.map((one) => suiteOf(record, caseOf(one, detail))),
+    ...listed.map((one) => suiteOf(record, caseOf(one, detail))),
   ]
   return builder.build({
     '?xml': { '@version': '1.0', '@encoding': 'UTF-8' },
@@ -54,17 +54,17 @@ const builder = new XMLBuilder({
   suppressEmptyNode: true,
 })
 
-/** A suite with its only case. */
+/** A JUnit test suite. Each suite holds exactly one case. */
 interface Suite {
   readonly name: string
   readonly classname: string
   readonly tookMs: number
   readonly properties: Readonly<Record<string, string>>
   /** The failure, error or skipped element; absent if the case passed. */
-  readonly ended?: Ended
+  readonly ended?: ResultElement
 }
 
-interface Ended {
+interface ResultElement {
   readonly kind: 'failure' | 'error' | 'skipped'
   readonly type: string
   readonly message: string
@@ -76,7 +76,7 @@ const suiteOf = (
   { name, classname, tookMs, properties, ended }: Suite,
 ): object => {
   const time = (tookMs / 1000).toFixed(3)
-  const count = (kind: Ended['kind']): number => (ended?.kind === kind ? 1 : 0)
+  const count = (kind: ResultElement['kind']): number => (ended?.kind === kind ? 1 : 0)
   return {
     '@name': nameOf(name),
     '@package': 'schism',
@@ -104,14 +104,14 @@ const suiteOf = (
   }
 }
 
-const contentOf = ({ type, message, text }: Ended): object => ({
+const contentOf = ({ type, message, text }: ResultElement): object => ({
   '@type': inLine(type),
   '@message': inLine(message),
   '#text': xmlText(text),
 })
 
-const caseOf = (one: CaseRecord, room: number): Suite => {
-  const ended = endOf(one, room)
+const caseOf = (one: CaseRecord, maxBytes: number): Suite => {
+  const ended = endOf(one, maxBytes)
   return {
     name: one.name,
     classname: `${one.system}.${one.workload}`,
@@ -130,21 +130,21 @@ const problemOf = (problem: string): Suite => ({
   ended: { kind: 'error', type: 'ci', message: problem, text: problem },
 })
 
-const endOf = (one: CaseRecord, room: number): Ended | undefined => {
+const endOf = (one: CaseRecord, maxBytes: number): ResultElement | undefined => {
   const { result, outcome, command, detail = '' } = one
   if (result === 'passed') return undefined
   const kind = result === 'violation' ? 'failure' : result === 'error' ? 'error' : 'skipped'
   const again = describeRepeats(one)
-  const told = describeVerdict(one)
-  const message = [...told, again].filter((part) => part !== '').join('; ')
+  const listed = describeVerdict(one)
+  const message = [...listed, again].filter((part) => part !== '').join('; ')
   const text = [
-    ...told,
+    ...listed,
     again,
     ...one.retried.map((why) => `tried again: ${why}`),
     `to play it again: ${command}`,
   ]
   const whole = [...text, '', detail].filter((part, at) => part !== '' || at > 0).join('\n')
-  return { kind, type: outcome, message, text: truncateBytes(whole, room) }
+  return { kind, type: outcome, message, text: truncateBytes(whole, maxBytes) }
 }
 
 /** The seed, command and environment that are needed to reproduce the case. */
@@ -158,15 +158,15 @@ const propertiesOf = (one: CaseRecord): Readonly<Record<string, string>> => ({
   ...one.environment,
 })
 
-/** Names must not be empty, not even when they are trimmed. */
+/** Formats a name attribute. A blank name becomes `unnamed`, because JUnit names must not be empty. */
 const nameOf = (text: string): string => inLine(text).trim() || 'unnamed'
 
-const inLine = (text: string): string => printableLine(text, TEXT)
+const inLine = (text: string): string => printableLine(text, MAX_ATTRIBUTE_LENGTH)
 
 /** Maximum length of an attribute value, in characters. */
-const TEXT = 1000
+const MAX_ATTRIBUTE_LENGTH = 1000
 
 /** Matches the characters that XML 1.0 forbids. */
-const FOREIGN = /[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu
+const FORBIDDEN_IN_XML = /[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu
 
-const xmlText = (text: string): string => text.replace(FOREIGN, '\u{fffd}')
+const xmlText = (text: string): string => text.replace(FORBIDDEN_IN_XML, '\u{fffd}')

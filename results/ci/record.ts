@@ -18,7 +18,7 @@ export const ciFiles = {
   junit: 'junit.xml',
   tap: 'results.tap',
   summary: 'summary.md',
-  /** The runs' folders. */
+  /** The subfolder in which the runs are stored. */
   runs: 'runs',
 } as const
 
@@ -31,7 +31,7 @@ export const resultOf = (conclusion: Conclusion): CaseResult => {
   if (outcome === 'valid') return 'passed'
   if (outcome === 'violation' || outcome === 'error') return outcome
   if (hasReason(conclusion, 'not-run')) return 'not-run'
-  // If an expected violation was not found, the test itself is broken.
+  // An expected violation that was not found counts as an error, because the test itself is then broken.
   return hasReason(conclusion, 'not-reproduced') ? 'error' : 'unknown'
 }
 
@@ -125,5 +125,5 @@ const severity: readonly CaseResult[] = ['violation', 'error', 'unknown', 'not-r
 export const worstFirst = (cases: readonly CaseRecord[]): readonly CaseRecord[] =>
   cases.toSorted((a, b) => severity.indexOf(a.result) - severity.indexOf(b.result))
 
-/** Reads a record back. @throws StoreError naming the file and the first field that is wrong */
+/** Reads a `ci.json` file. @throws StoreError naming the file and the first field that is wrong */
 export const readCiRecord = (path: string): CiRecord => readJson(path, ciRecord)

@@ -14,7 +14,7 @@ import {
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** GitHub accepts 1,048,576 bytes in total from one step. */
+/** The size limit of the summary. GitHub accepts at most 1,048,576 bytes from one step. */
 export const SUMMARY_BYTES = 1_000_000
 
 /** Renders the summary in at most `bytes` bytes. */
@@ -24,23 +24,23 @@ export const summary = (record: CiRecord, bytes = SUMMARY_BYTES): string => {
   const bad = cases.filter(({ result }) => result !== 'passed' && result !== 'not-run')
   const passed = cases.filter(({ result }) => result === 'passed')
   const blocks = [
-    ...bad.map((one, at) => blockOf(one, at < DETAILED)),
+    ...bad.map((one, at) => renderCase(one, at < MAX_DETAILED_CASES)),
     ...describeSkippedCases(record).map(
-      (text) => `\n### ${words['not-run']}\n\n${safe(text, LEFT_OUT)}\n`,
+      (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
     ),
     ...(passed.length === 0 ? [] : [TABLE]),
     ...passed.map(rowOf),
   ]
-  return fitted(truncateBytes(head, bytes), blocks, bytes)
+  return joinWithinLimit(truncateBytes(head, bytes), blocks, bytes)
 }
 
 /** Maximum number of cases that include their text report. */
-const DETAILED = 20
+const MAX_DETAILED_CASES = 20
 const DETAIL_BYTES = 16_384
 /** Maximum length of a list of skipped cases, in characters. */
-const LEFT_OUT = 3000
+const MAX_SKIPPED_LENGTH = 3000
 
-const fitted = (head: string, blocks: readonly string[], bytes: number): string => {
+const joinWithinLimit = (head: string, blocks: readonly string[], bytes: number): string => {
   const note = '\n\n*What is left does not fit here: see `ci.json`.*\n'
   let page = head
   let size = Buffer.byteLength(head)
@@ -67,9 +67,9 @@ const minutes = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${(ms / 60_000).toFixed(1)} min`
 
 const problemsOf = ({ problems }: CiRecord): readonly string[] =>
-  problems.flatMap(({ message }) => ['', `**${safe(message)}**`])
+  problems.flatMap(({ message }) => ['', `**${escapeMarkdown(message)}**`])
 
-const words: Readonly<Record<CaseRecord['result'], string>> = {
+const resultLabels: Readonly<Record<CaseRecord['result'], string>> = {
   violation: '❌ violation',
   error: '⚠️ error',
   unknown: '❔ unknown',
@@ -78,14 +78,14 @@ const words: Readonly<Record<CaseRecord['result'], string>> = {
 }
 
 /** Renders a case that did not pass. */
-const blockOf = (one: CaseRecord, isDetailed: boolean): string => {
+const renderCase = (one: CaseRecord, isDetailed: boolean): string => {
   const { result, name, command, run, retried, detail } = one
   const again = describeRepeats(one)
   const rows = [
-    `\n### ${words[result]}: ${safe(name)}\n`,
-    ...describeVerdict(one).map((text) => `${safe(text)}\n`),
-    ...(again === '' ? [] : [`${safe(again)}\n`]),
-    ...retried.slice(0, 5).map((why) => `- tried again: ${safe(why)}`),
+    `\n### ${resultLabels[result]}: ${escapeMarkdown(name)}\n`,
+    ...describeVerdict(one).map((text) => `${escapeMarkdown(text)}\n`),
+    ...(again === '' ? [] : [`${escapeMarkdown(again)}\n`]),
+    ...retried.slice(0, 5).map((why) => `- tried again: ${escapeMarkdown(why)}`),
     `${block(printableLine(command, 4000))}\n`,
     ...(run === undefined ? [] : [`Run: ${code(run)}\n`]),
   ]
@@ -99,16 +99,16 @@ const blockOf = (one: CaseRecord, isDetailed: boolean): string => {
 const TABLE = '\n| passed | seed | took | what was found |\n| --- | --- | --- | --- |\n'
 
 const rowOf = ({ name, seed, tookMs, says, expected }: CaseRecord): string =>
-  `| ${safe(name)} | ${seed} | ${minutes(tookMs)} | ${safe(expected ?? says)} |\n`
+  `| ${escapeMarkdown(name)} | ${seed} | ${minutes(tookMs)} | ${escapeMarkdown(expected ?? says)} |\n`
 
 /** Escapes untrusted text: every character that is special in Markdown or HTML becomes an entity. */
-const safe = (text: string, max?: number): string =>
+const escapeMarkdown = (text: string, max?: number): string =>
   printableLine(text, max).replaceAll(SPECIAL, (character) => `&#${character.codePointAt(0)};`)
 
 /** Markup characters. Some are special only at the start of a line, in `www.` or before a word (`:smile:`). */
 const SPECIAL = /[&<>"`*_{}[\]#+!|~@/\\$^=]|:(?=\S)|^-|(?<=www)\.|(?<=^\d+)[.)]/gi
 
-const code = (text: string): string => `<code>${safe(text)}</code>`
+const code = (text: string): string => `<code>${escapeMarkdown(text)}</code>`
 
 /** A code block whose fence is longer than any run of backticks in the text. */
 const block = (text: string): string => {

@@ -20,7 +20,7 @@ describe('TAP', () => {
     expect(parse(block!)).toMatchObject({ severity: 'fail', seed: 4 })
   })
 
-  test('reports a problem outside the cases as a failed point', () => {
+  test('reports a problem that belongs to no case as a failed test point', () => {
     expect(
       tap(recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 is missing' }] })),
     ).toMatch(/^not ok 1 - shard 2/m)

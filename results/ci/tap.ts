@@ -40,10 +40,10 @@ const pointOf = (one: CaseRecord): Point => {
 
 const problemOf = ({ message }: Reason): Point => ({ ok: false, name: message })
 
-/** TAP reads the text after an unescaped `#` as a directive. */
+/** Escapes `#` and backslashes, because TAP reads the text after an unescaped `#` as a directive. */
 const escaped = (text: string): string => printableLine(text).replaceAll(/[\\#]/g, '\\$&')
 
-/** A block of YAML, indented by two. */
+/** Formats the details of a test point as a YAML block, indented by two spaces. */
 const blockOf = (more: object): readonly string[] => [
   '  ---',
   ...stringify(more, { lineWidth: 0 })

@@ -97,8 +97,12 @@ describe('sorting by time', () => {
 
   test("makes operations overlap at equal times, and keeps each process's order", () => {
     const lines = [
-      ...[line(0, 'invoke', 1), line(0, 'ok', 5), line(0, 'invoke', 5), line(0, 'ok', 9)],
-      ...[line(1, 'invoke', 5), line(1, 'ok', 5)],
+      line(0, 'invoke', 1),
+      line(0, 'ok', 5),
+      line(0, 'invoke', 5),
+      line(0, 'ok', 9),
+      line(1, 'invoke', 5),
+      line(1, 'ok', 5),
     ]
     expect(order(lines)).toEqual(['0 invoke', '1 invoke', '0 ok', '1 ok', '0 invoke', '0 ok'])
   })

@@ -33,22 +33,23 @@ export class HistoryAssembler implements Sink {
   private index = -1
   private time = -1
   /** Whether any event had a time. If none has, positions serve as times. */
-  private timed = false
-  private backwards: number | undefined
-  /** `pairs`: every client value so far is a pair. `shown`: at least one of them can only be [key value]. */
-  private pairs = true
-  private shown = false
+  private hasTimes = false
+  private firstBackwardsLine: number | undefined
+  /** Whether every client value so far is a pair. */
+  private hasOnlyPairs = true
+  /** Whether some pair can only be read as [key value], and not as a plain value. */
+  private hasKeyValuePair = false
   /** Whether a pair began with null. That rules out independent keys, unless the user asks for them. */
-  private plain = false
+  private hasNullKey = false
   /** Events buffered until the end of the file; undefined while events are streamed. */
   private kept: HeldEvent[] | undefined
   /** Whether a client event has been seen yet. */
-  private begun = false
+  private hasClientEvent = false
   private readonly missingProcesses = new MissingProcesses()
-  private named = false
+  private hasProcessIds = false
   private hasRealTime = true
 
-  /** @param jepsen whether times may run backwards and values may be [key value] pairs */
+  /** @param jepsen true for Jepsen's formats, in which times may run backwards and values may be [key value] pairs */
   constructor(
     private readonly name: string,
     private readonly options: ReadOptions,
@@ -59,8 +60,8 @@ export class HistoryAssembler implements Sink {
 
   add(event: RawEvent, line: number): void {
     // If the first client event is a completion, the file may have no invocations at all.
-    if (!this.begun && event.process !== 'nemesis') {
-      this.begun = true
+    if (!this.hasClientEvent && event.process !== 'nemesis') {
+      this.hasClientEvent = true
       if (event.type !== 'invoke') this.kept ??= []
     }
     if (this.kept === undefined) this.take(event, line)
@@ -90,15 +91,15 @@ export class HistoryAssembler implements Sink {
         `${name}: the first operation has no invocation: expected invocations in a growing history, because a later line could come first`,
       )
     if (kept !== undefined) this.release(kept)
-    if (this.backwards !== undefined)
+    if (this.firstBackwardsLine !== undefined)
       this.note(
-        `${name}:${this.backwards}: times run backwards: the order of the lines counts (--sort-by-time)`,
+        `${name}:${this.firstBackwardsLine}: times run backwards: the order of the lines counts (--sort-by-time)`,
       )
-    if (options.independent === true && !this.pairs)
+    if (options.independent === true && !this.hasOnlyPairs)
       throw new FormatError(
         `${name}: not every value is [key value]: expected an independent history`,
       )
-    const keyed = this.pairs && this.shown && !this.plain
+    const keyed = this.hasOnlyPairs && this.hasKeyValuePair && !this.hasNullKey
     const told = this.jepsen && keyed && options.independent === undefined
     if (told)
       this.note(
@@ -169,17 +170,17 @@ export class HistoryAssembler implements Sink {
 
   private take(event: RawEvent, line: number): void {
     const process = event.process ?? this.processOf(event, line)
-    if (event.process !== undefined && process !== 'nemesis') this.named = true
-    if (this.pairs && process !== 'nemesis') this.inspectValue(event)
+    if (event.process !== undefined && process !== 'nemesis') this.hasProcessIds = true
+    if (this.hasOnlyPairs && process !== 'nemesis') this.inspectValue(event)
     if (!this.jepsen) {
       this.append(event.process === undefined ? { ...event, process } : (event as EventInput), line)
       this.time = event.time ?? this.time
       return
     }
     // Clamp times that run backwards. An event without an index or time goes right after the previous event.
-    const { index = this.index + 1, time = this.timed ? this.time : this.time + 1 } = event
-    if (time < this.time) this.backwards ??= line
-    this.timed ||= event.time !== undefined
+    const { index = this.index + 1, time = this.hasTimes ? this.time : this.time + 1 } = event
+    if (time < this.time) this.firstBackwardsLine ??= line
+    this.hasTimes ||= event.time !== undefined
     this.index = index
     this.time = Math.max(this.time, time)
     if (event.process !== undefined && event.index === index && event.time === this.time)
@@ -200,9 +201,9 @@ export class HistoryAssembler implements Sink {
   }
 
   private processOf(event: RawEvent, line: number): number {
-    const process = this.named ? undefined : this.missingProcesses.process(event)
+    const process = this.hasProcessIds ? undefined : this.missingProcesses.process(event)
     if (process !== undefined) return process
-    const why = this.named
+    const why = this.hasProcessIds
       ? 'as other events have'
       : `for it may complete any of several operations ${event.f}`
     throw new FormatError(`${this.name}:${line}: no field "process": expected one, ${why}`)
@@ -211,12 +212,12 @@ export class HistoryAssembler implements Sink {
   private inspectValue({ f, type, key, value }: RawEvent): void {
     const inner = isPair(value) ? value[1] : undefined
     const isList = Array.isArray(inner) && inner.length >= 2
-    if (key !== undefined || !isPair(value) || (f === 'cas' && !isList)) this.pairs = false
-    // Null counts as a key only on request: [nil nil] is usually a read of one value with two parts.
-    else if (value[0] === null) this.plain = true
+    if (key !== undefined || !isPair(value) || (f === 'cas' && !isList)) this.hasOnlyPairs = false
+    // Null counts as a key only if the user asks for independent keys. [nil nil] is usually a read of a two-part value.
+    else if (value[0] === null) this.hasNullKey = true
     // A compare-and-set of two lists is ambiguous (no key, or a list as the key), so other events must decide.
-    else if (f === 'cas') this.shown ||= !Array.isArray(value[0])
-    else if (type === 'invoke' && (inner === null || isRow(f, inner))) this.shown = true
+    else if (f === 'cas') this.hasKeyValuePair ||= !Array.isArray(value[0])
+    else if (type === 'invoke' && (inner === null || isRow(f, inner))) this.hasKeyValuePair = true
   }
 }
 
@@ -224,12 +225,12 @@ export class HistoryAssembler implements Sink {
 const isRow = (f: string, value: unknown): boolean =>
   f === 'insert' && isPair(value) && (value[0] === null) !== (value[1] === null)
 
-/** Gives each operation without a process ID its own, because its client is unknown. */
+/** Assigns a new process ID to each operation that lacks one, because the operation's client is unknown. */
 class MissingProcesses {
   private readonly open: (RawEvent & { readonly process: number })[] = []
   private next = 0
 
-  /** The process of an event; undefined if a completion matches its open invocations ambiguously. */
+  /** Returns the process ID for an event; undefined if the event is a completion that matches several open invocations. */
   process(event: RawEvent): number | undefined {
     if (event.type === 'invoke') {
       this.open.push({ ...event, process: this.next })

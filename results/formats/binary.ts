@@ -36,7 +36,7 @@ export class BinaryReader {
     return toExactValue(this.bytes.readBigInt64BE(this.skip(8, what)))
   }
 
-  /** Returns the offset of the skipped bytes. */
+  /** Skips `length` bytes, and returns the offset at which they began. */
   skip(length: number, what: string): number {
     this.field = this.at
     if (length > this.left) throw this.error(`found the end of the file: expected ${what}`)
@@ -44,7 +44,7 @@ export class BinaryReader {
     return this.field
   }
 
-  /** An error about the last field. */
+  /** Builds an error that points at the last field read. */
   error(message: string): FormatError {
     return new FormatError(`${this.name}: byte ${this.field}: ${message}`)
   }

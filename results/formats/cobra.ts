@@ -59,7 +59,7 @@ class Versions {
     return this.reads.at(-1)!
   }
 
-  /** To be called after the last log, because a read may have seen a write of any session. */
+  /** Gives each read the value of the write that it saw. Call it after the last log, since any session may have the write. */
   resolveReads(): void {
     for (const read of this.reads) read[2] = this.values.get(`${read[1]} ${read[2]}`) ?? read[2]
   }

@@ -20,7 +20,7 @@ export const dbcop: Format = {
   name: 'dbcop',
   summary: "dbcop's history.bincode",
   jepsen: false,
-  // Five small numbers of 64 bits, a description, and the date of the run.
+  // The file begins with five small 64-bit numbers, a description, and the date of the run.
   recognises: (head) => /^.{1,12}\0{4}.{0,1000}\0\d{4}-\d\d-\d\dT/s.test(head),
   read: (source, sink) =>
     addSessions(readBincode(new BinaryReader(source.name, source.rest())), sink),
@@ -45,7 +45,7 @@ export const dbcopText: Format = {
     addSessions(withInitialZeros(readText(source.rest().toString(), source.name)), sink),
 }
 
-/** The parameters of the generator: an ID, and the numbers of nodes, keys, transactions and events. */
+/** The size of the header with dbcop's generator parameters: an ID, and the numbers of nodes, keys, transactions and events. */
 const PARAMETER_BYTES = 5 * 8
 
 const readBincode = (reader: BinaryReader): Sessions => {
@@ -139,7 +139,7 @@ const readText = (text: string, name: string): Sessions => {
 
 const TRANSACTION = /\[([^[\]]*)\](!?)/g
 
-/** In the newer formats, a read of 0 shows the initial state only if no transaction writes 0 to that key. */
+/** Treats a read of 0 as a read of the initial state, unless a transaction writes 0 to that key. For dbcop's newer formats. */
 const withInitialZeros = (sessions: Sessions): Sessions => {
   const written = new Set<Key>()
   for (const { accesses } of [...sessions.values()].flat())

@@ -19,9 +19,9 @@ import type { Source } from './source.ts'
 export const INCOMPLETE = new Error('the form goes on')
 
 /** Deepest nesting of a form. */
-const DEEPEST = 256
-/** Deepest nesting of keys in keys. Each level escapes the name of the inner key again, which doubles its length. */
-const DEEPEST_KEY = 8
+const MAX_DEPTH = 256
+/** How deeply map keys may nest inside map keys. Each level escapes the inner key again, which doubles its length. */
+const MAX_KEY_DEPTH = 8
 
 const NEWLINE = 10
 const QUOTE = byte('"')
@@ -50,7 +50,7 @@ const table = (characters: string): Uint8Array => {
 const space = table(' \t\n\r\f\v,')
 /** Bytes that end a number or a name. Zero is the sentinel after the buffer's last byte. */
 const delimiter = table(' \t\n\r\f\v,"()[]{};^\\\u0000')
-/** A hash also ends a number, but not a name. */
+/** The bytes that end a number: all delimiters, and also `#`. */
 const numberDelimiter = delimiter.map((ends, one) => (one === HASH ? 1 : ends))
 const digit = table('0123456789')
 
@@ -107,12 +107,12 @@ export class EdnParser {
     return name
   }
 
-  /** The field name for a key that is not a keyword. */
+  /** Parses a map key that is not a keyword, and converts it to a field name. */
   private key(): string {
-    if (++this.keyDepth > DEEPEST_KEY)
+    if (++this.keyDepth > MAX_KEY_DEPTH)
       throw this.source.error(
         this.at,
-        `keys nested more than ${DEEPEST_KEY} deep: expected fewer levels`,
+        `keys nested more than ${MAX_KEY_DEPTH} deep: expected fewer levels`,
       )
     const name = fieldNames.of(this.value())
     this.keyDepth--
@@ -199,8 +199,8 @@ export class EdnParser {
   }
 
   private enter(): void {
-    if (++this.depth > DEEPEST)
-      throw this.source.error(this.at, `nested more than ${DEEPEST} deep: expected an event`)
+    if (++this.depth > MAX_DEPTH)
+      throw this.source.error(this.at, `nested more than ${MAX_DEPTH} deep: expected an event`)
   }
 
   private list(close: number): unknown[] {
@@ -213,7 +213,7 @@ export class EdnParser {
     return elements
   }
 
-  /** @param space the namespace of keys that have none, with its slash */
+  /** Parses a map. In a namespaced map, `space` is the default namespace of the keys, including the slash. */
   private map(space?: string): Readonly<Record<string, unknown>> {
     const start = this.at
     this.enter()

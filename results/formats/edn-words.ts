@@ -11,10 +11,10 @@ export const words = new Map<string, unknown>([
 ])
 
 const SYMBOL = /^[\p{L}*+!_?$%&=<>/.-][\p{L}\p{N}*+!_?$%&=<>/.:#'-]*$/u
-/** Other languages' words for nil, true and false. Read as symbols, they would cause false violations. */
-const SLIP = /^(?:nil|null?|none|undefined|true|false)$/i
+/** Matches other languages' spellings of nil, true and false. Accepting them as symbols would cause false violations. */
+const FOREIGN_LITERAL = /^(?:nil|null?|none|undefined|true|false)$/i
 
-export const isSymbol = (word: string): boolean => SYMBOL.test(word) && !SLIP.test(word)
+export const isSymbol = (word: string): boolean => SYMBOL.test(word) && !FOREIGN_LITERAL.test(word)
 
 export const characters = new Map([
   ['newline', '\n'],

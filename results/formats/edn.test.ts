@@ -26,7 +26,7 @@ describe("Jepsen's EDN", () => {
   ]
 
   test.each([
-    ['a map a line', register.join('\n')],
+    ['one map per line', register.join('\n')],
     ['maps without line ends', register.join(' ')],
     ['one vector', `[${register.join('\n ')}]\n`],
     ['one list', `; a history\n(${register.join(',\n')}\n)`],
@@ -44,7 +44,7 @@ describe("Jepsen's EDN", () => {
     ['a quoted list', `#!/usr/bin/env bb\n'(${register.join('\n')})`],
     ['line ends of Windows', register.join('\r\n')],
     ['a mark of byte order', `\ufeff${register.join('\n')}`],
-  ])('is read as %s', (_, text) => {
+  ])('is parsed when written as %s', (_, text) => {
     expect(recognise(text.replace('\ufeff', ''))).toBe('edn')
     expect(events(text)).toEqual(expected)
   })
@@ -202,7 +202,7 @@ describe('independent keys', () => {
     expect(notes).toEqual([note])
   })
 
-  test('follow the option independent when it is given, without a note', () => {
+  test('obey an explicit `independent` option, and then cause no note', () => {
     expect(events(keyed, { independent: false })[0]).toMatchObject({ value: ['x', 3] })
     expect(read(keyed, { independent: true }).notes).toEqual([])
     expect(events(keyed, { independent: true })[0]).toMatchObject({ key: 'x', value: 3 })
@@ -316,7 +316,7 @@ describe('the EDN reader rejects, with the location,', () => {
   })
 })
 
-describe('any value', () => {
+describe('any EDN value', () => {
   /** Pairs of an EDN text and the value that it must parse to. */
   const written = fc.letrec<{ value: readonly [text: string, value: unknown] }>((tie) => {
     const name = fc.stringMatching(/^[a-zA-Z][\w.*+!?<>=-]{0,6}$/)
@@ -388,7 +388,7 @@ describe('any value', () => {
     patience,
   )
 
-  test('has a position in a set that does not depend on the written order', () => {
+  test('sorts to the same position in a set, regardless of the order in the file', () => {
     fc.assert(
       fc.property(fc.array(written, { maxLength: 6 }), fc.gen(), (elements, draw) => {
         const set = (all: typeof elements): unknown =>

@@ -30,11 +30,11 @@ const brackets = new Map([
 
 class Reader {
   private readonly parser = new EdnParser()
-  /** `bare`: events are at the top level. Otherwise the position relative to the enclosing vector or list. */
+  /** Whether the reader is before, within or behind the list that encloses the events; `bare` if there is no such list. */
   private state: 'before' | 'bare' | 'within' | 'behind' = 'before'
   /** The closing bracket of the enclosing vector or list. */
   private close: number | undefined
-  /** Whether a tag, metadata or a quote has been read, and its form has not. */
+  /** True after a prefix (a tag, metadata or a quote) has been read, until the form that it applies to is read. */
   private isPrefixed = false
 
   constructor(
@@ -107,7 +107,7 @@ class Reader {
         return true
       } catch (error) {
         if (error !== INCOMPLETE) throw error
-        if (!source.readMore()) return this.broken()
+        if (!source.readMore()) return this.handleTruncation()
       }
   }
 
@@ -142,7 +142,7 @@ class Reader {
   }
 
   /** Handles a file that ends inside a form. A truncated last line is dropped with a note; anything else is an error. */
-  private broken(): boolean {
+  private handleTruncation(): boolean {
     const { source, sink } = this
     const newline = source.bytes.indexOf(NEWLINE, source.at)
     if (this.state === 'within' || (newline >= 0 && newline < source.end)) throw this.unclosed()

@@ -26,7 +26,7 @@ export const etcdReport: FolderFormat = {
     const events = toEvents(read('operations.json').map(readOperation))
     const time = events.at(-1)?.time ?? 0
     const free = events.reduce((most, { process }) => Math.max(most, process), -1) + 1
-    // A watch may lag behind, so its times prove nothing. It counts as one operation after all others.
+    // Record each watch as one operation after all others. A watch may lag behind, so its times prove nothing.
     for (const [nth, { fields }] of read('watch.json').entries()) {
       const common = { process: free + nth, f: 'watch', time }
       events.push({ ...common, type: 'invoke', value: { Request: fields.Request ?? {} } })
@@ -53,11 +53,11 @@ interface Operation {
   readonly response: Fields
 }
 
-/** etcd writes no file for a client without operations, or without watches. */
+/** Reads a file of JSON objects. A missing file counts as empty, because etcd omits files that would have no entries. */
 const readObjects = (path: string): Found[] => {
   if (!existsSync(path)) return []
   let line = 1
-  // Only the outermost objects begin in the first column, with and without indentation.
+  // Split at each `{` in the first column. Only top-level objects begin there, whether or not the file is indented.
   return readWholeFile(path)
     .toString()
     .split(/^(?=\{)/m)
@@ -71,7 +71,7 @@ const readObjects = (path: string): Found[] => {
     })
 }
 
-/** Go writes every field of a structure, also those that a request does not use. */
+/** Removes empty fields recursively. Go writes every field of a struct, including fields that a request does not use. */
 const withoutEmptyFields = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(withoutEmptyFields)
   if (typeof value !== 'object' || value === null) return value

@@ -16,7 +16,7 @@ export interface FolderFormat {
   read(folder: string, sink: Sink): void
 }
 
-/** The folder may be untrusted, so symbolic links and devices are rejected. @throws StoreError */
+/** Reads a file of a history folder. Rejects links and devices, because the folder may be untrusted. @throws StoreError */
 export const readWholeFile = (path: string): Buffer =>
   withFileError(path, 'cannot be read', () => {
     const file = openRegular(path)

@@ -22,7 +22,7 @@ export const formatNames = [
 ] as const
 export type FormatName = (typeof formatNames)[number]
 
-/** The formats with sessions of register transactions. They have an initial state of their own, and no real time. */
+/** The formats that list register transactions by session. They define their own initial state, and have no real-time order. */
 export const sessionFormats: readonly FormatName[] = [
   'dbcop',
   'dbcop-json',
@@ -49,7 +49,7 @@ export interface ReadOptions {
   readonly sortByTime?: boolean
   /** Whether the file is still being written: only whole lines count, and the history ends with `RUN_IN_PROGRESS_EVENT`. */
   readonly isGrowing?: boolean
-  /** False if the order of the events of different processes means nothing. */
+  /** False if the file's order of events is meaningful only within each process. */
   readonly realTime?: boolean
 }
 
@@ -76,11 +76,11 @@ export interface Sink {
    * @throws FormatError if the event is inconsistent with the earlier ones
    */
   add(event: RawEvent, line: number): void
-  /** Reports an ignored field. Reporting each name once is enough. */
+  /** Reports an ignored field. A format needs to report each field name only once. */
   unknownField(field: string, line: number): void
   /** Records a remark that does not affect the verdict. */
   note(text: string): void
-  /** Says that the order of the events of different processes is a guess. */
+  /** Marks the history as having no real-time order: the order of events across processes is only a guess. */
   forgetRealTime(): void
 }
 

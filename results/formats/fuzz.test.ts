@@ -24,7 +24,7 @@ const events = [
   { index: 4, time: 50, type: 'info', process: 1, f: 'read', value: null, error: 'timeout' },
 ]
 
-/** The formats whose errors name a line. `sessions.test.ts` has broken files of the others. */
+/** The formats whose errors give a line number. `sessions.test.ts` tests broken files in the other formats. */
 type LineFormatName = Exclude<FormatName, 'dbcop' | 'dbcop-json' | 'cobra' | 'etcd-report'>
 
 const samples: Readonly<Record<LineFormatName, string>> = {
@@ -60,7 +60,7 @@ describe('deep nesting', () => {
   test.each(['type', 'process', 'f', 'time', 'key', 'value', 'node', 'error'])(
     'is refused in the JSON field %s',
     (field) => {
-      // The large number comes first, because the search for such numbers must not end the check of the depth.
+      // Put a large number first, to test that the depth check continues after the reader finds a possibly rounded number.
       const event = jsonWith(field, `[1e17,${deep}]`)
       for (const text of [`${event}\n`, `[${event}]`])
         expect(() => readHistoryFrom(text, 'h')).toThrow(/^h:1:.* nested more than 256 deep/)
@@ -89,7 +89,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
   const name = format as FormatName
   const bytes = Buffer.from(text)
 
-  /** Bytes with a meaning in the syntax are drawn more often than others. */
+  /** Generates one byte, preferring bytes that have a meaning in the syntax. */
   const one = fc.oneof(
     fc.nat(255),
     fc.constantFrom(...Buffer.from('{}[]()"\\;:#_,nt019-. \n\t\r\u0000')),

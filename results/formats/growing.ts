@@ -4,7 +4,7 @@ import type { Fill } from './source.ts'
 
 const CHUNK_BYTES = 1 << 16
 
-/** Supplies the lines that are complete now. Half a line may look whole: `read 1` may become `read 12`. */
+/** Reads the file only up to its last newline. A partial line could parse wrongly: `read 1` may still become `read 12`. */
 export const fillWithWholeLines = (file: number): Fill => {
   const end = findLastLineEnd(file)
   let done = 0

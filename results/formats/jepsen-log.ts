@@ -32,7 +32,7 @@ const event = (line: string): RawEvent | undefined => {
   })
 }
 
-/** `nil`, a small integer or a pair of them: most values, and much faster to read than with the parser. */
+/** Matches `nil`, a small integer or a pair of integers. Most values have these forms, and can skip the slower EDN parser. */
 const PLAIN_VALUE = /^(?:nil|0|[1-9]\d{0,8}|\[(?:0|[1-9]\d{0,8}) (?:0|[1-9]\d{0,8})\])$/
 
 /** Parses a value and the error after it. An operation that is not ok may have its error in place of the value. */

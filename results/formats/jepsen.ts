@@ -31,22 +31,23 @@ const TUPLE = '#jepsen.independent/tuple'
 
 /** Converts a parsed map to an event. @throws FormatError naming the first invalid field */
 export const toEvent = (map: Fields): RawEvent => {
-  const type = typeOf(map.type)
+  const type = parseType(map.type)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
   const { index, node, error = map.exception } = map
   // Elle's histories, which contain only transactions, may omit `:f :txn`.
   const f = map.f ?? (isTransaction(map.value) ? 'txn' : undefined)
   if (typeof f !== 'string' || f === '') throw fieldError('f', f, 'the name of an operation')
-  if (isPresent(index) && !whole(index)) throw fieldError('index', index, 'a whole number')
+  if (isPresent(index) && !isNonNegativeInteger(index))
+    throw fieldError('index', index, 'a whole number')
   const event: { -readonly [K in keyof RawEvent]: RawEvent[K] } = {
     type,
-    process: isPresent(map.process) ? processOf(map.process, type) : undefined,
+    process: isPresent(map.process) ? parseProcess(map.process, type) : undefined,
     f,
     value: pair === undefined ? withLogFields(map) : pair[1],
   }
   if (isPresent(index)) event.index = index as number
-  if (isPresent(map.time)) event.time = timeOf(map.time)
+  if (isPresent(map.time)) event.time = parseTime(map.time)
   if (key !== undefined) event.key = key
   if (isPresent(node)) event.node = text(node)
   // `:error nil` is still an error: the system did not answer, so the failure must not count as an observation.
@@ -75,25 +76,26 @@ const isTransaction = (value: unknown): boolean =>
 
 const isPresent = (value: unknown): boolean => value !== undefined && value !== null
 
-const whole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
+const isNonNegativeInteger = (value: unknown): boolean =>
+  Number.isSafeInteger(value) && (value as number) >= 0
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
 
-const typeOf = (type: unknown): OpType => {
+const parseType = (type: unknown): OpType => {
   if (type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info') return type
   throw fieldError('type', type, 'invoke, ok, fail or info')
 }
 
-/** Nanoseconds since 1970 exceed 2^53, so they arrive as strings. */
-const timeOf = (time: unknown): number => {
+/** Parses an event's time. It may be a string, because nanoseconds since 1970 exceed 2^53. */
+const parseTime = (time: unknown): number => {
   const number = typeof time === 'string' && /^\d+$/.test(time) ? Number(time) : time
   if (typeof number === 'number' && Number.isFinite(number)) return number
   throw fieldError('time', time, 'nanoseconds')
 }
 
-/** Clients are integers. Any named process counts as the nemesis, but names other than `nemesis` may only have `info` events. */
-const processOf = (process: unknown, type: OpType): Process => {
-  if (whole(process) && (process as number) < 2 ** 31) return process as number
+/** Parses a process ID. An integer is a client. `nemesis` is the nemesis, and so is any other name on an `info` event. */
+const parseProcess = (process: unknown, type: OpType): Process => {
+  if (isNonNegativeInteger(process) && (process as number) < 2 ** 31) return process as number
   if (typeof process === 'string' && (type === 'info' || process === 'nemesis')) return 'nemesis'
   throw fieldError('process', process, 'a whole number or nemesis')
 }
@@ -109,7 +111,7 @@ const tupleOf = (value: unknown): readonly [Key, unknown] | undefined => {
 export const isPair = (value: unknown): value is readonly [key: unknown, value: unknown] =>
   Array.isArray(value) && value.length === 2
 
-/** Splits such a pair into the key's canonical name and the value. */
+/** Splits a `jepsen.independent` tuple into the key's canonical name and the value. */
 export const splitKeyValue = (value: unknown): readonly [Key, unknown] | undefined =>
   isPair(value) ? [keyNames.of(value[0]), value[1]] : undefined
 

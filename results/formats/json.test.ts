@@ -23,7 +23,7 @@ describe("elle-cli's JSON", () => {
       'with line ends of Windows',
       `\r\n${JSON.stringify(objects, null, 1).replaceAll('\n', '\r\n')}`,
     ],
-  ])('is read %s', (_, text) => {
+  ])('is parsed when written %s', (_, text) => {
     expect(recognise(text)).toBe('json')
     const { history, notes } = read(text)
     expect([...history]).toMatchObject([
@@ -36,7 +36,7 @@ describe("elle-cli's JSON", () => {
     expect(notes.join()).toMatch(/field "generator-id" is not known/)
   })
 
-  test('has independent keys as EDN does', () => {
+  test('supports independent keys in the same way as EDN', () => {
     const event = (type: string, value: unknown) => ({ type, process: 0, f: 'read', value })
     const text = JSON.stringify([event('invoke', ['x', null]), event('ok', ['x', 3])])
     expect([...read(text).history]).toMatchObject([

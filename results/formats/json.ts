@@ -123,7 +123,7 @@ const objectOf = (
   }
 }
 
-/** Some tools keep the colon of keywords. */
+/** Strips the leading colon from `type`, `process` and `f`. Some tools keep it when they convert keywords to JSON. */
 const withoutColons = (map: Record<string, unknown>): Fields => {
   for (const name of ['type', 'process', 'f']) {
     const value = map[name]

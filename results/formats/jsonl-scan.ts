@@ -36,12 +36,12 @@ export class JsonScan extends EventDraft {
   /** The read position. After a successful scan, it is just past the line's newline. */
   at = 0
   private readonly names = new TextCache()
-  private valued = false
+  private hasValue = false
 
   /** Scans the line at `from`. @returns whether it is a complete event that the fast path fully understood */
   scan(bytes: Buffer, from: number): boolean {
     this.clear()
-    this.valued = false
+    this.hasValue = false
     if (bytes[from] !== OPEN_OBJECT) return false
     this.at = from
     do {
@@ -60,7 +60,7 @@ export class JsonScan extends EventDraft {
       case 'index':
       case 'time': {
         const number =
-          this[name] === undefined && bytes[this.at] !== MINUS ? this.whole(bytes) : undefined
+          this[name] === undefined && bytes[this.at] !== MINUS ? this.integer(bytes) : undefined
         this[name] = number
         return number !== undefined
       }
@@ -77,8 +77,8 @@ export class JsonScan extends EventDraft {
         return true
       }
       case 'value': {
-        if (this.valued) return false
-        this.valued = true
+        if (this.hasValue) return false
+        this.hasValue = true
         const value = this.any(bytes, 0)
         this.value = value
         return value !== UNKNOWN
@@ -108,7 +108,7 @@ export class JsonScan extends EventDraft {
     if (first === OPEN_ARRAY) return this.array(bytes, depth)
     if (this.passes(bytes, NULL)) return null
     if (this.passes(bytes, TRUE)) return true
-    return this.passes(bytes, FALSE) ? false : (this.whole(bytes) ?? UNKNOWN)
+    return this.passes(bytes, FALSE) ? false : (this.integer(bytes) ?? UNKNOWN)
   }
 
   private array(bytes: Buffer, depth: number): unknown {
@@ -140,7 +140,7 @@ export class JsonScan extends EventDraft {
   }
 
   /** Reads an integer that is short enough to be exact. The caller rejects a fraction or an exponent after it. */
-  private whole(bytes: Buffer): number | undefined {
+  private integer(bytes: Buffer): number | undefined {
     const negative = bytes[this.at] === MINUS
     const from = negative ? this.at + 1 : this.at
     let at = from

@@ -18,7 +18,7 @@ export const jsonl: Format = {
   recognises: (head) => /^\s*\{\s*("|\}|$)/.test(head),
   read: (source, sink) => {
     const scan = new JsonScan()
-    const event = (line: string): RawEvent | undefined => slow(line, source, sink)
+    const event = (line: string): RawEvent | undefined => parseLineSlowly(line, source, sink)
     readLines(source, sink, event, () => {
       while (scan.scan(source.bytes, source.at)) {
         sink.add(scan.event!, source.line)
@@ -29,7 +29,7 @@ export const jsonl: Format = {
 }
 
 /** The slow path: parses one line with `JSON.parse`. */
-const slow = (line: string, source: Source, sink: Sink): RawEvent | undefined => {
+const parseLineSlowly = (line: string, source: Source, sink: Sink): RawEvent | undefined => {
   if (line.trim() === '') return undefined
   let parsed: unknown
   try {

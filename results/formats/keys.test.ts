@@ -85,7 +85,7 @@ describe('two values', () => {
   const two = fc.tuple(value, value, fc.nat(1), fc.nat(1))
   const ways = [0, -1]
 
-  test('are equal exactly when their keys and parts are', () => {
+  test('are equal after parsing exactly when their keys and elements are equal', () => {
     fc.assert(
       fc.property(two, ([one, other, first, second]) => {
         const [a, b] = historyOf(
@@ -106,7 +106,7 @@ describe('two values', () => {
     )
   })
 
-  test('name different registers exactly when they differ', () => {
+  test('used as keys refer to different registers exactly when the values differ', () => {
     fc.assert(
       fc.property(two, ([one, other, first, second]) => {
         const [a, b] = [one.ways.at(ways[first]!)!, other.ways.at(ways[second]!)!]
@@ -158,7 +158,7 @@ test('a read of [nil nil] is a plain value, not a key and a value', () => {
   expect(readHistoryFrom(text, 'h.edn').history.keys).toEqual([])
 })
 
-test('an insert of [key [nil id]] reveals an independent key, and one of a full pair does not', () => {
+test('independent keys are inferred from an insert of [key [nil id]], but not if the row has no nil', () => {
   const line = (held: string) => `{:type :invoke, :f :insert, :process 0, :value ${held}}`
   const { history } = readHistoryFrom(line('[5 [nil 1]]'), 'h.edn')
   expect(history.event(0)).toMatchObject({ key: 5, value: [null, 1] })

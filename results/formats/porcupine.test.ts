@@ -28,7 +28,7 @@ describe('a Jepsen run against etcd', () => {
   const check = linearizable(casRegister)
   const dropping = linearizable(configure({ failedCas: 'drop' }))
 
-  test('is one of 60 with a recorded verdict', () => expect(verdicts.length).toBe(60))
+  test('has a recorded verdict in each of the 60 samples', () => expect(verdicts.length).toBe(60))
 
   test('is found sequential without trying all subsets of its timed-out operations', () => {
     const { history } = readHistory(join(folder, 'jepsen-etcd', 'etcd_000.log'))
@@ -38,7 +38,7 @@ describe('a Jepsen run against etcd', () => {
   })
 
   for (const [file, expected] of verdicts)
-    test(`${file} is judged ${expected}, with failed compare-and-sets and without`, () => {
+    test(`${file} is judged ${expected}, whether or not failed compare-and-sets count`, () => {
       const { history, format } = readHistory(join(folder, 'jepsen-etcd', file!))
       expect(format).toBe('porcupine-etcd')
       const verdict = check(history, unlimited)
@@ -51,7 +51,7 @@ describe('a Jepsen run against etcd', () => {
 describe('a key-value history', () => {
   const check = linearizable(kv)
   for (const file of readdirSync(join(folder, 'kv')))
-    test(`${file} is judged as its name says`, () => {
+    test(`${file} gets the verdict that its file name states`, () => {
       const { history } = readHistory(join(folder, 'kv', file))
       const verdict = check(history, unlimited)
       expect(verdict.valid).toBe(file.includes('ok'))

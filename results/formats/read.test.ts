@@ -214,7 +214,7 @@ describe("Porcupine's formats", () => {
     expect(history.error(2)).toBeUndefined()
   })
 
-  test('keep strings as they are', () => {
+  test('keep string keys and values unchanged', () => {
     expect([...read(...kv).history]).toMatchObject([
       { key: '0', value: 'x "9" y' },
       { value: null },

@@ -25,7 +25,7 @@ import { type Fill, Source } from './source.ts'
 export type { FormatName, ReadOptions } from './format.ts'
 export { FormatError } from './format-error.ts'
 
-/** All formats; the first that recognises a file reads it. */
+/** All file formats, in detection order. A file is read with the first format that recognises it. */
 const formats: readonly Format[] = [
   dbcop,
   dbcopJson,
@@ -39,7 +39,7 @@ const formats: readonly Format[] = [
   jepsenLog,
 ]
 const folderFormats: readonly FolderFormat[] = [cobra, etcdReport]
-/** dbcop puts each history into a folder of its own. */
+/** The name of dbcop's history file. dbcop writes each history to a separate folder. */
 const DBCOP_FILE = 'history.bincode'
 
 /** Detects the format from the beginning of a file; undefined if no format matches. */
@@ -79,7 +79,7 @@ export const readRunHistory = (path: string, options: ReadOptions = {}) => {
 
 const readAndClose = (file: number, path: string, options: ReadOptions) => {
   try {
-    const fill: Fill = (buffer, from, most) => readSync(file, buffer, from, most, null)
+    const fill: Fill = (buffer, from, maxBytes) => readSync(file, buffer, from, maxBytes, null)
     return readFrom(options.isGrowing ? fillWithWholeLines(file) : fill, path, options)
   } finally {
     closeSync(file)
@@ -91,10 +91,10 @@ export const readStandardInput = (options: ReadOptions = {}) =>
   readFrom(fillFromStandardInput, 'standard input', options)
 
 /** Reading an empty pipe fails with EAGAIN if another process has made it non-blocking, so wait and retry. */
-const fillFromStandardInput: Fill = (buffer, from, most) => {
+const fillFromStandardInput: Fill = (buffer, from, maxBytes) => {
   for (;;)
     try {
-      return readSync(STANDARD_INPUT, buffer, from, most, null)
+      return readSync(STANDARD_INPUT, buffer, from, maxBytes, null)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS)
@@ -112,8 +112,8 @@ export const readHistoryFrom = (
 ) => {
   const all = Buffer.from(bytes as string)
   let done = 0
-  const fill: Fill = (buffer, from, most) => {
-    const length = all.copy(buffer, from, done, Math.min(all.length, done + most))
+  const fill: Fill = (buffer, from, maxBytes) => {
+    const length = all.copy(buffer, from, done, Math.min(all.length, done + maxBytes))
     done += length
     return length
   }
@@ -121,11 +121,11 @@ export const readHistoryFrom = (
 }
 
 /** Maximum number of bytes that format detection examines. */
-const HEAD = 1 << 20
+const DETECTION_BYTES = 1 << 20
 
 const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
   const source = new Source(name, fill)
-  const head = source.text(source.at, Math.min(source.end, HEAD))
+  const head = source.text(source.at, Math.min(source.end, DETECTION_BYTES))
   const isEmpty = head.trim() === ''
   if (isEmpty && !options.isGrowing)
     throw new FormatError(`${name}: the file is empty: expected a history, one event a line`)
@@ -141,7 +141,7 @@ const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
     )
   const assembler = new HistoryAssembler(name, options, format.jepsen)
   format.read(source, assembler)
-  // Notes are remarks that do not affect the verdict, such as a truncated last line.
+  // Notes do not affect the verdict. For example, a note says that a truncated last line was dropped.
   const { history, notes } = assembler.end()
   if (history.length > 0) return { history, notes, format: format.name }
   throw new FormatError(

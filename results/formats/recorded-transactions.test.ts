@@ -11,13 +11,13 @@ import { readHistory } from './read.ts'
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')
 
 /** The strongest level that a history satisfies, the weakest that it violates, and an anomaly that proves the violation. */
-interface Place {
+interface ExpectedLevels {
   readonly keeps: string
   readonly breaks?: readonly [level: string, anomaly: string]
   /** The checker for the history's data type; list-append by default. */
   readonly at?: (level: string) => Checker
 }
-const places: Readonly<Record<string, Place>> = {
+const expectedLevels: Readonly<Record<string, ExpectedLevels>> = {
   'postgres-read-committed.jsonl': {
     keeps: 'read-committed',
     breaks: ['snapshot-isolation', 'lost-update'],
@@ -49,10 +49,10 @@ const places: Readonly<Record<string, Place>> = {
 
 test('every recorded history has expected isolation levels', () => {
   const recorded = readdirSync(folder).filter((name) => name.endsWith('.jsonl'))
-  expect(recorded.toSorted()).toEqual(Object.keys(places).toSorted())
+  expect(recorded.toSorted()).toEqual(Object.keys(expectedLevels).toSorted())
 })
 
-test.each(Object.entries(places))(
+test.each(Object.entries(expectedLevels))(
   '%s satisfies and violates the expected isolation levels',
   (name, { keeps, breaks, at = createListAppendChecker }) => {
     const { history } = readHistory(join(folder, name))

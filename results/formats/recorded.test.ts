@@ -9,7 +9,9 @@ import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded')
-const places: Readonly<Record<string, readonly [strongest: string, weakestBroken: string]>> = {
+const expectedLevels: Readonly<
+  Record<string, readonly [strongest: string, weakestBroken: string]>
+> = {
   'etcd.jsonl': ['linearizable', 'none'],
   'etcd-serializable-reads.jsonl': ['sequential', 'linearizable'],
   'redis-replica-reads.jsonl': ['none', 'consistent-prefix, monotonic-reads, read-your-writes'],
@@ -17,10 +19,10 @@ const places: Readonly<Record<string, readonly [strongest: string, weakestBroken
 
 test('every recorded history has expected consistency levels', () => {
   const recorded = readdirSync(folder).filter((name) => name.endsWith('.jsonl'))
-  expect(recorded.toSorted()).toEqual(Object.keys(places).toSorted())
+  expect(recorded.toSorted()).toEqual(Object.keys(expectedLevels).toSorted())
 })
 
-test.each(Object.entries(places))(
+test.each(Object.entries(expectedLevels))(
   '%s satisfies and violates the expected consistency levels',
   (name, [strongest, weakestBroken]) => {
     const { history } = readHistory(join(folder, name))

@@ -8,7 +8,7 @@ import { FormatError } from './format-error.ts'
 import type { Fields } from './jepsen.ts'
 
 /** Deepest nesting of a value. */
-const DEEPEST = 256
+const MAX_DEPTH = 256
 
 /**
  * Returns `values` after checking that parsing rounded none of their numbers. O(their size).
@@ -37,7 +37,7 @@ export const parseExactJson = (text: string, place: string): unknown => {
   }
 }
 
-/** For JSON files that recursive code reads, such as a schema. @throws FormatError when a value is nested too deeply */
+/** Throws a FormatError if a value is nested so deeply that recursive code, such as a schema, could overflow the stack. */
 export const refuseDeepNesting = <T>(value: T): T => {
   inspect(value, 0)
   return value
@@ -59,15 +59,15 @@ const STRING_OR_LONG = new RegExp(`${STRING.source}|(?<![\\d.])-?\\d{16,}(?![\\d
 
 const isLarge = (number: number): boolean => Math.abs(number) > Number.MAX_SAFE_INTEGER
 
-/** Visits all parts of a value and makes its objects convertible. Returns whether a number may have been rounded. */
+/** Checks a value's depth, and calls `makeConvertible` on its objects. Returns whether a number may have been rounded. */
 const inspect = (value: unknown, depth: number): boolean => {
   if (typeof value === 'number') {
     if (Number.isFinite(value)) return isLarge(value)
     throw new FormatError(`found a number beyond ${Number.MAX_VALUE}: expected a string`)
   }
   if (typeof value !== 'object' || value === null) return false
-  if (depth === DEEPEST)
-    throw new FormatError(`nested more than ${DEEPEST} deep: expected fewer levels`)
+  if (depth === MAX_DEPTH)
+    throw new FormatError(`nested more than ${MAX_DEPTH} deep: expected fewer levels`)
   const parts: readonly unknown[] = Array.isArray(value)
     ? value
     : Object.values(makeConvertible(value))

@@ -30,15 +30,15 @@ export class EventDraft {
 
   /** The event, or undefined if a required field is missing. */
   get event(): EventInput | undefined {
-    const whole = this.type !== undefined && this.process !== undefined && this.f !== undefined
-    return whole ? (this as unknown as EventInput) : undefined
+    const isComplete = this.type !== undefined && this.process !== undefined && this.f !== undefined
+    return isComplete ? (this as unknown as EventInput) : undefined
   }
 }
 
 /** Returned by a scanner that gives up. */
 export const UNKNOWN: unique symbol = Symbol('unknown')
 
-/** Deepest nesting of a value that scanners follow. */
+/** Scanners give up on values that are nested more deeply than this. */
 export const MAX_DEPTH = 16
 
 /** An integer with at most this many digits is always exact as a double. */
@@ -60,7 +60,7 @@ export class TextCache {
 
   of(bytes: Buffer, from: number, to: number): string {
     const length = to - from
-    if (length > LONGEST) return bytes.toString('utf8', from, to)
+    if (length > MAX_CACHED_BYTES) return bytes.toString('utf8', from, to)
     let hash = length
     for (let at = from; at < to; at++) hash = (Math.imul(hash, 31) + bytes[at]!) | 0
     const slot = (hash ^ (hash >>> 8)) & (SLOTS - 1)
@@ -74,4 +74,4 @@ export class TextCache {
 }
 
 const SLOTS = 1024
-const LONGEST = 24
+const MAX_CACHED_BYTES = 24

@@ -67,7 +67,7 @@ test.each([
   ['dbcop-json', `{"params": {"id": 0}, "data": ${sessions}}`],
   ['polysi', `w(1,${LARGE},0,0)\nr(1,${LARGE},1,1)\r\nr(2,0,0,0)\nw(2,5,0,-1)\n`],
 ])(
-  '%s keeps 64 bits, aborts and the initial state, and interleaves the sessions',
+  'the %s reader preserves 64-bit values, aborts and initial reads, and interleaves the sessions',
   (format, bytes) => {
     const read = readHistoryFrom(bytes, 'h')
     expect(read.format).toBe(format)
@@ -80,7 +80,7 @@ test("dbcop's folder is read like its file", () =>
     expected,
   ))
 
-test("in dbcop's text, 0 is the initial state unless it is written", () =>
+test("in dbcop's text, a read of 0 sees the initial state unless a transaction writes 0", () =>
   expect(transactions(readHistoryFrom('// two\n[x:=0 y==0]!\n---\n[x==0 x==?]', 'h'))).toEqual([
     [
       0,
@@ -169,7 +169,7 @@ test("a read in Cobra's logs is linked to a write only if all their fields match
   ])
 })
 
-test("one of Cobra's logs alone is refused, and so is a broken one", () => {
+test('a single Cobra log without its folder is rejected, and so is a corrupt log', () => {
   expect(() => readHistoryFrom(log('S', 1, 'C', 1), 'T0.log')).toThrow('expected the folder')
   const folder = folderOf({ 'T0.log': log('S', 1, 'X', 1) })
   expect(() => readHistoryFolder(folder)).toThrow('T0.log: byte 9: found "X": expected R, W or C')

@@ -6,7 +6,7 @@
 import type { Key } from '../../checkers/core/history/history.ts'
 import type { Sink } from './format.ts'
 
-/** A read or a write. Null is the initial state. */
+/** A read or a write in a transaction. A read of null saw the initial state. */
 export type Access = readonly [kind: 'r' | 'w', key: Key, value: number | string | null]
 
 export interface Transaction {
@@ -41,9 +41,9 @@ export const addSessions = (sessions: Sessions, sink: Sink): void => {
   }
 }
 
-/** These events are well-formed, so no error names their line. */
+/** A placeholder line number. The generated events are well-formed, so it never appears in an error. */
 const NO_LINE = 0
 
-/** A key's initial value is 0 in dbcop and PolySI, and null in schism. */
+/** Converts the initial value of dbcop and PolySI (0) to schism's initial value (null). */
 export const zeroAsNull = (value: number | string): number | string | null =>
   value === 0 ? null : value

@@ -4,23 +4,23 @@
  */
 import { FormatError } from './format-error.ts'
 
-/** Reads up to `most` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the file. */
-export type Fill = (buffer: Buffer, from: number, most: number) => number
+/** Reads up to `maxBytes` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the file. */
+export type Fill = (buffer: Buffer, from: number, maxBytes: number) => number
 
-/** Most files are small, so the first chunk is too. Larger files are read in larger chunks. */
-const FIRST = 64 << 10
-const PIECE = 4 << 20
+/** The size of the first chunk. It is small because most files are small; larger files are read in larger chunks. */
+const FIRST_CHUNK_BYTES = 64 << 10
+const CHUNK_BYTES = 4 << 20
 /** Maximum buffer size. No event is this large, and an unclosed bracket must not exhaust the memory. */
-const LONGEST = 256 << 20
+const MAX_BUFFER_BYTES = 256 << 20
 
 export class Source {
   /** The bytes from `at` to `end` are not consumed yet. */
   bytes: Buffer
   at = 0
   end = 0
-  /** The line of `at`, from 1. */
+  /** The line number at offset `at`, counting from 1. */
   line = 1
-  /** The offset at which that line begins; negative if its beginning has left the buffer. */
+  /** The offset at which the current line begins; negative if its beginning has left the buffer. */
   private lineStart = 0
   private filled = false
 
@@ -31,7 +31,7 @@ export class Source {
   constructor(
     readonly name: string,
     private readonly fill: Fill,
-    size = FIRST,
+    size = FIRST_CHUNK_BYTES,
   ) {
     this.bytes = Buffer.allocUnsafe(size)
     this.readMore()
@@ -46,11 +46,12 @@ export class Source {
       this.lineStart -= this.at
       this.at = 0
     }
-    // A file that filled the first chunk is probably large.
-    if (this.end + 1 >= this.bytes.length || (this.filled && this.bytes.length < PIECE)) this.grow()
-    const most = this.bytes.length - this.end - 1
-    const length = this.fill(this.bytes, this.end, most)
-    this.filled = length === most
+    // Grow the buffer if it is full. Also grow it if the file filled the first chunk, because the file is then probably large.
+    if (this.end + 1 >= this.bytes.length || (this.filled && this.bytes.length < CHUNK_BYTES))
+      this.grow()
+    const maxBytes = this.bytes.length - this.end - 1
+    const length = this.fill(this.bytes, this.end, maxBytes)
+    this.filled = length === maxBytes
     this.end += length
     this.bytes[this.end] = 0
     return length > 0
@@ -72,17 +73,17 @@ export class Source {
     this.at = to
   }
 
-  /** Consumes the bytes up to and including the newline at `place`. */
-  newline(place: number): void {
-    this.at = place + 1
+  /** Consumes the bytes up to and including the newline at `offset`. */
+  newline(offset: number): void {
+    this.at = offset + 1
     this.lineStart = this.at
     this.line++
   }
 
   /** Quotes the text at an offset for an error message. */
-  excerptAt(place: number): string {
-    if (place >= this.end) return 'the end of the file'
-    const text = this.text(place, Math.min(this.end, place + 80))
+  excerptAt(offset: number): string {
+    if (offset >= this.end) return 'the end of the file'
+    const text = this.text(offset, Math.min(this.end, offset + 80))
     return JSON.stringify(text.length <= 40 ? text : `${text.slice(0, 37)}…`)
   }
 
@@ -90,16 +91,19 @@ export class Source {
     return this.bytes.toString('utf8', from, to)
   }
 
-  /** An error with the line and column of an offset, which must not be consumed yet. */
-  error(place: number, message: string): FormatError {
-    this.advance(place)
-    return new FormatError(`${this.name}:${this.line}:${place - this.lineStart + 1}: ${message}`)
+  /** Builds an error with the line and column of an offset. The offset must not have been consumed yet. */
+  error(offset: number, message: string): FormatError {
+    this.advance(offset)
+    return new FormatError(`${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`)
   }
 
   private grow(): void {
-    if (this.bytes.length >= LONGEST)
-      throw this.error(this.at, `nothing ends within ${LONGEST >> 20} MiB: expected an event`)
-    const larger = Buffer.allocUnsafe(Math.max(PIECE, this.bytes.length * 2))
+    if (this.bytes.length >= MAX_BUFFER_BYTES)
+      throw this.error(
+        this.at,
+        `nothing ends within ${MAX_BUFFER_BYTES >> 20} MiB: expected an event`,
+      )
+    const larger = Buffer.allocUnsafe(Math.max(CHUNK_BYTES, this.bytes.length * 2))
     this.bytes.copy(larger, 0, 0, this.end)
     this.bytes = larger
   }

@@ -4,7 +4,7 @@ import { unlimited } from '../../checkers/core/checker.ts'
 import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { readHistoryFrom } from './read.ts'
 
-/** Elle's `paper-example.edn`: what TiDB did when it retried a transaction. It says neither `:f` nor `:process`. */
+/** Elle's `paper-example.edn`: an anomaly from TiDB's transaction retries. Its events have no `:f` and no `:process`. */
 const paper = `
 {:index 0 :type :invoke  :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] \
 [:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}
@@ -18,7 +18,7 @@ const paper = `
 {:index 7 :type :ok      :value [[:append 250 10] [:r 253 [1 3 4]] [:r 255 [2 3 4 5]] [:append 256 3]]}
 `
 
-/** A write skew as elle-cli reads it. */
+/** A write skew in elle-cli's JSON format. */
 const skew = `[
   {"index":0,"type":"invoke","process":0,"f":"txn","value":[["append","x",1],["r","y",null]]},
   {"index":1,"type":"invoke","process":1,"f":"txn","value":[["append","y",1],["r","x",null]]},

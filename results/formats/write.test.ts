@@ -53,7 +53,7 @@ const key = fc.oneof(
   alike,
 )
 
-/** Histories whose clients' events all have keys, or none. */
+/** Generates histories in which either all client events have keys or none does. */
 const histories = fc.boolean().chain((keyed) =>
   fc
     .array(
@@ -128,7 +128,7 @@ describe('a history survives a round trip', () => {
           const clients = [...history].some(({ process }) => process !== 'nemesis')
           const options = { format: 'edn', independent: keyed && clients } as const
           const again = readHistoryFrom(written('edn', history), 'h', options)
-          // In EDN a failure is not an observation, so the reader gives it an error.
+          // The EDN reader adds an error to each failed operation, because a failure in EDN says nothing about the state.
           const told = [...history].map((event) =>
             event.type === 'fail' && event.process !== 'nemesis'
               ? { error: UNEXPLAINED, ...event }

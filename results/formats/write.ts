@@ -16,7 +16,7 @@ import { FormatError } from './format-error.ts'
 /** Writers by format name. Each yields the text of a history in chunks. */
 export const writers = {
   edn: (history: History): Iterable<string> => writeEdn(history),
-  jsonl: (history: History): Iterable<string> => pieces(history, jsonLine),
+  jsonl: (history: History): Iterable<string> => toChunks(history, jsonLine),
 } as const
 
 export type WriterName = keyof typeof writers
@@ -28,29 +28,29 @@ const jsonLine = (event: HistoryEvent): string => {
 
 /** @throws FormatError if only some operations have keys, which EDN cannot express */
 const writeEdn = (history: History): Iterable<string> => {
-  const keyed = keyedOf(history)
-  return pieces(history, keyed ? (event) => ednLine(event, pairOf(event)) : ednLine)
+  const keyed = hasKeys(history)
+  return toChunks(history, keyed ? (event) => ednLine(event, pairOf(event)) : ednLine)
 }
 
 /** Joins lines into chunks that are large enough to write efficiently. */
-function* pieces(
+function* toChunks(
   history: History,
   lineOf: (event: HistoryEvent) => string,
 ): Generator<string, void, undefined> {
   let text = ''
   for (const event of history) {
     text += lineOf(event)
-    if (text.length < PIECE) continue
+    if (text.length < CHUNK_LENGTH) continue
     yield text
     text = ''
   }
   if (text !== '') yield text
 }
 
-const PIECE = 1 << 16
+const CHUNK_LENGTH = 1 << 16
 
 /** Whether the clients' events have keys. */
-const keyedOf = ({ columns, length }: History): boolean => {
+const hasKeys = ({ columns, length }: History): boolean => {
   const { process, key, index, type } = columns
   let first: boolean | undefined
   for (let position = 0; position < length; position++) {
@@ -74,26 +74,26 @@ const ednLine = (event: HistoryEvent, value: unknown = event.value): string => {
   const { index, time, type, process, f, node, error } = event
   const more =
     (node === undefined ? '' : `, :node ${JSON.stringify(node)}`) +
-    (error === undefined ? '' : `, :error ${ednOf(error)}`)
+    (error === undefined ? '' : `, :error ${formatEdn(error)}`)
   const who = process === 'nemesis' ? ':nemesis' : process
   return (
     `{:index ${index}, :time ${number(time)}, :type :${type}, :process ${who}, ` +
-    `:f ${nameOf(f)}, :value ${ednOf(value)}${more}}\n`
+    `:f ${formatName(f)}, :value ${formatEdn(value)}${more}}\n`
   )
 }
 
 /** Writes a name as a keyword if every EDN reader accepts it as one, and as a string otherwise. */
-const nameOf = (name: string): string =>
+const formatName = (name: string): string =>
   /^[A-Za-z][\w.*+!?<>=-]*$/.test(name) ? `:${name}` : JSON.stringify(name)
 
 /** Writes a JSON value as EDN. Field names become strings, unless they encode a key of another type. */
-const ednOf = (value: unknown): string => {
+const formatEdn = (value: unknown): string => {
   if (value === null || value === undefined) return 'nil'
   if (typeof value === 'number') return number(value)
-  if (Array.isArray(value)) return `[${value.map(ednOf).join(' ')}]`
+  if (Array.isArray(value)) return `[${value.map(formatEdn).join(' ')}]`
   if (typeof value !== 'object') return JSON.stringify(value)
   const entries = Object.entries(value).map(
-    ([name, part]) => `${ednOf(fieldNames.back(name))} ${ednOf(part)}`,
+    ([name, part]) => `${formatEdn(fieldNames.back(name))} ${formatEdn(part)}`,
   )
   return `{${entries.join(', ')}}`
 }

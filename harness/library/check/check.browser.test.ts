@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 
 const bundle = join(import.meta.dirname, '../../../dist/browser')
 
-test('a browser records and checks a history with the bundle alone', async () => {
+test('a browser records and checks a history using only the browser bundle', async () => {
   const browser = await chromium.launch({ executablePath: '/usr/bin/chromium' })
   try {
     const page = await browser.newPage()

@@ -22,7 +22,7 @@ import {
 const store = mkdtempSync(join(tmpdir(), 'schism-library-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
-/** A sequential history. Each call is a name, an argument and a result. */
+/** Builds a history of calls that do not overlap. Each call is given as [name, argument, result]. */
 const inSequence = (...calls: (readonly [string, unknown?, unknown?])[]): HistoryEvent[] =>
   calls.flatMap(([f, value, result]): HistoryEvent[] => [
     { type: 'invoke', process: 0, f, value },
@@ -46,7 +46,7 @@ const cell = defineModel({
   step: (state, { f, value }) => (f === 'write' ? { state: value } : { state, result: state }),
 })
 
-describe('a model of init and step', () => {
+describe('a user-defined model', () => {
   interface Call {
     readonly f: 'push' | 'pop'
     readonly value: number | undefined
@@ -101,7 +101,7 @@ describe('a model of init and step', () => {
     expect(stack.init).toEqual([])
   })
 
-  test('may have the state undefined, which differs from null', async () => {
+  test('may use undefined as a state, and distinguishes it from null', async () => {
     expect(await outcomeOf(inSequence(['read']), { model: cell })).toBe('valid')
     expect(await outcomeOf(inSequence(['read', undefined, null]), { model: cell })).toBe(
       'violation',
@@ -121,7 +121,7 @@ describe('a model of init and step', () => {
       await assertLinearizable([...adds, ...inSequence(['oldest', undefined, first])], oldest)
   })
 
-  test('with a partition checks each key separately', async () => {
+  test('checks each key separately if it has a partition function', async () => {
     const history = inSequence(['write', 1], ['read']).map((event, at) => ({
       ...event,
       key: at >> 1,
@@ -130,7 +130,7 @@ describe('a model of init and step', () => {
     await assertLinearizable(history, { ...cell, partition: ({ key }) => key })
   })
 
-  test('names the wrong call first, even after 200 correct ones', async () => {
+  test('reports the incorrect call first, even if 200 correct calls precede it', async () => {
     const right = Array.from({ length: 200 }, (_, n) => ['add', 1, n + 1] as const)
     const model = defineModel({ init: 0, step: (n) => ({ state: n + 1, result: n + 1 }) })
     const { anomalies, message } = await check(inSequence(...right, ['add', 1, 200]), { model })
@@ -162,11 +162,14 @@ describe('a model of init and step', () => {
     [{ ...cell, partition: () => undefined }, 'partition of write(1): it returned undefined'],
     [{ ...cell, init: new Hidden() }, 'or give the model a stateKey'],
     [{ ...stack, init: [], stateKey: String }, 'it changed a state in place that cannot be copied'],
-  ])('that misbehaves causes an error instead of a verdict: %#', async (model, message) => {
-    await expect(check(inSequence(['write', 1]), { model: model as never })).rejects.toThrow(
-      message,
-    )
-  })
+  ])(
+    'causes an error instead of a verdict if the model itself is broken (case %#)',
+    async (model, message) => {
+      await expect(check(inSequence(['write', 1]), { model: model as never })).rejects.toThrow(
+        message,
+      )
+    },
+  )
 })
 
 describe.each([
@@ -208,16 +211,19 @@ describe('the recorder', () => {
     [undefined, new Error('timeout'), 'valid'],
     [undefined, new DefiniteError('refused'), 'violation'],
     ['failed' as const, new Error('refused'), 'violation'],
-  ])('with errors: %s, a read of a write that threw %s is %s', async (errors, error, outcome) => {
-    const history = recorder(errors && { errors })
-    const client = history.client()
-    await client.record({ f: 'write', value: 1 }, () => {})
-    await expect(client.record({ f: 'write', value: 2 }, fail(error))).rejects.toBe(error)
-    await client.record({ f: 'read' }, () => 2)
-    expect(await outcomeOf(history, { model: 'register' })).toBe(outcome)
-  })
+  ])(
+    'with the option errors set to %s, reading a write that threw %s makes the history %s',
+    async (errors, error, outcome) => {
+      const history = recorder(errors && { errors })
+      const client = history.client()
+      await client.record({ f: 'write', value: 1 }, () => {})
+      await expect(client.record({ f: 'write', value: 2 }, fail(error))).rejects.toBe(error)
+      await client.record({ f: 'read' }, () => 2)
+      expect(await outcomeOf(history, { model: 'register' })).toBe(outcome)
+    },
+  )
 
-  test('a method that always throws is unknown, and so is an empty history', async () => {
+  test('the outcome is unknown if a method always throws, or if the history is empty', async () => {
     const history = recorder()
     await expect(assertLinearizable(history, cell, { store })).rejects.toThrow(
       'no client operations',
@@ -239,7 +245,7 @@ describe('the recorder', () => {
     )
   })
 
-  test("a session-based level requires clients, and checks each client's order", async () => {
+  test("a session-based consistency level rejects calls without a client, and checks each client's order", async () => {
     const run = async (isAnonymous: boolean, isOneClient: boolean) => {
       const history = recorder()
       const writer = isAnonymous ? history : history.client()
@@ -253,7 +259,7 @@ describe('the recorder', () => {
 })
 
 describe('the built-in checkers', () => {
-  test('can all be chosen, and none calls an empty history valid', async () => {
+  test('can all be selected by name, and never report an empty history as valid', async () => {
     for (const model of Object.keys({ ...builtInCheckers, ...builtInModels }) as ModelName[])
       expect(await outcomeOf([], { model }), model).toBe('unknown')
   })
@@ -262,7 +268,7 @@ describe('the built-in checkers', () => {
     assertValid(inSequence(['read', undefined, initial]), { model: 'register', initial }),
   )
 
-  test('a mutex that answers false was not acquired', async () => {
+  test('an acquire that returns false does not count as holding the mutex', async () => {
     const history = (second: boolean) =>
       inSequence(['acquire', undefined, true], ['acquire', undefined, second])
     expect(await outcomeOf(history(false), { model: 'mutex' })).toBe('valid')

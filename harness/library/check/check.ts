@@ -26,7 +26,7 @@ export class ConsistencyError extends Error {
 
   constructor(result: CheckResult) {
     super(result.message)
-    // Test runners print enumerable properties, which would repeat the message.
+    // Make `result` non-enumerable. Otherwise test runners would print it and repeat the message.
     Object.defineProperty(this, 'result', { value: result })
   }
 }
@@ -128,17 +128,17 @@ export const defineModel = <State, Call extends ModelCall = ModelCall>(
 const judge = async (history: Recording, options: CheckOptions): Promise<Judged> =>
   requireSuccesses((await prepareCheck(options))(history))
 
-const MOST_ANOMALIES = 3
-const MOST_LINES = 40
+const MAX_ANOMALIES = 3
+const MAX_LINES = 40
 
 export const toResult = ({ verdict }: Judged): CheckResult => {
   const { anomalies, reasons, notes, valid, checkers } = verdict
   const outcome = valid === false ? 'violation' : verdict.outcome === 'valid' ? 'valid' : 'unknown'
   const names = Object.keys(checkers).join(', ')
-  const more = anomalies.length - MOST_ANOMALIES
+  const more = anomalies.length - MAX_ANOMALIES
   const lines = [
     `${outcome.toUpperCase()}${names === '' ? '' : `, checked for: ${names}`}`,
-    ...anomalies.slice(0, MOST_ANOMALIES).flatMap(describeAnomaly),
+    ...anomalies.slice(0, MAX_ANOMALIES).flatMap(describeAnomaly),
     ...(more > 0 ? [`and ${more} more anomalies`] : []),
     ...reasons.map(({ message }) => message),
     ...notes.map((note) => `note: ${note}`),
@@ -148,10 +148,10 @@ export const toResult = ({ verdict }: Judged): CheckResult => {
 
 const describeAnomaly = (anomaly: Judged['verdict']['anomalies'][number]): string[] => {
   const { type, summary, reasoning = [] } = anomaly
-  return [`${type}: ${summary}`, ...reasoning.slice(0, MOST_LINES).map((line) => `  ${line}`)]
+  return [`${type}: ${summary}`, ...reasoning.slice(0, MAX_LINES).map((line) => `  ${line}`)]
 }
 
-/** Saves the report. A failure to do so must not hide the violation. */
+/** Saves the HTML report and adds its path to the result. If saving fails, the result is still returned. */
 export const withReport = async (
   result: CheckResult,
   judged: Judged,

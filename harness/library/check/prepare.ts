@@ -17,7 +17,7 @@ import type { ModelName } from '../../plugin/names.ts'
 import { suggestion } from '../../suggestion.ts'
 import { type AnonymousCallPolicy, type Recording, readHistory } from './read-history.ts'
 
-/** `docs/reference/checkers.md` and `docs/reference/transactions.md` list all levels. */
+/** A consistency model or an isolation level. See `docs/reference/checkers.md` and `docs/reference/transactions.md`. */
 export type Level = ConsistencyModel | IsolationLevel | 'all' | (string & {})
 
 /** The options of `schism check`. */
@@ -32,13 +32,13 @@ export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCal
   readonly options?: Readonly<Record<string, string | number | boolean>>
   /** Transaction anomalies that do not count as violations, such as `G2-item`. */
   readonly tolerate?: readonly string[]
-  /** What `rw-register` may use to infer the order of writes. */
+  /** The assumptions that the `rw-register` checker may use to infer the version order, as in Elle. */
   readonly versionOrder?: readonly ('wfr-keys' | 'sequential-keys' | 'linearizable-keys')[]
-  /** `drop`: a compare-and-set that failed says nothing about the value. */
+  /** With `observe`, a failed compare-and-set proves that the register held another value. With `drop`, it proves nothing. */
   readonly failedCas?: 'observe' | 'drop'
   /** After this time the outcome is unknown. The check blocks the thread meanwhile. Default: 60,000. */
   readonly timeoutMs?: number
-  /** Where an assertion that fails saves its report; `false` saves none. Default: `results/runs`. */
+  /** The folder for the report of a failed assertion; `false` saves no report. Default: `results/runs`. */
   readonly store?: string | false
 }
 
@@ -59,7 +59,7 @@ export interface Judged {
   readonly verdict: VerdictRecord
 }
 
-/** @throws UsageError for invalid options. The returned function throws one for a bad history or model. */
+/** Returns a function that checks a recording. @throws UsageError for invalid options, or later for a bad history or model */
 export const prepareCheck = async (
   options: CheckOptions,
 ): Promise<(recording: Recording) => Judged> => {
@@ -79,7 +79,7 @@ export const prepareCheck = async (
   }
 }
 
-/** @throws UsageError */
+/** Loads the checkers that the options select, keyed by name. @throws UsageError */
 export const chooseByOptions = (
   options: CheckOptions,
 ): Promise<Readonly<Record<string, Checker>>> => {
@@ -89,7 +89,7 @@ export const chooseByOptions = (
   })
 }
 
-/** Makes the verdict unknown if a method never succeeded: its calls are all indeterminate, which every model allows. */
+/** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. */
 export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
   const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
@@ -105,7 +105,7 @@ export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
   return { history, verdict: withReasons({ ...verdict, valid: 'unknown' }, [reason]) }
 }
 
-/** A misspelled option would silently check something else. */
+/** Throws for an unknown option, because a misspelled option would silently change what is checked. */
 export const refuseUnknownOptions = (options: object, known: readonly string[]): void => {
   if (typeof options !== 'object' || options === null)
     throw new UsageError("options: expected an object such as { model: 'register' }")
@@ -126,14 +126,14 @@ const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string
   }
 }
 
-/** `--failed-cas` becomes `failedCas`. */
+/** Rewrites command-line flags in a message as library options: `--failed-cas` becomes `failedCas`. */
 const toOptionNames = (message: string): string =>
   message.replaceAll(/--([a-z-]+)/g, (_, name: string) =>
     name.replaceAll(/-(.)/g, (__, letter: string) => letter.toUpperCase()),
   )
 
 /** Models and checkers that need to know which client made each call. */
-const WITH_CLIENTS = [
+const CHECKS_NEEDING_CLIENTS = [
   'mutex',
   'lock',
   'reentrant-lock',
@@ -149,7 +149,8 @@ const decideAnonymous = (
   checkers: Readonly<Record<string, Checker>>,
 ): AnonymousCallPolicy => {
   const refused = [model, ...consistency].find(
-    (name) => [...WITH_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
+    (name) =>
+      [...CHECKS_NEEDING_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
   )
   if (refused !== undefined) return { refused }
   return Object.keys(checkers).join() === 'linearizable' ? 'shared' : 'single'

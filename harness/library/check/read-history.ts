@@ -13,7 +13,7 @@ import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 export interface HistoryEvent extends RecordedCall {
   readonly type: 'invoke' | 'ok' | 'fail' | 'info'
   readonly process: number | 'nemesis'
-  /** ns */
+  /** The time of the event, in nanoseconds. */
   readonly time?: number
   readonly error?: string
 }
@@ -28,7 +28,7 @@ export type Recording = Recorder | readonly HistoryEvent[]
  */
 export type AnonymousCallPolicy = 'shared' | 'single' | { readonly refused: string }
 
-/** @throws UsageError */
+/** Converts a recorder or a list of events to a `History`. @throws UsageError if the recording is malformed */
 export const readHistory = (recording: Recording, anonymous: AnonymousCallPolicy): History => {
   if (typeof (recording as Partial<Recorder> | undefined)?.events === 'function')
     return buildHistory(assignProcesses((recording as Recorder).events(), anonymous))

@@ -8,9 +8,9 @@ import { messageOf, UsageError } from '../../errors.ts'
 export interface RecordedCall {
   /** The name of the operation. */
   readonly f: string
-  /** Its argument. */
+  /** The operation's argument. */
   readonly value?: unknown
-  /** The object that it acts on. Built-in models check each key separately. */
+  /** The key that the operation acts on. Built-in models check each key separately. */
   readonly key?: Key
 }
 
@@ -23,11 +23,11 @@ export interface RecordedCall {
 export type ErrorOutcome = 'unknown' | 'failed' | 'result'
 
 export interface RecorderOptions {
-  /** Default: `unknown`, which can never cause a false alarm. Only schism's `DefiniteError` defaults to `failed`. */
+  /** How to interpret thrown errors. Default: `failed` for `DefiniteError`, else `unknown`, which causes no false positives. */
   readonly errors?: ErrorOutcome | ((error: unknown, call: RecordedCall) => ErrorOutcome)
 }
 
-/** The methods of an object, each returning a promise. */
+/** The methods of `T`, changed so that each returns a promise. */
 export type AsyncMethods<T> = {
   [F in keyof T as T[F] extends (...args: never) => unknown ? F : never]: T[F] extends (
     ...args: infer Args
@@ -138,7 +138,7 @@ class EventLog {
   private readonly startMs = monotonicMs()
   private processes = 0
   private calls = 0
-  /** The test may swallow the error of a call, so the check throws it again. */
+  /** An error from recording a call. The check rethrows it, because the test may have caught and ignored it. */
   private problem: UsageError | undefined
 
   constructor(private readonly options: RecorderOptions) {}
@@ -161,7 +161,7 @@ class EventLog {
       this.add({ ...call, ...event, ...(client && { process: client.process }) })
       if (client === undefined) return
       client.isBusy = event.type === 'invoke'
-      // The call may still happen, so the client's later calls are not ordered after it.
+      // An indeterminate call may still take effect later. So, as in Jepsen, the client continues as a new process.
       if (event.type === 'info') client.process = this.nextProcess()
     }
     const addResult = (result: unknown): void =>
@@ -189,7 +189,7 @@ class EventLog {
     const unknown = Object.keys(call).find((name) => !['f', 'key', 'value'].includes(name))
     if (unknown !== undefined)
       throw this.refuse(`record ${call.f}: unknown member ${unknown}; expected f, key and value`)
-    // A promise is already running, so its invocation would be recorded too late.
+    // Reject a promise in place of a function: its call has already started, so the invocation would be recorded too late.
     if (typeof run !== 'function')
       throw this.refuse(
         `record ${call.f}: expected a function that makes the call, such as () => db.get()`,
@@ -205,7 +205,7 @@ class EventLog {
   }
 
   private add(event: Omit<RecordedEvent, 'time'>): void {
-    // Fake timers can set the clock back.
+    // Keep event times from decreasing, because fake timers can set the clock back.
     const now = Math.round((monotonicMs() - this.startMs) * 1e6)
     this.events.push({ ...event, time: Math.max(now, this.events.at(-1)?.time ?? 0) })
   }

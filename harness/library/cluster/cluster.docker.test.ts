@@ -1,4 +1,4 @@
-/** `schism/cluster` as users get it: the built package, in a project of its own. */
+/** Tests `schism/cluster` as users install it: the built package, imported from a separate project. */
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -37,7 +37,7 @@ const write = (name: string, text: string): string => {
   return join(folder, name)
 }
 
-/** Runs a file of the project. Everything that schism creates for it gets the job's label. */
+/** Runs a script in the test project. schism labels every Docker object that it creates for the script with `job`. */
 const run = (file: string, job: string, nodeOptions: readonly string[] = []) =>
   execa('node', [...nodeOptions, file], {
     cwd: folder,
@@ -76,7 +76,7 @@ const composeFile = JSON.stringify({
   },
 })
 
-/** Whether this process gets a connection. */
+/** Whether this process can connect to the node. */
 const connects = async (cluster: TestCluster, node: string): Promise<boolean> => {
   const socket = connect(cluster.endpoint(node, 8080))
   const connected = once(socket, 'connect', { signal: AbortSignal.timeout(500) })
@@ -129,14 +129,14 @@ describe('a cluster from a compose file, through the tunnel', () => {
     await expect.poll(() => connects(cluster, 'web')).toBe(true)
   })
 
-  test('throws for a fault that fails, and for one that changes nothing', async () => {
+  test('throws if a fault fails or has no effect', async () => {
     const failing = cluster.inject('pause', { targets: ['web'], process: 'java' })
     await expect(failing).rejects.toThrow('fault pause had no effect: no process of web matches')
     const idle = cluster.inject('partition', { shape: 'halves', left: ['web'], right: ['web'] })
     await expect(idle).rejects.toBeInstanceOf(FaultWithoutEffect)
   })
 
-  test('refuses connections after a kill, and reports only a crash as an exit', async () => {
+  test('refuses connections to a killed node, and lists crashes but not kills in exits()', async () => {
     const addresses = [cluster.endpoint('web'), await cluster.forward('web')]
     expect(addresses[1]!.host).toBe('127.0.0.1')
     await cluster.inject('kill', { targets: 'all' })
@@ -158,7 +158,7 @@ describe('a cluster from a compose file, through the tunnel', () => {
   })
 })
 
-test('a process that is killed or forgets to stop leaves nothing, and attached containers are healed', async () => {
+test('a process that is killed or never calls stop() leaves no containers behind, and attached containers are healed', async () => {
   const container = await engine.createContainer({
     Image: baseImage,
     Cmd: server,
@@ -193,7 +193,7 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
   onTestFinished(async () => void (await succeeds(cluster.stop())))
   vi.unstubAllEnvs()
   await expect.poll(() => connects(cluster, 'web')).toBe(true)
-  // The port is now open, so `ready` notes it and waits for it from here on.
+  // The port is now open. `ready` remembers the port, and later calls wait for it.
   await cluster.ready()
   // A restart gives the container a new network namespace.
   await (await cluster.inject('kill', { targets: 'all' })).heal()

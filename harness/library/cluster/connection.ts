@@ -13,7 +13,7 @@ export class Connection {
   private readonly waiting = new Map<number, (answer: Answer) => void>()
   private readonly signal: AbortSignal | undefined
   private lastId = 0
-  /** Why the owner can no longer answer. */
+  /** Why the owner process can no longer answer; undefined while it still can. */
   private end: Reason | undefined
   private stopping: Promise<void> | undefined
 
@@ -42,7 +42,7 @@ export class Connection {
   ): Promise<Awaited<ReturnType<Operations[K]>>> {
     const answer = this.isStopped ? undefined : await this.ask(operation, args)
     if (answer === undefined || this.isStopped) {
-      // The caller may end the process next, and expects the containers to be gone by then.
+      // Wait for the cleanup before throwing. The caller may exit next, and expects the containers to be gone by then.
       await this.stopping?.catch(() => {})
       this.signal?.throwIfAborted()
       throw new UsageError(`${operation}: the cluster has been stopped`)
@@ -59,7 +59,7 @@ export class Connection {
     return this.stopping
   }
 
-  /** A failure is reported by the user's own `stop`. */
+  /** Stops the cluster when the signal aborts. Errors are ignored here, because the user's own `stop` call reports them. */
   private readonly abort = (): void => void this.stop().catch(() => {})
 
   private async ask(operation: keyof Operations, args: readonly unknown[]): Promise<Answer> {
@@ -69,7 +69,7 @@ export class Connection {
       return await new Promise<Answer>((resolve) => {
         this.waiting.set(id, resolve)
         this.updateReferences()
-        // If the channel has closed, the event `close` gives the reason.
+        // Ignore send errors. If the channel has closed, the `close` event reports the reason.
         this.child.send({ id, operation, args }, () => {})
       })
     } finally {

@@ -19,10 +19,10 @@ const ignore = (): void => {}
 
 export class ManualFaults {
   private readonly clock = realClock('without polling')
-  /** Grows with each injection. */
+  /** One planned episode for each injection so far. */
   private readonly episodes: PlannedEpisode[] = []
   private readonly injected = new Map<number, ActiveEpisode>()
-  /** Faults by name, from the start of the injection to the end of the heal. */
+  /** The active faults by name. A fault is active from the start of its injection to the end of its heal. */
   private readonly active = new Map<string, PlannedFault>()
   /** Faults that still need a heal, including those whose heal failed. */
   private readonly unhealed = new Map<string, Fault>()
@@ -36,7 +36,7 @@ export class ManualFaults {
       faults: cluster.faults,
       cluster: cluster.running,
       clock,
-      // There is no history: the user's code gets each result.
+      // Discard the events. No history is kept, because each result is returned to the user's code.
       recorder: new Recorder({ clock, log, onEvent: ignore, onWriteError: ignore }),
       random: random(cluster.seed).fork('nemesis'),
     })
@@ -49,7 +49,7 @@ export class ManualFaults {
     const needs = [...fault.needs, ...(fault.needsFor?.(plan) ?? [])]
     const planned = { ...fault, name, needs }
     await cluster.refresh()
-    // A heal undoes all effects of its fault, so it would end the other injection too.
+    // Reject a second injection of an active fault, because healing either injection would undo both.
     const obstacle = active.has(name)
       ? 'it is already active; heal it first, or name all targets in one plan'
       : cluster.findObstacle(planned, [...active.values()])
@@ -72,7 +72,7 @@ export class ManualFaults {
     const { evidence, injection } = episode
     if (evidence.held && !evidence.changesNothing)
       return { episode: number, targets: injection!.targets, evidence }
-    // A failed injection may have partial effects.
+    // Heal the fault, because a failed injection may have had partial effects.
     const rest = await this.heal(number).then(
       () => '',
       (error: unknown) => `; ${messageOf(error)}`,

@@ -7,7 +7,7 @@ import type { Connection } from './connection.ts'
 import type { Layout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'
 
-/** On Node 20, Jest's sandbox lacks the symbol. Compilers of `await using` then look for this one. */
+/** Jest's sandbox lacks `Symbol.asyncDispose` on Node 20. Transpiled `await using` then uses this fallback symbol. */
 const asyncDispose: typeof Symbol.asyncDispose =
   Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')
 

@@ -13,7 +13,7 @@ export interface Injected {
 
 export interface Layout {
   readonly containers: readonly ContainerAddress[]
-  /** Both are absent if the containers are reached directly. */
+  /** `route` and `proxy` are undefined if this machine reaches the containers without a tunnel. */
   readonly route: Route | undefined
   readonly proxy: string | undefined
 }
@@ -44,5 +44,5 @@ export type FromOwner =
   | { readonly line: string }
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly failure: Reason }
-  /** An uncaught error. The owner has stopped the cluster. */
+  /** Sent when the owner process has hit an uncaught error and has stopped the cluster. */
   | { readonly crash: Reason }

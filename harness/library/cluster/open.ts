@@ -27,13 +27,13 @@ export interface OpenCluster extends AttachedCluster {
   readonly faults: ReadonlyMap<string, Fault>
   readonly seed: number
   readonly readyMs: number
-  /** Whether its containers stay when it is stopped. */
+  /** True if schism attached to existing containers. They keep running after the cluster is stopped. */
   readonly isAttached: boolean
 }
 
 export type Context = Pick<ClusterRequest, 'progress' | 'signal'>
 
-/** Longer timeouts overflow Node's timers. */
+/** The schema of a timeout in ms. It has a maximum because Node's timers overflow at 2^31 ms. */
 export const timeout = z.int().min(1).max(2_000_000_000)
 
 const attachOptions = z.strictObject({ seed: z.int().min(0).default(0) })
@@ -48,7 +48,7 @@ const clusterOptions = attachOptions.extend({
 
 const composeSource = composeSystem.partial({ services: true, client: true })
 
-/** @throws UsageError whose message begins with `place` */
+/** Validates a value against a schema. @throws UsageError whose message begins with `place` */
 export const parse = <T>(place: string, schema: z.ZodType<T>, value: unknown): T => {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
@@ -113,7 +113,7 @@ export const startOwnedCluster = async (
   }
 }
 
-/** Disks, spare nodes and the images of other versions cannot be added to a running cluster. */
+/** Whether the cluster was started with the disks, spare nodes and images that a fault needs. They cannot be added later. */
 const isPrepared = (needs: readonly Ability[], prepared: readonly Ability[]): boolean =>
   storageFor({ needs, prepared }) === storageFor({ prepared }) &&
   needs.every((need) => (need !== 'spare' && need !== 'versions') || prepared.includes(need))
@@ -135,7 +135,7 @@ export const attachExistingContainers = async (
 ): Promise<OpenCluster> => {
   const { seed } = parse('attachContainers', attachOptions, options)
   const containers = parse('attachContainers', containerIds, given)
-  // Names become part of network rules.
+  // Restrict the container names, because they are inserted into network rules.
   const wrong = Object.keys(containers).find((name) => name === CLIENTS || !/^[\w.-]+$/.test(name))
   if (wrong !== undefined)
     throw new UsageError(

@@ -10,13 +10,13 @@ import { succeeds } from '../../promises.ts'
 import type { FromOwner, ToOwner } from './messages.ts'
 import { Owner } from './owner.ts'
 
-/** Never rejects: the parent may be gone. */
+/** Sends a message to the parent process. It never rejects, because the parent may already have exited. */
 const send = (message: FromOwner): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
 const owner = new Owner((line) => void send({ line: cleanText(line) }))
 
-/** Ends the process with its children: neither a driver's socket nor a build may keep it alive. */
+/** Kills this process and its children, so that an open socket or a running image build cannot keep it alive. */
 const end = killOwnTree
 
 const close = (): void => void succeeds(owner.stop()).then(end)

@@ -34,7 +34,10 @@ export class Owner implements Operations {
 
   constructor(private readonly progress: (line: string) => void) {}
 
-  /** @throws if contact with the container engine is lost, whatever the result: correct nodes then appear to crash or hang */
+  /**
+   * Performs one operation for the user's process.
+   * @throws if contact with the container engine was lost, because healthy nodes then appear to crash or hang
+   */
   async perform(operation: keyof Operations, args: readonly unknown[]): Promise<unknown> {
     if (operation === 'stop') return this.stop()
     let result: unknown
@@ -95,7 +98,7 @@ export class Owner implements Operations {
   }
 
   stop(): Promise<void> {
-    // A test that only uses its own driver learns here why its connections failed.
+    // Report lost contact with the engine here too. A test that uses only its own driver would not learn of it otherwise.
     this.stopping ??= this.tearDown().finally(() => this.contact.lost.throwIfAborted())
     return this.stopping
   }
@@ -134,7 +137,8 @@ export class Owner implements Operations {
     try {
       if (cluster.isAttached) await settle().then(() => faults.healRest())
       else if (this.changes.size > 0) {
-        // A fault may wait a minute for a leader. Without containers it fails sooner, but may still create a helper.
+        // Remove the containers first, so that a pending fault fails fast instead of waiting a minute for a leader.
+        // Then wait briefly for that fault, because it may still create a helper container.
         await succeeds(cluster.running.down())
         await succeeds(withDeadline(realClock(), LATE_FAULT_MS, settle, () => new Interrupted()))
       }

@@ -83,7 +83,7 @@ const open = async (
     await connection.call(operation, subject, settings)
     return new ClusterHandle(connection, await connection.call('list'))
   } catch (error) {
-    // The original error is more useful than an error from the cleanup.
+    // Ignore errors from the cleanup, because the original error is more useful.
     await connection.stop().catch(() => {})
     throw error
   }
@@ -101,7 +101,7 @@ const toPath = (file: string | URL): unknown =>
 
 const describeContainers = (containers: Readonly<Record<string, ContainerReference>>): unknown => {
   const idOf = (container: unknown): unknown => Object(container).getId?.() ?? container
-  // Passing a bare container is a likely mistake, and its fields may not be serializable.
+  // Users may pass one container instead of a map. Its fields may not be serializable, so send null, which the owner rejects.
   if (typeof containers !== 'object' || Array.isArray(containers)) return null
   if (containers === null || typeof containers.getId === 'function') return null
   const ids = Object.entries(containers).map(([name, container]) => [name, idOf(container)])

@@ -8,7 +8,7 @@ export type Targets =
   | 'leader'
   | 'followers'
   | Pick
-  // The intersection lets editors still suggest the words above.
+  // `string & {}` accepts any string, and still lets editors suggest the literals above.
   | (string & {})
   | { readonly role: string; readonly pick?: Pick }
   | readonly string[]

@@ -25,7 +25,7 @@ export interface AttachOptions {
 }
 
 export interface ClusterOptions extends AttachOptions {
-  /** The number of nodes. Default: the system's usual one. */
+  /** The number of nodes. Default: the system's default size. */
   readonly nodes?: number | undefined
   /** A version of the system from `schism list`. */
   readonly version?: string | undefined
@@ -48,13 +48,13 @@ export interface Endpoint {
 /** A container of the cluster. */
 export interface NodeInfo {
   readonly name: string
-  /** Such as `server` or `sentinel`. */
+  /** The node's role, such as `server` or `sentinel`. */
   readonly role: string
-  /** Its service in a compose file. */
+  /** The node's service, if the cluster comes from a compose file. */
   readonly service?: string
-  /** Its IPv4 address. All nodes and this process's drivers can reach it: see `TestCluster.endpoint`. */
+  /** The node's IPv4 address. All nodes and this process's drivers can reach it: see `TestCluster.endpoint`. */
   readonly host: string
-  /** The TCP ports on which it listened when it was last ready. */
+  /** The TCP ports that the node was listening on when it was last ready. */
   readonly ports: readonly number[]
 }
 
@@ -67,7 +67,7 @@ export interface HealEvidence extends Evidence {
 /** A fault that is in place. `await using` heals it at the end of the block. */
 export interface ActiveFault extends AsyncDisposable {
   readonly fault: string
-  /** The names of the nodes that it hit. */
+  /** The names of the nodes that the fault affected. */
   readonly targets: readonly string[]
   /** What schism measured to prove that the fault took effect. */
   readonly evidence: Evidence
@@ -98,7 +98,7 @@ export interface TestCluster extends AsyncDisposable {
   forward(node: string, port?: number): Promise<Endpoint>
   /** The URL of a SOCKS5 proxy to the nodes' own addresses; undefined if every program reaches them directly. */
   readonly proxy: string | undefined
-  /** The addresses of all nodes with a role or of a service; otherwise as `endpoint`. */
+  /** Like `endpoint`, but returns the addresses of all nodes that have this role or belong to this service. */
   endpoints(role: string, port?: number): Endpoint[]
   /**
    * The nodes that report themselves as leader now. There may be none during an election, and two in a split brain.
@@ -119,7 +119,7 @@ export interface TestCluster extends AsyncDisposable {
    * @throws NotReady with the reason and the last lines of the logs
    */
   ready(timeoutMs?: number): Promise<void>
-  /** The last lines that a node or helper has printed, also before restarts. @param lines default: 10000 */
+  /** Returns the last lines of a node's or helper's log, including output from before restarts. @param lines default: 10000 */
   logs(node: string, lines?: number): Promise<string>
   /** Runs a command in a node or helper, and returns its output. @throws EnvironmentError if its exit code is not 0 */
   exec(node: string, argv: readonly string[]): Promise<string>

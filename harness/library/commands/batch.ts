@@ -18,9 +18,9 @@ export interface Batch {
   readonly run: RunRecord
   readonly jobs: Iterable<Job>
   readonly count: number
-  /** No run starts after this time, ms; absent: no limit. */
+  /** The time budget in ms. No run starts after it is used up. Undefined means no limit. */
   readonly budgetMs: number | undefined
-  /** Whether all runs are identical by construction, which makes their violation rate meaningless. */
+  /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
   readonly isExact?: boolean
   /** Examines all results, and adds output lines, JSON fields and reasons. */
   readonly review?: (results: readonly RunResult[]) => Review
@@ -34,7 +34,7 @@ export interface Review {
 
 export interface BatchResult {
   readonly summary: CombinedConclusion
-  /** Ordered by seed. */
+  /** The result of each run, ordered by seed. */
   readonly results: readonly (RunResult & { readonly seed: number })[]
   readonly worst: RunResult | undefined
   /** The share of violations, if there are several runs that may differ. */
@@ -47,7 +47,7 @@ export interface BatchResult {
   readonly json: object
 }
 
-/** @throws UsageError, StoreError before any run starts */
+/** Executes the runs and summarizes their results. @throws UsageError, StoreError before any run starts */
 export const executeBatch = async (batch: Batch, context: CommandContext): Promise<BatchResult> => {
   const { command, run, count } = batch
   const { signal } = context
@@ -103,7 +103,7 @@ const execute = async (
   const share = await measureReproduction({
     executor: isAlone && live ? live : executor,
     jobs,
-    // A run that cannot even start would fail again.
+    // Stop when time is up. Also stop if a run could not even start, because the next run would fail in the same way.
     isEnough: () => monotonicMs() >= end || ended.some((result) => result.run === undefined),
     onResult: (result, { spec: { seed } }) => {
       ended.push({ ...result, seed })

@@ -16,13 +16,13 @@ import { rememberCode } from '../../run/trust.ts'
 /** Where a command executes its runs, and where it reports progress. */
 export interface CommandContext
   extends Pick<LocalOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
-  /** The address of a queue; empty: a new one on this machine; absent: none. */
+  /** The address of the job queue. An empty string starts a new queue on this machine; undefined uses no queue. */
   readonly queueAddress?: string | undefined
-  /** Shows a single run live, which then takes place in this process. */
+  /** Displays the live progress of a single run. If it is set, that run executes in this process. */
   readonly progress?: Progress
-  /** Gets progress, one line at a time. */
+  /** Called with each line of progress output. */
   readonly printLine: (line: string) => void
-  /** Gets the lines that the user must see even without progress. */
+  /** Called with each warning. The user must see warnings even if progress output is off. */
   readonly warn: (line: string) => void
   /** Called when the search has ended and minimizing begins. */
   readonly onMinimize?: (violation: Violation) => void
@@ -30,17 +30,17 @@ export interface CommandContext
 }
 
 export interface Session {
-  /** The command, for the messages of workers. */
+  /** The name of the command. Workers show it in their messages. */
   readonly title: string
-  /** Representative runs, which determine the backends and files needed. The user has chosen all code that they load. */
+  /** Sample runs, used to find which backends and files are needed. They load only code that the user has chosen. */
   readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
 }
 
 export interface Execution {
   readonly executor: Executor
-  /** The local executor, even with a queue: simulating a minimizer candidate is faster than sending it to a worker. */
+  /** The executor on this machine. The minimizer uses it even with a queue, because local simulations are faster. */
   readonly local: Executor
-  /** The executor, if it is a queue. */
+  /** The queue's coordinator; absent if all runs execute locally. */
   readonly queue?: Coordinator
 }
 
@@ -70,7 +70,7 @@ export const withExecution = <T>(
   const options = { store, limits, jobs, printLine }
   return withLocalExecutor({ ...options, observer }, async (local) => {
     if (address === undefined) return use({ executor: local, local })
-    // BullMQ takes long to load.
+    // Import the queue lazily, because BullMQ is slow to load.
     const { withQueue } = await import('../../queue/open-queue.ts')
     return withQueue({ ...options, address, title, clusters, runs, warn }, (queue) =>
       use({ executor: queue, local, queue }),

@@ -26,11 +26,11 @@ export interface SingleHuntRequest extends HuntRequest {
 
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
-  /** Absent without a violation, and if the minimized run could not be stored. */
+  /** The minimized run. Undefined if there was no violation, or if the minimized run could not be stored. */
   readonly minimized: Minimized | undefined
 }
 
-/** @throws UsageError, StoreError, EnvironmentError before any run starts */
+/** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
 export const executeHunt = async (
   request: SingleHuntRequest,
   context: CommandContext,
@@ -59,7 +59,7 @@ export const executeHunt = async (
   })
 }
 
-/** Minimizes the violation, if there is one. It is still reported if the minimized run cannot be stored. */
+/** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */
 const minimizeFound = async (
   { coverage, violation }: HuntResult,
   opened: OpenedHunt,
@@ -76,7 +76,7 @@ const minimizeFound = async (
   })
 }
 
-/** Describes the minimized run, if any, the coverage of the hunt, and why it is not valid. */
+/** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
 export const describeHunted = ({ coverage, summary, minimized }: HuntReport): string =>
   [
     ...(minimized === undefined ? [] : [describeMinimized(minimized)]),

@@ -12,7 +12,7 @@ export const describeMinimized = ({ report, record, repeated, savedTo }: Minimiz
     ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
   ].join('\n')
 
-/** The fields of the JSON document. */
+/** Returns the fields that describe a minimized run in the `--json` output. */
 export const minimizedDocument = (minimized: Minimized): object => {
   const { folder, record, verdict, candidates, savedTo, repeated } = minimized
   return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated }

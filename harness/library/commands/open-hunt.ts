@@ -60,7 +60,7 @@ export const withHunt = async <T>(
     execution.queue?.withdrawAfter(allMs)
     const abilities = await findHuntAbilities(open, found, execution, context)
     const hunt = { ...open, ...defined({ abilities }) }
-    // Reports an impossible hunt before any run starts.
+    // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
     for (const remark of found.remarks) printLine(remark)
     return use({
@@ -110,7 +110,10 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
   }
 }
 
-/** Undefined in the simulation. @throws EnvironmentError if neither this machine nor a worker has containers */
+/**
+ * Finds the fault-injection abilities that the hunt can use; undefined for a simulation.
+ * @throws EnvironmentError if neither this machine nor a worker can run containers
+ */
 const findHuntAbilities = async (
   hunt: Hunt,
   found: ResolvedSystem,

@@ -2,16 +2,16 @@
 import { UsageError } from '../../errors.ts'
 
 export const ranges = {
-  /** Up to 24 days, the longest that a timer supports. */
+  /** The maximum is 24 days, because Node's timers support no longer delay. */
   timeLimit: { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000 },
   runs: { type: 'integer', min: 1, max: 2 ** 28 },
-  /** Runs of a test or a replay, each of which is stored. */
+  /** The number of runs of a test or a replay. The maximum is lower because every such run is stored on disk. */
   storedRuns: { type: 'integer', min: 1, max: 100_000 },
   jobs: { type: 'integer', min: 1, max: 256 },
   memory: { type: 'size', min: 2 ** 20, max: 2 ** 40 },
 } as const
 
-/** @throws UsageError */
+/** Parses a seed or a range of seeds, such as `7` or `1..100`. @throws UsageError */
 export const parseSeeds = (text: string): { readonly first: number; readonly count: number } => {
   const [, from, to = from] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
   if (from === undefined || Number(to) >= 2 ** 31)

@@ -16,14 +16,14 @@ import { parseSeeds } from './ranges.ts'
 export interface ReplayRequest {
   /** The types of the expected anomalies, as in the parameters of a run. */
   readonly expect?: string | undefined
-  /** How often to repeat the run with its own seed; absent: once. */
+  /** How many times to repeat the run with its original seed. Default: 1. */
   readonly runs?: number | undefined
-  /** A range such as `1..100`: the same schedule with each of these seeds. */
+  /** A range such as `1..100`. The recorded schedule is run once with each of these seeds. */
   readonly seeds?: string | undefined
   readonly budgetMs?: number | undefined
 }
 
-/** @throws UsageError */
+/** Plans the batch of runs for `schism replay`. @throws UsageError */
 export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch => {
   const { expect, runs, budgetMs } = request
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
@@ -45,7 +45,10 @@ export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch =>
   }
 }
 
-/** On a deterministic backend, all replays must give the same history. It matches the recorded one unless the code has changed. */
+/**
+ * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
+ * code has changed.
+ */
 const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Review => {
   // A replay that failed or was interrupted has no history to compare.
   const ended = results.filter(
@@ -60,7 +63,7 @@ const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Re
   const identical = ended.length - differences.length
   const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
   const inexact: Reason = { code: 'infrastructure', message: 'the replays differ from each other' }
-  // After a fix the history must differ, so a count of identical histories would read like a failure.
+  // If the anomaly is gone, the history is bound to differ. Omit the count of identical histories, which would look like a failure.
   const isGone =
     hasHistory &&
     anomaly !== undefined &&

@@ -33,11 +33,14 @@ export interface ShrinkResult {
   readonly conclusion: Conclusion
   /** The number of runs needed to reproduce the violation. */
   readonly runs: number
-  /** Absent if no run showed the violation. */
+  /** The minimized run; absent if no run reproduced the violation. */
   readonly minimized?: Minimized
 }
 
-/** @throws UsageError if the run has no violation; StoreError, EnvironmentError if the result cannot be stored */
+/**
+ * Reproduces the violation of a recorded run, and minimizes the run.
+ * @throws UsageError if the run has no violation; StoreError, EnvironmentError if the result cannot be stored
+ */
 export const executeShrink = async (
   recorded: Recorded,
   { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,

@@ -7,14 +7,14 @@ import { listFilesToLoad } from '../../run/own-files.ts'
 import { loadSystem, nameOption, type ResolvedSystem } from '../../user-systems/resolve.ts'
 
 export interface SystemRequest {
-  /** A string is either a name in the catalog or the path of a file. */
+  /** The system to test. A string is either a name in the catalog or the path of a file. */
   readonly system: UserSystem
   readonly parameters: Partial<RunParameters>
   /** Options of the system and the workload. */
   readonly options: RunSpec['options']
   /** Files that export the user's faults, checkers, workloads or templates. */
   readonly plugIns?: readonly string[] | undefined
-  /** A file with the schedule. */
+  /** The path of a file with the fault schedule (`--plan`). */
   readonly planFile?: string | undefined
 }
 

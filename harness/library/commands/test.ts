@@ -11,14 +11,14 @@ import { type CommandContext, hasEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 
 export interface TestRequest extends SystemRequest {
-  /** Absent: one. */
+  /** The number of runs. Default: 1. */
   readonly runs?: number | undefined
   readonly budgetMs?: number | undefined
   readonly stopOnViolation?: boolean | undefined
   readonly keepCluster?: boolean | undefined
 }
 
-/** @throws UsageError */
+/** Loads the system and plans the batch of runs for `schism test`. @throws UsageError */
 export const planTest = async (asked: TestRequest, context: CommandContext): Promise<Batch> => {
   const { parameters, options, planFile, runs: count = 1, budgetMs } = asked
   const { queueAddress, printLine, warn } = context
@@ -44,7 +44,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   return { command: 'test', run, jobs: jobs(), count, budgetMs, review: describeKept }
 }
 
-/** @throws UsageError if the request does not work on this cluster */
+/** Decides what a run does when it finds a violation. @throws UsageError if the backend does not support the request */
 const chooseOnViolation = (
   request: TestRequest,
   cluster: ClusterName,
@@ -71,7 +71,7 @@ const chooseOnViolation = (
   return { stops, keepsCluster }
 }
 
-/** Says how to reach a cluster that was kept, and how to remove it. */
+/** Tells the user how to reach a cluster that was left running after a violation, and how to remove it. */
 const describeKept = ([result]: readonly RunResult[]): Review => {
   const kept = result?.kept
   if (kept === undefined) return { lines: [], json: {}, reasons: [] }

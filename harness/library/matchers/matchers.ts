@@ -4,7 +4,7 @@ import { assertLinearizable, assertValid, ConsistencyError } from '../check/chec
 import type { CheckOptions } from '../check/prepare.ts'
 import type { Recording } from '../check/read-history.ts'
 
-/** Both are asynchronous, so `await` them. An unknown outcome fails with and without `not`. */
+/** Matchers for histories. They are asynchronous, so `await` them. An unknown outcome fails even with `.not`. */
 export interface HistoryMatchers {
   /** `await expect(history).toBeLinearizable(model)`, as `assertLinearizable`. */
   toBeLinearizable<State, Call extends ModelCall>(
@@ -29,7 +29,7 @@ const match = async (assertion: Promise<void>) => {
   }
 }
 
-/** A violation that the test expects needs no report. */
+/** Turns the report off under `.not`, because the test then expects a violation. */
 const storeFor = ({ isNot }: Context) => (isNot ? ({ store: false } as const) : {})
 
 export const matchers = {

@@ -12,7 +12,7 @@
  * await expect(history).toBeLinearizable('register')
  * ```
  */
-// The declarations keep only this import, and need it to extend the module.
+// The emitted .d.ts file keeps only this import, and needs it to augment the `vitest` module.
 import 'vitest'
 import { expect } from 'vitest'
 import { type HistoryMatchers, matchers } from './matchers.ts'

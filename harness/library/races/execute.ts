@@ -9,7 +9,7 @@ import { listThreads, nameThread, type Program, type ProgramCall } from './progr
 
 /** Simulates the tested object's I/O and timers. schism chooses the order in which waiting code resumes. */
 export interface Scheduler {
-  /** Waits like a timer or a request: anything else may happen first. The label appears in the schedule of a race. */
+  /** Yields to the scheduler, which may run any other waiting code first. The label appears in the report of a race. */
   pause(label?: string): Promise<void>
   /**
    * Makes each method of a store or a client asynchronous. It pauses before the method runs, and before it answers. It
@@ -29,14 +29,14 @@ export type Ending = 'done' | 'blocked' | 'endless'
 /** A program that resumes from more pauses than this is assumed to loop forever. */
 export const MAX_STEPS = 10_000
 
-/** Captured before a test can install fake timers. */
+/** The real timer functions, saved before a test can install fake timers. */
 const { setTimeout, clearTimeout, setImmediate } = globalThis
 
 /** Waits until all promises that can settle have done so. */
 const settle = (): Promise<void> =>
   new Promise((resolve) => {
     if (setImmediate !== undefined) return void setImmediate(resolve)
-    // Browsers delay nested timers by 4 ms.
+    // Use a message channel instead of `setTimeout`, because browsers delay nested timers by 4 ms.
     const { port1, port2 } = new MessageChannel()
     port1.addEventListener('message', () => resolve(port1.close()))
     port1.start()
@@ -46,9 +46,9 @@ const settle = (): Promise<void> =>
 export class Execution {
   /** The steps of the execution, one line each. */
   readonly trace: string[] = []
-  /** Whether a call began during another one. */
+  /** Whether any two calls were concurrent. */
   hasOverlap = false
-  /** How often a pause other than the newest one was released. This approximates the number of context switches. */
+  /** Approximates the number of context switches: counts how often the scheduler resumed an older pause before the newest. */
   preemptions = 0
   private readonly pauses: Promise<void>[] = []
   private readonly history = recorder({ errors: 'result' })
@@ -95,14 +95,14 @@ export class Execution {
     return this.open.size > 0
   }
 
-  /** The history without times, which are not repeatable. Processes are the numbers of the threads, or 0. */
+  /** Returns the history without times, so that it is deterministic. The process is the thread's number, or 0 outside the threads. */
   events(): readonly HistoryEvent[] {
     return this.history
       .events()
       .map(({ call: _call, time: _time, ...event }) => event as HistoryEvent)
   }
 
-  /** The history with the open calls moved to the end and marked as blocked. It is valid only if the model blocks them too. */
+  /** Returns the history with pending calls moved to the end and marked as blocked. The model must block these calls too. */
   eventsWithBlockedCalls(): readonly HistoryEvent[] {
     const events = this.events()
     const lastOf = new Map(events.map((event) => [event.process, event]))
@@ -139,7 +139,7 @@ export class Execution {
         if (call.isDelayed && typeof thread === 'number') await this.pause()
         const value = valueOfArguments(call.args)
         const method = this.findMethod(call.f)
-        // The recorder has already stored the error as the call's result.
+        // Ignore a thrown error, because the recorder has already stored it as the call's result.
         await client.record({ f: call.f, value }, () => this.invoke(call, method)).catch(() => {})
       }
     }
@@ -161,7 +161,7 @@ export class Execution {
     this.open.add(call)
     this.trace.push(`${thread} calls ${formatMethodCall(call.f, call.args)}`)
     try {
-      // The object may change its arguments, and the program runs many times.
+      // Copy the arguments, because the method may mutate them and the program runs many times.
       const result = await method(...copyValue(call.args))
       this.trace.push(`${thread} returns${describeValue(result)}`)
       return result
@@ -222,7 +222,7 @@ export const formatMethodCall = (name: string, args: readonly unknown[]): string
 const describeValue = (value: unknown): string =>
   value === undefined ? '' : ` ${formatAnything(value)}`
 
-/** A dependency may get values that cannot be compared, such as callbacks. They are only shown. */
+/** Formats any value for the trace. It also accepts values that a history cannot hold, such as callbacks. */
 const formatAnything = (value: unknown): string => {
   try {
     return truncateText(formatValue(value, 'kept'))

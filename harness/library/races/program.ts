@@ -12,12 +12,12 @@ export interface ProgramCall {
   readonly isDelayed: boolean
 }
 
-/** The calls of each thread run in the order of the list. One flat list lets the shrinker drop or move any call. */
+/** A concurrent program. Each thread runs its calls in list order. The list is flat so that shrinking can drop or move any call. */
 export type Program = readonly ProgramCall[]
 
 export type Generators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
 
-/** @throws UsageError */
+/** Returns a fast-check arbitrary that generates concurrent programs. @throws UsageError */
 export const programArbitrary = (
   generators: Generators,
   threads: number,
@@ -52,6 +52,6 @@ export const listThreads = (program: Program): readonly ProgramCall['thread'][] 
   return [...new Set(program.map(({ thread }) => thread))].sort((a, b) => rank(a) - rank(b))
 }
 
-/** Names a thread as proofs do. The calls before and after the threads belong to process 0. */
+/** Returns the process name under which a thread appears in proofs. The calls before and after the threads belong to process 0. */
 export const nameThread = (thread: ProgramCall['thread']): string =>
   `process ${typeof thread === 'number' ? thread : 0}`

@@ -92,7 +92,7 @@ const makeLock = (wakesWaiters: boolean) => () => {
   }
 }
 
-test('a call may wait for ever only where the model blocks it', async () => {
+test('a call that never returns is a violation unless the model blocks it too', async () => {
   const options = {
     calls: { acquire: [], release: [] },
     model: defineModel({
@@ -131,7 +131,7 @@ test('a lock that admits a second holder after a real timer is a violation', asy
   expect(outcome).toBe('violation')
 })
 
-test('a store shares no object with its caller, and still answers during dispose', async () => {
+test('a wrapped store copies the objects that it exchanges, and still answers during dispose', async () => {
   const { program } = await findRaces({
     create: (scheduler) => {
       const store = scheduler.wrap(new Map([['row', { count: 0 }]]))
@@ -162,7 +162,7 @@ const searchCounter = (next: (scheduler: Scheduler) => unknown, more = {}) =>
     ...more,
   })
 
-test('an object that crashes, answers garbage or hangs fails with one call', async () => {
+test('an object that crashes, answers garbage or hangs is caught by a program of one call', async () => {
   for (const next of [() => JSON.parse('{'), () => 'garbage', () => new Promise(() => {})]) {
     const { outcome, program } = await searchCounter(next)
     expect([outcome, program.length]).toEqual(['violation', 1])
@@ -177,7 +177,7 @@ test('an object that loops forever gives an unknown outcome', async () => {
   expect([outcome, message]).toEqual(['unknown', expect.stringContaining('after 10000 pauses')])
 })
 
-test('real timers are waited for, and each object is disposed of', async () => {
+test('the search waits for real timers, and disposes of every object that it creates', async () => {
   let open = 0
   await assertNoRaces({
     create: () => {
@@ -204,6 +204,9 @@ test.each([
   [{ programs: 0 }, 'programs: expected a whole number of at least 1, found 0'],
   [{ model: { init: 0, step: () => 1 } }, 'it returned 1, expected { state, result } or false'],
   [{ create: () => new Promise(() => {}) }, 'create: it did not return within 20 ms'],
-])('a mistake in the test throws instead of reporting a race: %#', async (more, message) => {
-  await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
-})
+])(
+  'an invalid option throws instead of being reported as a race (case %#)',
+  async (more, message) => {
+    await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
+  },
+)

@@ -125,15 +125,15 @@ export const assertNoRaces = async <T, Names extends string, State>(
 }
 
 const DEFAULTS = { concurrency: 3, maxCalls: 8, programs: 100, schedules: 10, patienceMs: 1000 }
-const LEAST = { concurrency: 2, maxCalls: 2, programs: 1, schedules: 1, patienceMs: 1 }
+const MINIMUMS = { concurrency: 2, maxCalls: 2, programs: 1, schedules: 1, patienceMs: 1 }
 
 const readNumbers = (options: Partial<typeof DEFAULTS>): typeof DEFAULTS => {
   const numbers = { ...DEFAULTS }
   for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
     numbers[name] = options[name] ?? DEFAULTS[name]
-    if (!Number.isInteger(numbers[name]) || numbers[name] < LEAST[name])
+    if (!Number.isInteger(numbers[name]) || numbers[name] < MINIMUMS[name])
       throw new UsageError(
-        `${name}: expected a whole number of at least ${LEAST[name]}, found ${numbers[name]}`,
+        `${name}: expected a whole number of at least ${MINIMUMS[name]}, found ${numbers[name]}`,
       )
   }
   return numbers
@@ -178,7 +178,7 @@ const searchRaces = async <T, Names extends string, State>(
   return { result: { ...none, outcome: 'unknown', reasons, message: `UNKNOWN: ${message}` } }
 }
 
-const MOST_LINES = 60
+const MAX_LINES = 60
 
 const describeFailure = (failure: Failure, seed: number) => {
   const { program, trace } = failure
@@ -194,8 +194,8 @@ const describeFailure = (failure: Failure, seed: number) => {
     'program:',
     ...threads.map(indent),
     'schedule:',
-    ...trace.slice(0, MOST_LINES).map(indent),
-    ...(trace.length > MOST_LINES ? [`  and ${trace.length - MOST_LINES} more steps`] : []),
+    ...trace.slice(0, MAX_LINES).map(indent),
+    ...(trace.length > MAX_LINES ? [`  and ${trace.length - MAX_LINES} more steps`] : []),
     `repeat with: seed: ${seed}`,
   ].join('\n')
   return { ...checked, message, program, schedule: trace }

@@ -31,7 +31,7 @@ export interface SearchPlan {
   readonly seed: number
 }
 
-/** A run that was not valid. */
+/** An execution whose history was not valid, with its program and its trace. */
 export interface Failure extends Judged {
   readonly program: Program
   readonly trace: readonly string[]
@@ -45,19 +45,19 @@ const SHRINK_EFFORT = 10
 const SHRINK_PATIENCE_MS = 20
 
 /** The maximum number of blocked executions that are kept alive until the search ends. */
-const MOST_WAITING = 200
+const MAX_BLOCKED_EXECUTIONS = 200
 
 export class RaceSearch {
   executions = 0
   hasOverlap = false
   /** The first run without a verdict. */
   unknown: Failure | undefined
-  /** Runs that ended in a wait that the model allows. */
+  /** Executions that ended with blocked calls, where the model allows those calls to block. */
   private readonly waiting: Execution[] = []
 
   constructor(private readonly plan: SearchPlan) {}
 
-  /** The smallest violation that was found. */
+  /** Runs the search. Returns the smallest violation found, if any. */
   async find(): Promise<Failure | undefined> {
     try {
       return (await this.findAndShrink()) ?? (await this.judgeWaitingRuns())
@@ -66,7 +66,7 @@ export class RaceSearch {
     }
   }
 
-  /** A call that seemed to wait correctly may have been sleeping on a real timer. This waits for all such runs in parallel. */
+  /** Waits for all blocked executions in parallel and rechecks them. A blocked call may only be sleeping on a real timer. */
   private async judgeWaitingRuns(): Promise<Failure | undefined> {
     const judged = await Promise.all(
       this.waiting.map(async (execution) =>
@@ -82,7 +82,7 @@ export class RaceSearch {
     const first = await this.findProgram(maxCalls, patienceMs)
     if (first === undefined) return undefined
     let smallest = first.shrunk
-    // Shrinking cannot turn a race of three calls into a different race of two, but a new search can find it.
+    // Search again for shorter programs. Shrinking alone cannot turn a race of three calls into a different race of two.
     while (smallest.program.length > 1) {
       const smaller = await this.findProgram(
         smallest.program.length - 1,
@@ -98,10 +98,10 @@ export class RaceSearch {
     return confirmed.isDeadlock ? confirmed : this.findSimplestSchedule(confirmed, many)
   }
 
-  /** @param like an earlier failure, which this one must resemble */
+  /** Searches for a failing program of at most `maxLength` calls. If `like` is given, the failure must resemble it. */
   private async findProgram(maxLength: number, patienceMs: number, like?: Failure) {
     const { drawPrograms, programs, schedules, seed } = this.plan
-    // A small program has few schedules, so the search for one spends the same effort on more programs.
+    // Short programs have few schedules. So when looking for a shorter program, try more programs with one schedule each.
     const [numRuns, each] = like === undefined ? [programs, schedules] : [programs * schedules, 1]
     let found: Failure | undefined
     let shrunk: Failure | undefined
@@ -139,7 +139,7 @@ export class RaceSearch {
     return undefined
   }
 
-  /** The schedule with the fewest preemptions. */
+  /** Tries `count` schedules of a failing program, and returns the failure with the fewest preemptions. */
   private async findSimplestSchedule(known: Failure, count: number): Promise<Failure> {
     let simplest = known
     for (const schedule of this.drawSchedules(known.program, count)) {
@@ -150,7 +150,7 @@ export class RaceSearch {
     return simplest
   }
 
-  /** The same program always gets the same schedules. A larger `count` only appends to the list. */
+  /** Generates `count` random schedules. They are seeded by the program, so a larger `count` only extends the same list. */
   private drawSchedules(program: Program, count: number): readonly fc.Scheduler[] {
     const seed = this.plan.seed ^ fc.hash(fc.stringify(program))
     return fc.sample(fc.scheduler(), { seed, numRuns: count })
@@ -160,11 +160,11 @@ export class RaceSearch {
     this.executions++
     const execution = new Execution(this.plan.subject, program, schedule)
     try {
-      // The model may allow a program to end blocked. Wait for real timers now only if it does not.
+      // If calls are blocked and the model allows that, postpone the wait for real timers. Otherwise wait for them now.
       const isBlocked = (await execution.run(0)) === 'blocked' && execution.hasOpenCalls
       if (!isBlocked || this.plan.judge(execution.eventsWithBlockedCalls()).verdict.valid !== true)
         return this.toFailure(execution, await this.waitForVerdict(execution, patienceMs))
-      if (this.waiting.length < MOST_WAITING) this.waiting.push(execution)
+      if (this.waiting.length < MAX_BLOCKED_EXECUTIONS) this.waiting.push(execution)
       return undefined
     } finally {
       this.hasOverlap ||= execution.hasOverlap

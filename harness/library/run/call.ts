@@ -15,10 +15,10 @@ import type { CommonOptions } from './options.ts'
 import type { Call } from './perform.ts'
 import { type Result, RunError } from './result.ts'
 
-/** How long an aborted call may take if no run has started, ms. A user's file may never finish loading. */
+/** How long to wait for the child after an abort if no run has started. A user's file may hang while it loads. */
 const LOADING_GRACE_MS = 30_000
 
-/** @throws UsageError; RunError if the call does not pass; any error from `onEvent` */
+/** Runs one `schism/run` function in a child process. @throws UsageError; RunError if it fails; any error from `onEvent` */
 export const call = async (
   name: Call['name'],
   given: CommonOptions,
@@ -28,7 +28,7 @@ export const call = async (
     throw new UsageError(`${name}: expected an object with options, found ${String(given)}`)
   const { signal, onEvent, reject, env, ...options } = given
   const request = toPlainData(name, { name, run, options }) as Call
-  const ending = signal?.aborted ? { failure: INTERRUPTION } : await performApart(request, given)
+  const ending = signal?.aborted ? { failure: INTERRUPTION } : await performInChild(request, given)
   const result = toResult(ending)
   if ('failure' in ending && exitCodeOf([result]) === exitCodes.usage)
     throw new UsageError(ending.failure.message)
@@ -36,7 +36,7 @@ export const call = async (
   throw new RunError(name, result)
 }
 
-/** File URLs become relative paths, because a finding records them and must work in every checkout. */
+/** Converts options to JSON data. File URLs become relative paths, because a finding stores them and must work in any checkout. */
 const toPlainData = (name: string, data: object): unknown =>
   JSON.parse(
     JSON.stringify(data, (key, value: unknown) => {
@@ -58,7 +58,7 @@ const toResult = (ending: Ending): Result => {
 }
 
 /** Resolves when the child and the processes of its runs have all exited, because they all hold its stderr open. */
-const performApart = async (
+const performInChild = async (
   request: Call,
   { signal, onEvent, env }: CommonOptions,
 ): Promise<Ending> => {
@@ -92,7 +92,7 @@ const performApart = async (
   })
   for (const input of [child.stdout!, child.stderr!])
     createInterface({ input }).on('line', (message) => emit({ type: 'output', message }))
-  // A program that a user's file has started would keep the pipes open.
+  // Kill leftover processes when the child exits. A program started by a user's file would keep the pipes open.
   child.on('exit', kill)
   signal?.addEventListener('abort', abort)
   send(request)

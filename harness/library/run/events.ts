@@ -8,13 +8,13 @@ import type { Outcome } from '../../../results/outcome.ts'
 export type RunEvent =
   | { readonly type: 'run-start'; readonly seed: number; readonly workload: string }
   | { readonly type: 'run-end'; readonly seed: number; readonly outcome: Outcome }
-  /** `main`: clients and faults; `recovery`: all faults are healed; `final`: the last reads. */
+  /** A run enters a phase. In `main`, clients and faults run; in `recovery`, faults are healed; `final` has the last reads. */
   | {
       readonly type: 'phase'
       readonly seed: number
       readonly phase: 'main' | 'recovery' | 'final' | 'end'
     }
-  /** `evidence` is what schism measured afterwards. `error` is there if the step did not work. */
+  /** A fault was injected or healed. `evidence` is what schism measured afterwards; `error` is set if the step failed. */
   | {
       readonly type: 'fault-injected'
       readonly seed: number

@@ -23,7 +23,7 @@ guardOutput()
 const controller = new AbortController()
 const abort = (): void => controller.abort(new Interrupted())
 
-/** Masks secrets, as for everything that is printed. Never rejects: the caller may be gone. */
+/** Sends a message to the parent process, with secrets masked. It never rejects, because the parent may have exited. */
 const send = (message: FromCall): Promise<unknown> =>
   new Promise((sent) => process.send!(mapStrings(message, cleanText), sent))
 
@@ -40,6 +40,6 @@ process.on('message', (message: ToCall) => {
 })
 process.on('disconnect', abort)
 process.on('SIGTERM', abort)
-// The executor's processes clean up by themselves when this one is gone.
+// No cleanup is needed here: the executor's processes clean up by themselves when this process exits.
 process.on('uncaughtException', (error) => endWith({ failure: classifyUncaught(error) }))
 for (const output of [process.stdout, process.stderr]) output.on('error', () => {})

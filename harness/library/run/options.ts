@@ -15,7 +15,7 @@ type WithUrls<System> = {
     : System[Key]
 }
 
-/** The parameters of a run, as `schism.config.ts` has them, but with one value each. */
+/** The parameters of a run, as in `schism.config.ts`, except that each takes a single value instead of a list. */
 type Parameters = {
   readonly [Name in Exclude<ParameterName, 'workload' | 'faults' | 'expect'> as EntryName<Name>]?:
     | Written<Name>
@@ -25,11 +25,11 @@ type Parameters = {
 export interface CommonOptions {
   /** Ends the call early. It heals all faults, removes the cluster, checks the history so far and keeps its files. */
   readonly signal?: AbortSignal | undefined
-  /** Gets progress. If it throws, the call is aborted and then rejects with that error. */
+  /** Called with each progress event. If it throws, the call is aborted and then rejects with that error. */
   readonly onEvent?: ((event: RunEvent) => void) | undefined
-  /** False: resolve also if the call did not pass. You must then look at `passed` or `outcome`. Default: true. */
+  /** If false, the promise resolves even if the call did not pass, so check `passed` or `outcome`. Default: true. */
   readonly reject?: boolean | undefined
-  /** The folder in which each run gets a folder. Default: `results/runs`, as on the command line. */
+  /** The folder in which runs are stored. Default: `results/runs`, as on the command line. */
   readonly store?: Path | undefined
   /** Further environment variables, for compose files, secrets and your own files. */
   readonly env?: Readonly<Record<string, string>> | undefined
@@ -37,7 +37,7 @@ export interface CommonOptions {
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
   /** Files that export your own faults, checkers, workloads or templates. The system's own file need not be listed. */
   readonly plugIns?: readonly Path[] | undefined
-  /** No run starts after this time. Default: none for tests and replays; a search has one for each kind of cluster. */
+  /** No run starts after this much time. Tests and replays have no default limit; a search's default depends on the backend. */
   readonly budget?: Duration | undefined
   /** The number of concurrent runs. Default: one per core in a simulation, one with containers. */
   readonly jobs?: number | undefined
@@ -107,6 +107,6 @@ export interface ReplayOptions
     Pick<Parameters, 'version' | 'promise'> {
   /** How often to repeat the run. Default: 1. */
   readonly runs?: number | undefined
-  /** For a known bug: run the version that does not have it. */
+  /** When replaying a known bug, run the control version, which does not have the bug. */
   readonly control?: boolean | undefined
 }

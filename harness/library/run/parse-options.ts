@@ -17,8 +17,8 @@ import { entrySystem, parsedAs, parseSettings, plugInOptions } from '../../ci/co
 import { ranges } from '../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
-/** Quotes an invalid value in the error message, because the caller may have computed it. */
-const written: typeof parsedAs = (parse) =>
+/** Like `parsedAs`, but the error message quotes the invalid value, because the caller may have computed it. */
+const parsedWithQuotedValue: typeof parsedAs = (parse) =>
   parsedAs((text) => {
     const parsed = parse(text)
     return 'value' in parsed || text === ''
@@ -27,7 +27,7 @@ const written: typeof parsedAs = (parse) =>
   })
 
 const within = <D extends Omit<OptionDeclaration, 'summary'>>(range: D) =>
-  written<OptionValue<D & OptionDeclaration>>((text) =>
+  parsedWithQuotedValue<OptionValue<D & OptionDeclaration>>((text) =>
     parseOption({ ...range, summary: '' } as OptionDeclaration, text),
   ).optional()
 
@@ -48,16 +48,16 @@ export type CommonSettings = z.output<z.ZodObject<typeof common>>
 const minimizing = { shrink: within(ranges.timeLimit), keep: text }
 const recorded = { ...common, system: entrySystem.optional(), workload: text }
 
-/** A list names the faults of a single run. An empty list means no faults. */
+/** Converts a list of fault names to the comma-separated form of `--faults`. An empty list becomes `none`. */
 const joinList = (value: unknown): unknown =>
   Array.isArray(value) ? value.join(',') || 'none' : value
 
 const parameterField = (name: ParameterName) => {
-  const one = written((text) => parseParameter(name, text))
+  const one = parsedWithQuotedValue((text) => parseParameter(name, text))
   return (name === 'faults' ? z.preprocess(joinList, one) : one).optional()
 }
 
-/** Makes the parser of a function's options, whose fields must be those of its type. */
+/** Creates the options parser for one `schism/run` function. The types ensure that the schema's fields match `Options`. */
 const parserFor =
   <Options>(call: string) =>
   <Fields extends { readonly [Name in keyof Options]?: z.ZodType } & z.ZodRawShape>(

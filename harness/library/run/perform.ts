@@ -25,10 +25,10 @@ import {
 } from './parse-options.ts'
 import type { Result } from './result.ts'
 
-/** A call as plain data. */
+/** A call of a `schism/run` function, as plain data that can be sent to the child process. */
 export interface Call {
   readonly name: keyof typeof performers
-  /** The recorded run of `shrink` and `replay`. */
+  /** The ID or folder of the recorded run. Only `shrink` and `replay` have one. */
   readonly run?: string
   readonly options: unknown
 }
@@ -36,9 +36,9 @@ export interface Call {
 type Listeners = Omit<CommandContext, 'store' | 'limits' | 'jobs'>
 type Performer = (given: unknown, listeners: Listeners, run: string) => Promise<Result>
 
-/** @throws UsageError, StoreError, EnvironmentError before any run starts */
+/** Executes a call and returns its result. @throws UsageError, StoreError, EnvironmentError before any run starts */
 export const perform = async (call: Call, listeners: Listeners): Promise<Result> => {
-  // A warning may explain a failure, and few callers listen to events.
+  // Collect warnings for the result, because they may explain a failure and few callers listen to events.
   const warnings: string[] = []
   const warn = (line: string): void => {
     warnings.push(line)
@@ -142,7 +142,7 @@ const performBatch = async (batch: Batch, context: CommandContext): Promise<Resu
   }
 }
 
-/** With `expect`, the summary only says whether the expectation was met. `outcome` must still report what the runs showed. */
+/** Derives the result's outcome from the runs. With `expect`, the summary says only whether the expectation was met. */
 const fromRuns = (summary: CombinedConclusion, runs: Result['runs']) => {
   const reasons = summary.reasons.filter(({ code }) => code !== 'not-reproduced')
   const hasViolation = runs.some(({ outcome }) => outcome === 'violation')

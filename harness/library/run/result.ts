@@ -10,11 +10,11 @@ export interface Result {
    * always false without a verdict. You see false only with `reject: false`, or in a `RunError`.
    */
   readonly passed: boolean
-  /** What the runs showed, whatever was expected. Only `valid` means that the system kept its promise. */
+  /** The outcome of the runs, regardless of `expect`. Only `valid` means that the system kept its promise. */
   readonly outcome: Outcome
   /** The anomalies of the run in `folder`, each with the operations that prove it. */
   readonly anomalies: readonly FoundAnomaly[]
-  /** Why runs have no verdict, and other errors; worst first. Read the codes, because messages may change. */
+  /** Why runs have no verdict, and other errors; worst first. Match on the codes, because the messages may change. */
   readonly reasons: readonly Reason[]
   /** What the command line would print: the proof, the report's path, and the command that repeats the run. */
   readonly text: string
@@ -26,13 +26,13 @@ export interface Result {
   readonly runs: readonly { readonly seed: number; readonly outcome: Outcome }[]
   /** The minimized run of `hunt` or `shrink`. */
   readonly finding?: Finding
-  /** With `keepCluster`: the nodes that still run. */
+  /** The nodes that were left running because of `keepCluster`. */
   readonly kept?: readonly KeptNode[]
 }
 
 /** A minimized violation that `replay` executes again. */
 export interface Finding {
-  /** Absolute path: below `keep` if that was given, otherwise in the store. */
+  /** The absolute path of the finding's folder. It is under `keep` if that option was given, and in the store otherwise. */
   readonly folder: string
   /** The type of the anomaly, such as `lost`. */
   readonly anomaly: string
@@ -69,7 +69,7 @@ const describeFailure = ({ outcome, reasons, anomalies }: Result): string =>
  */
 export class RunError extends Error {
   override readonly name = 'RunError'
-  /** Not enumerable, because test runners would print all of it below the message. */
+  /** The result of the failed call. It is not enumerable, because test runners would print all of it below the message. */
   declare readonly result: Result
 
   /** @param call the name of the function that failed */

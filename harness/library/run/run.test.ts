@@ -75,7 +75,7 @@ test("a system file that prints and exits does not affect the caller's process",
   expect(events).toEqual([{ type: 'output', message: 'hello' }])
 })
 
-test('an invalid option rejects with one line, even with reject: false', async () => {
+test('an invalid option rejects with a one-line error, even with reject: false', async () => {
   await expect(runTest({ system: 'raft', nodes: 0, reject: false })).rejects.toMatchObject({
     name: 'UsageError',
     message: 'runTest: nodes: expected an integer from 1 to 5000, found 0',

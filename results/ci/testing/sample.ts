@@ -67,7 +67,7 @@ export const recordOf = (
   ...given,
 })
 
-/** A case of each result. */
+/** Builds a CI record with one case for each possible result. */
 export const oneOfEach = (): CiRecord =>
   recordOf([
     caseOf({ name: 'passes' }),
