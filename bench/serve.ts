@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serve } from '../harness/serve/server.ts'
-import { INDEX, RunIndex } from '../results/archive/index.ts'
-import { readRow } from '../results/archive/row.ts'
+import { INDEX_FILE, RunIndex } from '../results/archive/index.ts'
+import { readRunRow } from '../results/archive/row.ts'
 import { files, listRuns } from '../results/store.ts'
 import { formatTable, median, startCpuClock } from './measure.ts'
 
@@ -21,14 +21,14 @@ const main = async (): Promise<void> => {
   try {
     generate(store, Number(count))
     const cold = await measure(() => {
-      rmSync(join(store, INDEX), { force: true })
+      rmSync(join(store, INDEX_FILE), { force: true })
       new RunIndex(store).rows()
     })
     const warm = await measure(() => new RunIndex(store).rows())
     const open = new RunIndex(store)
     open.rows()
     const again = await measure(() => open.rows())
-    const every = await measure(() => listRuns(store).map(({ folder }) => readRow(folder)))
+    const every = await measure(() => listRuns(store).map(({ folder }) => readRunRow(folder)))
     const first = await measure(() => fetchFirstTable(store))
     const row = (subject: string, { ms, cpuMs }: Timing) => [
       subject,

@@ -7,10 +7,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
-import { withSlashes } from '../results/platform.ts'
+import { withForwardSlashes } from '../results/platform.ts'
 import { findPlugInFile, listPlugInNames } from './catalog.ts'
 
-const root = join(withSlashes(import.meta.dirname), '..')
+const root = join(withForwardSlashes(import.meta.dirname), '..')
 const folders = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
 
 interface Source {
@@ -26,7 +26,7 @@ const importPattern =
 const sources: readonly Source[] = [...folders, 'bench', 'scripts']
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) =>
-      join(folder, withSlashes(path)),
+      join(folder, withForwardSlashes(path)),
     ),
   )
   .filter((path) => /\.m?tsx?$/.test(path) && !path.startsWith('results/runs/'))

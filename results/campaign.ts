@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { findingPlan, listSubfolders } from './finding.ts'
 import { refuseDeepNesting } from './formats/rounded-numbers.ts'
-import { readRegular } from './regular-file.ts'
+import { readRegularFile } from './regular-file.ts'
 import { StoreError, storeFolders, withFileError } from './store.ts'
 
 const count = z.int().nonnegative()
@@ -81,7 +81,7 @@ export type CampaignRecord = z.infer<typeof campaignRecord>
 export const CAMPAIGN_FILE = 'campaign.json'
 
 /** The folder of all campaigns, inside the folder of all runs. */
-export const campaignsIn = (store: string): string => join(store, storeFolders.campaigns)
+export const getCampaignsFolder = (store: string): string => join(store, storeFolders.campaigns)
 
 /** Reads a folder's `campaign.json`; undefined if there is none. @throws StoreError if the file is damaged */
 export const readCampaign = (folder: string): CampaignRecord | undefined => {
@@ -89,7 +89,7 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
   if (!existsSync(path)) return undefined
   const result = campaignRecord.safeParse(
     withFileError(path, 'cannot be read', () =>
-      refuseDeepNesting(JSON.parse(readRegular(path).toString())),
+      refuseDeepNesting(JSON.parse(readRegularFile(path).toString())),
     ),
   )
   if (result.success) return result.data
@@ -98,4 +98,4 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
 }
 
 export const listCampaignFolders = (store: string): readonly string[] =>
-  listSubfolders(campaignsIn(store)).map((name) => join(campaignsIn(store), name))
+  listSubfolders(getCampaignsFolder(store)).map((name) => join(getCampaignsFolder(store), name))

@@ -8,7 +8,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { runSpec } from './run.ts'
-import { FINDING_PLAN, files } from './store.ts'
+import { FINDING_PLAN_FILE, files } from './store.ts'
 
 const count = z.number().int().nonnegative()
 
@@ -69,7 +69,7 @@ export type ContainersRecord = z.infer<typeof containersRecord>
 
 /** The names of a finding's files, beside a run's `history.jsonl` and `verdict.json`. */
 export const findingFiles = {
-  plan: FINDING_PLAN,
+  plan: FINDING_PLAN_FILE,
   hunt: 'hunt.json',
   containers: 'containers.json',
 } as const

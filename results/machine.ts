@@ -31,7 +31,7 @@ export const machinePlan = z.strictObject({
 export type MachinePlan = z.infer<typeof machinePlan>
 
 /** The file with the results of `schism replay --branch`: how many reruns that diverged at each moment showed the anomaly. */
-export const BRANCHES = 'branches.json'
+export const BRANCHES_FILE = 'branches.json'
 
 export const branchesRecord = z.object({
   version: z.literal(1),

@@ -79,7 +79,8 @@ export const INTERRUPTION: Reason = { code: 'interrupted', message: 'interrupted
 const isOneOf = (codes: readonly ReasonCode[], { code }: Reason): boolean => codes.includes(code)
 
 /** Whether the same run might succeed on a second attempt. Only such runs are retried. */
-export const isInfrastructure = (reason: Reason): boolean => isOneOf(infrastructureCodes, reason)
+export const isInfrastructureFailure = (reason: Reason): boolean =>
+  isOneOf(infrastructureCodes, reason)
 
 export const outcomeOfReason = (reason: Reason): Outcome => {
   if (reason.code === 'interrupted') return 'interrupted'
@@ -103,7 +104,7 @@ export const concludeWith = (code: ReasonCode, message: string): Conclusion =>
   conclude([{ code, message }])
 
 /** The reasons that are errors, as opposed to limits of a checker. */
-export const errorsOf = ({ reasons }: Pick<Conclusion, 'reasons'>): readonly Reason[] =>
+export const listErrorReasons = ({ reasons }: Pick<Conclusion, 'reasons'>): readonly Reason[] =>
   reasons.filter((reason) => outcomeOfReason(reason) === 'error')
 
 export const hasReason = ({ reasons }: Pick<Conclusion, 'reasons'>, code: ReasonCode): boolean =>

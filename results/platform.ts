@@ -7,10 +7,11 @@ import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
 
 export const isWindows = process.platform === 'win32'
 
-export const withSlashes = (path: string): string => path.replaceAll(sep, '/')
+export const withForwardSlashes = (path: string): string => path.replaceAll(sep, '/')
 
 /** Like `relative`, with forward slashes. A path on another drive stays absolute. */
-export const relativePath = (from: string, to: string): string => withSlashes(relative(from, to))
+export const relativePath = (from: string, to: string): string =>
+  withForwardSlashes(relative(from, to))
 
 /** Whether a path is inside a folder, and is not the folder itself. Does not follow links. */
 export const isInside = (folder: string, path: string): boolean => {
@@ -27,7 +28,8 @@ const BUSY_ATTEMPTS = 40
 const BUSY_PAUSE_MS = 25
 
 /** Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open. */
-export const isBusy = (error: unknown): boolean => isWindows && BUSY.includes(Object(error).code)
+export const isFileBusyError = (error: unknown): boolean =>
+  isWindows && BUSY.includes(Object(error).code)
 
 /** Renames a file over another. On Windows it retries for up to a second while the old file is open. */
 export const replaceFile = (from: string, to: string): void => {
@@ -36,7 +38,7 @@ export const replaceFile = (from: string, to: string): void => {
       renameSync(from, to)
       return
     } catch (error) {
-      if (!isBusy(error) || attempt === BUSY_ATTEMPTS) throw error
+      if (!isFileBusyError(error) || attempt === BUSY_ATTEMPTS) throw error
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BUSY_PAUSE_MS)
     }
   }
@@ -64,7 +66,7 @@ export const replaceLink = (from: string, to: string): void => {
   try {
     renameSync(from, to)
   } catch (error) {
-    if (!isBusy(error)) throw error
+    if (!isFileBusyError(error)) throw error
     unlinkSync(to)
     renameSync(from, to)
   }

@@ -1,13 +1,13 @@
 /** Reads the tail of a file that may be long, such as a node's log. */
 import { closeSync, fstatSync, readSync } from 'node:fs'
-import { openRegular } from './regular-file.ts'
+import { openRegularFile } from './regular-file.ts'
 
 /** Returns the last `maxBytes` bytes as text, and the number of bytes before them. */
 export const readTail = (
   path: string,
   maxBytes: number,
 ): { readonly text: string; readonly unreadBytes: number } => {
-  const descriptor = openRegular(path)
+  const descriptor = openRegularFile(path)
   try {
     const { size } = fstatSync(descriptor)
     const bytes = Buffer.alloc(Math.min(size, maxBytes))

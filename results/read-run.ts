@@ -2,21 +2,23 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readJson } from './archive/read-json.ts'
-import { BRANCHES, type BranchesRecord, branchesRecord } from './machine.ts'
+import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './machine.ts'
 import { formatReplayCommand } from './replay-command.ts'
 import { type RunRecord, runRecord } from './run.ts'
-import { optionName, parameterNames } from './run-parameters.ts'
+import { parameterNames, toOptionName } from './run-parameters.ts'
 import { files } from './store.ts'
 
 /** Reads the results of `schism replay --branch`; undefined if it has not run. @throws StoreError */
 export const readBranches = (folder: string): BranchesRecord | undefined =>
-  existsSync(join(folder, BRANCHES)) ? readJson(join(folder, BRANCHES), branchesRecord) : undefined
+  existsSync(join(folder, BRANCHES_FILE))
+    ? readJson(join(folder, BRANCHES_FILE), branchesRecord)
+    : undefined
 
 /** Matches a command with a built-in system and arguments that need no shell quoting. */
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
 const SAFE_OPTIONS: ReadonlySet<string> = new Set([
   '--option',
-  ...parameterNames.filter((name) => name !== 'image').map((name) => `--${optionName(name)}`),
+  ...parameterNames.filter((name) => name !== 'image').map((name) => `--${toOptionName(name)}`),
 ])
 
 const namesNoCode = (command: string): boolean =>

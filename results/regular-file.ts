@@ -35,7 +35,7 @@ const requireRegular = (stats: Stats): void => {
 }
 
 /** Opens a regular file for reading, and returns its descriptor. @throws for any other kind of file, without naming the path */
-export const openRegular = (path: string, { followsLinks = false }: FileRules = {}): number => {
+export const openRegularFile = (path: string, { followsLinks = false }: FileRules = {}): number => {
   // Check the file's type before opening it, because merely opening a device can have side effects.
   requireRegular(followsLinks ? statSync(path) : lstatSync(path))
   // The file could be replaced between the check and the open. These flags and a second check guard against that race.
@@ -50,10 +50,10 @@ export const openRegular = (path: string, { followsLinks = false }: FileRules = 
   }
 }
 
-/** The content of a regular file. @throws like `openRegular`, and for a file that is too large */
-export const readRegular = (path: string, rules: FileRules = {}): Buffer => {
+/** The content of a regular file. @throws like `openRegularFile`, and for a file that is too large */
+export const readRegularFile = (path: string, rules: FileRules = {}): Buffer => {
   const { maxBytes = MAX_BYTES } = rules
-  const descriptor = openRegular(path, rules)
+  const descriptor = openRegularFile(path, rules)
   try {
     const { size } = fstatSync(descriptor)
     if (size > maxBytes) throw new Error(`expected at most ${maxBytes} bytes, found ${size}`)
@@ -64,7 +64,7 @@ export const readRegular = (path: string, rules: FileRules = {}): Buffer => {
 }
 
 /** The sorted names of the regular files in a folder; none if the folder is missing or is a link. */
-export const listRegular = (folder: string): readonly string[] =>
+export const listRegularFiles = (folder: string): readonly string[] =>
   lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()
     ? readdirSync(folder, { withFileTypes: true })
         .filter((entry) => entry.isFile())

@@ -241,19 +241,19 @@ export type EntryName<Name extends string = ParameterName> = Name extends 'syste
     : Name extends `${infer Plain}S`
       ? Plain
       : Name
-export const entryName = <Name extends string>(name: Name): EntryName<Name> =>
+export const toConfigName = <Name extends string>(name: Name): EntryName<Name> =>
   (name === 'systemVersion' ? 'version' : name.replace(/(Ms|S)$/, '')) as EntryName<Name>
 
 /** The name of the option on the command line, without its dashes. */
-export const optionName = (name: ParameterName): string =>
-  entryName(name).replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+export const toOptionName = (name: ParameterName): string =>
+  toConfigName(name).replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
 /** The command-line arguments that set these parameters. `--expect` is omitted, because it does not affect the run. */
 export const formatParameters = (parameters: Partial<RunParameters>): readonly string[] =>
   parameterNames.flatMap((name) => {
     const value = parameters[name]
     if (value === undefined || value === false || name === 'expect') return []
-    const option = `--${optionName(name)}`
+    const option = `--${toOptionName(name)}`
     if (value === true) return [option]
     if (Array.isArray(value)) return value.length === 0 ? [] : [option, value.join(',')]
     return [option, String(name.endsWith('Ms') ? Number(value) / 1000 : value)]

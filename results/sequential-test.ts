@@ -8,7 +8,7 @@
  * Example: after 1 violation in 9 runs it takes 891 clean runs; after 10 in 90, only 50; after 1,000 in 9,000, only 40.
  */
 
-export interface Share {
+export interface ViolationCount {
   readonly violations: number
   readonly runs: number
 }
@@ -21,7 +21,10 @@ export const ERROR_RATE = 0.01
  * all orders of the runs are equally likely, so the probability that all violations fall among the earlier runs is C(runs,
  * violations) / C(runs + more, violations). Returns the smallest `more` that brings this down to `errorRate`, in O(more).
  */
-export const countRunsNeeded = ({ violations, runs }: Share, errorRate = ERROR_RATE): number => {
+export const countRunsNeeded = (
+  { violations, runs }: ViolationCount,
+  errorRate = ERROR_RATE,
+): number => {
   if (violations === 0) return Number.POSITIVE_INFINITY
   let more = 0
   for (let chance = 1; chance > errorRate; more++)
@@ -30,12 +33,12 @@ export const countRunsNeeded = ({ violations, runs }: Share, errorRate = ERROR_R
 }
 
 /** Formats a violation rate as `1 in 9`, `2 in 3` or `all`. */
-const describeRate = ({ violations, runs }: Share): string => {
+const describeRate = ({ violations, runs }: ViolationCount): string => {
   if (violations === runs) return 'all'
   return 2 * violations > runs
     ? `${violations} in ${runs}`
     : `1 in ${Math.round(runs / violations)}`
 }
 
-export const describeAbsence = (misses: number, before: Share): string =>
+export const describeAbsence = (misses: number, before: ViolationCount): string =>
   `not seen in ${misses} runs where ${describeRate(before)} used to fail`

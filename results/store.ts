@@ -58,14 +58,14 @@ export const files = {
 } as const
 
 /** The file that records the executed fault schedule. */
-export const EXECUTED = 'executed.json'
+export const EXECUTED_FILE = 'executed.json'
 
 /** The plan file of a finding. A folder counts as a finding if it contains this file. */
-export const FINDING_PLAN = 'plan.json'
+export const FINDING_PLAN_FILE = 'plan.json'
 
 /** Whether a path is one of the files that schism writes into a run's folder. */
 export const isFileOfRun = (path: string): boolean =>
-  [...Object.values(files), EXECUTED].some((name) => name === basename(path))
+  [...Object.values(files), EXECUTED_FILE].some((name) => name === basename(path))
 
 /** A run in a store. */
 export interface StoredRun {
@@ -98,7 +98,7 @@ export const createRunFolder = (store: string, id: string): string => {
   openStore(store)
   withFileError(folder, 'cannot be made', () => mkdirSync(folder))
   withFileError(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)))
-  pointLatest(store, id)
+  updateLatestLink(store, id)
   return folder
 }
 
@@ -115,7 +115,7 @@ export const listRuns = (store: string): readonly StoredRun[] => {
  * Whether a path is something that schism wrote: a run's folder, the output of a CI run, or the link to the latest run. Images
  * of tested systems are built without it.
  */
-export const isResult = (path: string): boolean => {
+export const isSchismOutput = (path: string): boolean => {
   const has = (name: string): boolean => existsSync(join(path, name))
   const isRun = has(files.run) && (has(files.history) || has(files.logs))
   return isRun || has('events.ndjson') || has('ci.json')
@@ -218,7 +218,7 @@ const removeTornLine = (file: number, length: number): void => {
  * Points `latest` at a run, best effort: a file system without links must not fail the run, and a user's file of that name
  * is kept.
  */
-export const pointLatest = (store: string, id: string): void => {
+export const updateLatestLink = (store: string, id: string): void => {
   const temporary = join(store, `.${LATEST}.${process.pid}.tmp`)
   try {
     const present = lstatSync(join(store, LATEST), { throwIfNoEntry: false })

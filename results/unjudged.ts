@@ -2,7 +2,7 @@
 import { conclude, type Reason } from './outcome.ts'
 import type { VerdictRecord } from './run.ts'
 
-export const recordUnjudged = (input: string, reason: Reason): VerdictRecord => ({
+export const makeUnjudgedVerdict = (input: string, reason: Reason): VerdictRecord => ({
   version: 1,
   input,
   ...conclude([reason]),

@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { describeShare, wilsonInterval, withInterval } from './violation-share.ts'
+import {
+  describeViolationShare,
+  wilsonInterval,
+  withConfidenceInterval,
+} from './violation-share.ts'
 
 describe("Wilson's interval", () => {
   // Brown, Cai and DasGupta, "Interval Estimation for a Binomial Proportion" (2001), give the formula for these values.
@@ -17,7 +21,7 @@ describe("Wilson's interval", () => {
 })
 
 test('a violation rate is printed with its confidence interval', () => {
-  expect(describeShare(withInterval({ violations: 1, runs: 2 }))).toBe(
+  expect(describeViolationShare(withConfidenceInterval({ violations: 1, runs: 2 }))).toBe(
     'a violation in 1 of 2 runs (95 % confidence interval: 9 % to 91 %)',
   )
 })

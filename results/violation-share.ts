@@ -1,6 +1,6 @@
 /** The share of runs with a violation, with a confidence interval. */
 import { z } from 'zod'
-import type { Share } from './sequential-test.ts'
+import type { ViolationCount } from './sequential-test.ts'
 
 export const violationShare = z.object({
   violations: z.int().nonnegative(),
@@ -11,13 +11,13 @@ export const violationShare = z.object({
 })
 export type ViolationShare = z.infer<typeof violationShare>
 
-export const withInterval = ({ violations, runs }: Share): ViolationShare => ({
+export const withConfidenceInterval = ({ violations, runs }: ViolationCount): ViolationShare => ({
   violations,
   runs,
   interval: wilsonInterval(violations, runs),
 })
 
-export const describeShare = (
+export const describeViolationShare = (
   { violations, runs, interval: [low, high] }: ViolationShare,
   what = 'a violation',
 ): string =>

@@ -14,7 +14,12 @@ import {
 } from '../checkers/core/options.ts'
 import { type Catalog, findPlugInFile, loadCatalog } from '../harness/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
-import { entryName, optionName, parameterNames, runParameters } from '../results/run-parameters.ts'
+import {
+  parameterNames,
+  runParameters,
+  toConfigName,
+  toOptionName,
+} from '../results/run-parameters.ts'
 import { generatePlanTypes } from './fault-plans.ts'
 import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
@@ -150,8 +155,8 @@ const describeParameters = (): string =>
     parameterNames
       .filter((name) => name !== 'seed')
       .map((name) => [
-        `\`${entryName(name)}\``,
-        `\`--${optionName(name)}\``,
+        `\`${toConfigName(name)}\``,
+        `\`--${toOptionName(name)}\``,
         runParameters[name].summary,
         describeDefault(runParameters[name]) ?? '',
       ]),

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { commands } from '../harness/cli/commands.ts'
 import { formatOverview } from '../harness/cli/overview.ts'
 import { createParser } from '../harness/cli/parser.ts'
-import { documents, parts } from '../results/archive/documents.ts'
+import { jsonOutputSchemas, sharedSchemas } from '../results/archive/documents.ts'
 import { formatTable } from './markdown.ts'
 
 /** The subset of JSON Schema that these pages use. */
@@ -28,12 +28,14 @@ interface Schema {
 
 /** Returns the JSON Schemas of each command's output and of the parts that several outputs share, by name. */
 const collectSchemas = (): Readonly<Record<string, Schema>> => {
-  for (const [id, part] of Object.entries(parts))
+  for (const [id, part] of Object.entries(sharedSchemas))
     z.globalRegistry.add(part, { ...z.globalRegistry.get(part), id })
-  const converted = Object.entries({ ...documents, ...parts }).map(([name, schema]) => {
-    const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
-    return { name, own, inner: Object.entries($defs ?? {}) }
-  })
+  const converted = Object.entries({ ...jsonOutputSchemas, ...sharedSchemas }).map(
+    ([name, schema]) => {
+      const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
+      return { name, own, inner: Object.entries($defs ?? {}) }
+    },
+  )
   // Converting a shared part on its own yields only a `$ref` to its definition, so use the definition instead.
   const own = converted
     .filter(({ own }) => own.$ref === undefined)
@@ -65,7 +67,9 @@ export const generateJsonPage = (): string => {
   const section = (name: string): string => {
     const { description } = all[name]!
     const paragraph = description === undefined ? '' : `\n${description}\n`
-    const same = Object.keys(documents).find((other) => documents[other] === documents[name])
+    const same = Object.keys(jsonOutputSchemas).find(
+      (other) => jsonOutputSchemas[other] === jsonOutputSchemas[name],
+    )
     if (same !== undefined && same !== name) return `### ${name}\n\nAs \`schism ${same}\`.`
     return `### ${name}\n${paragraph}\n${fieldTable(all[name]!)}`
   }
@@ -73,9 +77,9 @@ export const generateJsonPage = (): string => {
     '# JSON output',
     INTRODUCTION,
     '## Commands',
-    ...Object.keys(documents).map((name) => section(name).replace('###', '### schism')),
+    ...Object.keys(jsonOutputSchemas).map((name) => section(name).replace('###', '### schism')),
     '## Parts',
-    ...Object.keys(parts).map(section),
+    ...Object.keys(sharedSchemas).map(section),
     EVENTS_SECTION,
   ].join('\n\n')}\n`
 }
@@ -142,7 +146,7 @@ const describeType = (schema: Schema): string => {
   const { $ref, type, items, prefixItems, anyOf, oneOf, additionalProperties } = schema
   if ($ref !== undefined) {
     const name = $ref.split('/').at(-1)!
-    return Object.hasOwn(parts, name) ? `[${name}](#${name})` : 'any JSON'
+    return Object.hasOwn(sharedSchemas, name) ? `[${name}](#${name})` : 'any JSON'
   }
   if (schema.const !== undefined) return `\`${JSON.stringify(schema.const)}\``
   if (schema.enum !== undefined)

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { simulateRun } from '../harness/testing/trials.ts'
-import { errorsOf } from '../results/outcome.ts'
+import { listErrorReasons } from '../results/outcome.ts'
 
 const catalog = await loadCatalog()
 const simulated = [...catalog.systems].filter(([, { program }]) => program !== undefined)
@@ -29,7 +29,7 @@ test.each(extremes)(
     const { simulated, proofs } = await simulateRun(
       planRun({ ...request, cluster: 'sim' }, catalog),
     )
-    expect(errorsOf(simulated.verdict)).toEqual([])
+    expect(listErrorReasons(simulated.verdict)).toEqual([])
     // Expect no violation, except from `files` with `stale-ms`: at 0, that workload demands more than the file system
     // promises.
     if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])

@@ -22,11 +22,11 @@ import {
   countRunsNeeded,
   describeAbsence,
   ERROR_RATE,
-  type Share,
+  type ViolationCount,
 } from '../../results/sequential-test.ts'
 import type { Reproduction } from '../executor/reproduction.ts'
 
-export interface Measured extends Share {
+export interface Measured extends ViolationCount {
   /** Why the last run without a verdict has none. */
   readonly reason?: Reason | undefined
 }
@@ -70,7 +70,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
   const steps: Step<Build>[] = []
   // Each step could call a bad build good, so the error rate is divided among the steps (Bonferroni correction).
   const errorRate = ERROR_RATE / (1 + Math.ceil(Math.log2(builds.length)))
-  let rate: Share | undefined
+  let rate: ViolationCount | undefined
   const test = async (place: number): Promise<Step<Build>['state']> => {
     const build = builds[place]!
     const limit = rate
@@ -128,7 +128,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
  * Stops at `limit.violations`. Gives up after `limit.runs` runs with a verdict, plus as many again for each violation seen,
  * or when too many runs have no verdict.
  */
-const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: Share): boolean =>
+const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: ViolationCount): boolean =>
   violations >= limit.violations ||
   runs >= limit.runs * (1 + violations) ||
   unjudged >= runs + MOST_UNJUDGED

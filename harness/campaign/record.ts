@@ -2,7 +2,7 @@
 import { type CampaignRecord, readCampaign } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { optionName, parameterNames } from '../../results/run-parameters.ts'
+import { parameterNames, toOptionName } from '../../results/run-parameters.ts'
 import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import type { Hunt } from '../hunt/draw.ts'
@@ -22,7 +22,7 @@ export const describeConfiguration = (
 ): CampaignRecord['configuration'] => {
   const parameters = parameterNames.flatMap((name) => {
     const value = name === 'seed' ? undefined : hunt[name]
-    return value === undefined ? [] : [[optionName(name), String(value)]]
+    return value === undefined ? [] : [[toOptionName(name), String(value)]]
   })
   const short = Object.entries({ ...files, ...defined({ commit }) }).map(([name, digest]) => [
     name,

@@ -1,6 +1,6 @@
 /** Creates the record of a case from its run. */
 import { stripVTControlCharacters } from 'node:util'
-import { type CaseRecord, resultOf } from '../../results/ci/record.ts'
+import { type CaseRecord, toCaseResult } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../results/outcome.ts'
 import { relativePath } from '../../results/platform.ts'
@@ -12,7 +12,7 @@ import type { Case } from './case.ts'
 export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
   outcome,
   reasons,
-  result: resultOf({ outcome, reasons }),
+  result: toCaseResult({ outcome, reasons }),
   code: exitCodeOf([{ outcome, reasons }]),
 })
 

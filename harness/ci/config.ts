@@ -8,13 +8,13 @@ import type { OptionDeclaration } from '../../checkers/core/options.ts'
 import { parseOption } from '../../checkers/core/options.ts'
 import {
   type EntryName,
-  entryName,
   MAX_SEED,
   type ParameterName,
   parameterNames,
   parseParameter,
   type RunParameters,
   type runParameters,
+  toConfigName,
 } from '../../results/run-parameters.ts'
 import { composeSystem, hostsSystem, programSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
@@ -117,7 +117,7 @@ const parameterFields = Object.fromEntries(
     .filter((name) => name !== 'seed')
     .map((name) => {
       const one = parsedAs((text) => parseParameter(name, text))
-      return [entryName(name), oneOrMore(one).optional()]
+      return [toConfigName(name), oneOrMore(one).optional()]
     }),
 ) as unknown as {
   readonly [Name in Exclude<ParameterName, 'seed'> as EntryName<Name>]: z.ZodOptional<

@@ -1,7 +1,7 @@
 /** Creates the cases of a configuration entry: one run for each combination of its values. */
 
 import type { RunRecord } from '../../results/run.ts'
-import { entryName, parameterNames, type RunParameters } from '../../results/run-parameters.ts'
+import { parameterNames, type RunParameters, toConfigName } from '../../results/run-parameters.ts'
 import { planRun } from '../run/plan.ts'
 import { makeRequest, type RunRequest, readFinding } from '../run/request.ts'
 import { hasReference } from '../secret-references.ts'
@@ -51,7 +51,7 @@ export const makeEntryCases = async (
 const listCombinations = (entry: Entry): readonly Partial<RunParameters>[] =>
   parameterNames.reduce<readonly Partial<RunParameters>[]>(
     (all, name) => {
-      const values = name === 'seed' ? undefined : entry[entryName(name)]
+      const values = name === 'seed' ? undefined : entry[toConfigName(name)]
       if (values === undefined) return all
       return all.flatMap((one) => values.map((value) => ({ ...one, [name]: value })))
     },
@@ -66,8 +66,10 @@ const nameCase = (request: RunRequest, entry: Entry, run: RunRecord): string => 
   const { system, workload, nodes, template, planFile, faults = [], seed } = request
   const named = ['workload', 'template', 'faults', 'cluster', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
-    const values = name === 'seed' ? [] : (entry[entryName(name)] ?? [])
-    return named.includes(name) || values.length < 2 ? [] : [`${entryName(name)} ${request[name]}`]
+    const values = name === 'seed' ? [] : (entry[toConfigName(name)] ?? [])
+    return named.includes(name) || values.length < 2
+      ? []
+      : [`${toConfigName(name)} ${request[name]}`]
   })
   const parts = [
     system,

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { summary } from '../../results/ci/summary.ts'
+import { formatMarkdownSummary } from '../../results/ci/summary.ts'
 import { Progress } from '../run/progress.ts'
 import { type CiOptions, readConfig } from './config.ts'
 import { runMatrix } from './matrix.ts'
@@ -36,7 +36,7 @@ test('a matrix in which no case ran is unknown, even if cases may be left out', 
   expect(record.code).toBe(2)
   // 620 s each.
   expect(Math.round(record.neededMs! / 10_000)).toBe(124)
-  expect(summary(record)).toContain('all cases need a budget of about 21m')
+  expect(formatMarkdownSummary(record)).toContain('all cases need a budget of about 21m')
 })
 
 test('a matrix without cases is unknown, but an empty shard is valid', async () => {

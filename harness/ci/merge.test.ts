@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { CaseRecord, CiRecord } from '../../results/ci/record.ts'
-import { caseOf, ended, recordOf } from '../../results/ci/testing/sample.ts'
+import { makeCase, makeRecord, sampleOutcomes } from '../../results/ci/testing/sample.ts'
 import { mergeRecords, readRecords } from './merge.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-merge-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const shard = (index: number, of: number, given: Partial<CiRecord> = {}): CiRecord =>
-  recordOf([caseOf({ name: `case ${index}`, run: `runs/${index}` })], {
+  makeRecord([makeCase({ name: `case ${index}`, run: `runs/${index}` })], {
     shard: { index, of },
     matrix: of,
     ...given,
@@ -31,21 +31,23 @@ describe('merged shards', () => {
   })
 
   test('return the worst exit code, and a violation outranks all others', () => {
-    const interrupted = { ...ended.unknown, outcome: 'interrupted' } as const
+    const interrupted = { ...sampleOutcomes.unknown, outcome: 'interrupted' } as const
     const codeOf = (...endings: Partial<CaseRecord>[]): number =>
       mergeRecords(
         endings.map((ending, at) =>
           stored(
             `${at}`,
-            shard(at + 1, endings.length, { cases: [caseOf({ ...ending, name: `case ${at}` })] }),
+            shard(at + 1, endings.length, { cases: [makeCase({ ...ending, name: `case ${at}` })] }),
           ),
         ),
         folder,
       ).code
-    expect(codeOf(ended.unknown, ended.error, ended.violation, {})).toBe(1)
-    expect(codeOf({}, ended.unknown, ended.error)).toBe(253)
-    expect(codeOf({}, ended.unknown)).toBe(2)
-    expect(codeOf({}, interrupted, ended.unknown)).toBe(130)
+    expect(codeOf(sampleOutcomes.unknown, sampleOutcomes.error, sampleOutcomes.violation, {})).toBe(
+      1,
+    )
+    expect(codeOf({}, sampleOutcomes.unknown, sampleOutcomes.error)).toBe(253)
+    expect(codeOf({}, sampleOutcomes.unknown)).toBe(2)
+    expect(codeOf({}, interrupted, sampleOutcomes.unknown)).toBe(130)
   })
 
   test('report a missing shard as an error', () => {

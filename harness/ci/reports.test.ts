@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeEach, expect, test, vi } from 'vitest'
-import { SUMMARY_BYTES } from '../../results/ci/summary.ts'
-import { caseOf, ended, recordOf } from '../../results/ci/testing/sample.ts'
+import { MAX_SUMMARY_BYTES } from '../../results/ci/summary.ts'
+import { makeCase, makeRecord, sampleOutcomes } from '../../results/ci/testing/sample.ts'
 import { exitCodeOf } from '../../results/outcome.ts'
 import { Progress } from '../run/progress.ts'
 import { Events } from './events.ts'
@@ -26,7 +26,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   mkdirSync(join(folder, 'junit.xml', 'x'), { recursive: true })
   const page = join(folder, 'no', 'where.md')
   const env = { GITHUB_STEP_SUMMARY: page }
-  expect(exitCodeOf(publishReports(recordOf([caseOf()]), folder, 'text', env))).toBe(254)
+  expect(exitCodeOf(publishReports(makeRecord([makeCase()]), folder, 'text', env))).toBe(254)
   expect(said).toEqual([
     expect.stringMatching(/^schism: .*junit\.xml cannot be written: /),
     expect.stringMatching(/^schism: .*where\.md cannot be written: no such file or folder$/),
@@ -35,22 +35,27 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
     expect(existsSync(join(folder, name))).toBe(true)
   expect(
     exitCodeOf(
-      publishReports(recordOf([caseOf(ended.violation)], { code: 1 }), folder, 'text', {}),
+      publishReports(
+        makeRecord([makeCase(sampleOutcomes.violation)], { code: 1 }),
+        folder,
+        'text',
+        {},
+      ),
     ),
   ).toBe(1)
 })
 
 test('the summary of a step respects the size limit', () => {
   const page = join(folder, 'step.md')
-  const cases = Array.from({ length: 40 }, () => caseOf(ended.violation))
+  const cases = Array.from({ length: 40 }, () => makeCase(sampleOutcomes.violation))
   const sizeBehind = (written: number): number => {
     writeFileSync(page, 'x'.repeat(written))
-    publishReports(recordOf(cases), folder, 'text', { GITHUB_STEP_SUMMARY: page })
+    publishReports(makeRecord(cases), folder, 'text', { GITHUB_STEP_SUMMARY: page })
     return readFileSync(page).length
   }
   expect(sizeBehind(0)).toBeGreaterThan(5000)
-  expect(sizeBehind(SUMMARY_BYTES - 4000)).toBeLessThanOrEqual(SUMMARY_BYTES)
-  expect(sizeBehind(SUMMARY_BYTES + 1)).toBe(SUMMARY_BYTES + 1)
+  expect(sizeBehind(MAX_SUMMARY_BYTES - 4000)).toBeLessThanOrEqual(MAX_SUMMARY_BYTES)
+  expect(sizeBehind(MAX_SUMMARY_BYTES + 1)).toBe(MAX_SUMMARY_BYTES + 1)
 })
 
 test('if the event file cannot be written, nothing throws and events are still printed', () => {

@@ -3,12 +3,12 @@
  * output.
  */
 import { appendFileSync, existsSync, mkdirSync, statSync } from 'node:fs'
-import { annotations } from '../../results/ci/annotations.ts'
-import { ciReport } from '../../results/ci/console.ts'
+import { formatAnnotations } from '../../results/ci/annotations.ts'
+import { formatConsoleReport } from '../../results/ci/console.ts'
 import { junit } from '../../results/ci/junit.ts'
 import { type CiRecord, ciFiles, listConclusions } from '../../results/ci/record.ts'
-import { SUMMARY_BYTES, summary } from '../../results/ci/summary.ts'
-import { tap } from '../../results/ci/tap.ts'
+import { formatMarkdownSummary, MAX_SUMMARY_BYTES } from '../../results/ci/summary.ts'
+import { formatTap } from '../../results/ci/tap.ts'
 import { type Conclusion, conclude, type Reason } from '../../results/outcome.ts'
 import { withFileError, writeAtomically } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
@@ -36,8 +36,8 @@ export const publishReports = (
   const failures = [
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
     write(ciFiles.junit, () => junit(record)),
-    write(ciFiles.tap, () => tap(record)),
-    write(ciFiles.summary, () => summary(record)),
+    write(ciFiles.tap, () => formatTap(record)),
+    write(ciFiles.summary, () => formatMarkdownSummary(record)),
     () => stepSummary(record, env.GITHUB_STEP_SUMMARY),
   ].flatMap((publish): readonly Reason[] => {
     try {
@@ -48,10 +48,10 @@ export const publishReports = (
     }
   })
   // GitHub also reads annotations from standard error; standard output is reserved for results.
-  if (env.GITHUB_ACTIONS === 'true') for (const one of annotations(record)) console.error(one)
+  if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
   if (how === 'json') console.log(JSON.stringify(record, null, 2))
-  if (how === 'tap') process.stdout.write(tap(record))
-  if (how === 'text') console.log(`${ciReport(record)}\nreports in ${folder}`)
+  if (how === 'tap') process.stdout.write(formatTap(record))
+  if (how === 'text') console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
   for (const { message } of failures) console.error(`schism: ${message}`)
   return [...listConclusions(record), conclude(failures)]
 }
@@ -61,6 +61,6 @@ const stepSummary = (record: CiRecord, page: string | undefined): void => {
   if (page === undefined || page === '') return
   const written = existsSync(page) ? statSync(page).size : 0
   withFileError(page, 'cannot be written', () =>
-    appendFileSync(page, summary(record, Math.max(0, SUMMARY_BYTES - written))),
+    appendFileSync(page, formatMarkdownSummary(record, Math.max(0, MAX_SUMMARY_BYTES - written))),
   )
 }

@@ -4,8 +4,8 @@
  * schedules of violations are repeated to measure how often they violate the model.
  */
 import type { CaseRecord } from '../../results/ci/record.ts'
-import { hasReason, INTERRUPTION, isInfrastructure } from '../../results/outcome.ts'
-import { withInterval } from '../../results/violation-share.ts'
+import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../results/outcome.ts'
+import { withConfidenceInterval } from '../../results/violation-share.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { measureReproduction, repetitionsOf } from '../executor/reproduction.ts'
 import { runConcurrently } from '../promises.ts'
@@ -94,7 +94,7 @@ class Attempts {
         emit({ event: 'again', name: one.name, nth: ++nth, outcome }),
       signal: this.ending,
     })
-    if (share.runs > 0) this.record = { ...record, again: withInterval(share) }
+    if (share.runs > 0) this.record = { ...record, again: withConfidenceInterval(share) }
   }
 
   /** Returns a "not run" record if the user has interrupted or the case does not fit the budget. */
@@ -138,7 +138,7 @@ class Attempts {
   /** Only infrastructure failures are retried. Misbehaviour of the tested system is a violation or unknown, and is final. */
   private mayRetry({ verdict }: RunResult, retries: number): boolean {
     const { config, timeBudget } = this.running
-    if (verdict.outcome !== 'error' || !isInfrastructure(verdict.reasons[0]!)) return false
+    if (verdict.outcome !== 'error' || !isInfrastructureFailure(verdict.reasons[0]!)) return false
     return retries < config.retries && !this.ending.aborted && timeBudget.fits(this.one)
   }
 }

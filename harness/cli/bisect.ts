@@ -6,7 +6,7 @@ import { storeFolders } from '../../results/store.ts'
 import { type Bisection, bisect, concludeBisection, type Step } from '../campaign/bisect.ts'
 import { type Build, listCommits, listVersions, measureBuilds } from '../campaign/builds.ts'
 import { UsageError } from '../errors.ts'
-import { withExecution } from '../library/commands/execution.ts'
+import { withExecutors } from '../library/commands/execution.ts'
 import type { Recorded } from '../replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createContext } from './execution.ts'
@@ -63,7 +63,7 @@ export const bisectCommand = defineCommand({
       if (!args.json) console.log(`${step.state.padEnd(7)}  ${step.build.name}: ${step.says}`)
     }
     const session = { title: `schism bisect ${spec.system}`, runs: [spec] }
-    const bisection = await withExecution(context, session, ({ executor }) => {
+    const bisection = await withExecutors(context, session, ({ executor }) => {
       const measure = measureBuilds({
         spec,
         anomaly,

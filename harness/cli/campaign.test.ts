@@ -7,7 +7,7 @@ import { Deployment } from 'kubernetes-models/apps/v1'
 import { Service } from 'kubernetes-models/v1'
 import { afterAll, expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { documents } from '../../results/archive/documents.ts'
+import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import type { CampaignRecord } from '../../results/campaign.ts'
 import { commandIn } from '../testing/command.ts'
 
@@ -30,7 +30,7 @@ test('a campaign counts one bug as one finding, and the next session closes it w
       ...more,
     )
     const document = JSON.parse(stdout)
-    expect(documents.campaign!.parse(document)).toEqual(document)
+    expect(jsonOutputSchemas.campaign!.parse(document)).toEqual(document)
     return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
   }
   const first = await play('--bug', 'RA4', '--runs', '12', '--shrink', '8s', '--jobs', '1')
@@ -88,7 +88,7 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
     ],
   )
   const document = JSON.parse(stdout)
-  expect(documents.bisect!.parse(document)).toEqual(document)
+  expect(jsonOutputSchemas.bisect!.parse(document)).toEqual(document)
   expect(document.firstBad).toMatchObject([{ name: expect.stringMatching(/ faster$/) }])
   expect(document.steps).toContainEqual(expect.objectContaining({ state: 'skipped' }))
   expect(exitCode).toBe(0)

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
-import { type CampaignRecord, campaignsIn } from '../../results/campaign.ts'
+import { type CampaignRecord, getCampaignsFolder } from '../../results/campaign.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { pluralize } from '../../results/report/text.ts'
@@ -48,7 +48,7 @@ export const campaignCommand = defineCommand({
     return withHunt('campaign', parseHuntRequest(args), context, async (opened) => {
       const { hunt, store, queue } = opened
       const name = args.campaign ?? hunt.system
-      const folder = join(campaignsIn(store), name)
+      const folder = join(getCampaignsFolder(store), name)
       const configuration = describeConfiguration(hunt, readInputs(listUserFiles(hunt)))
       const record = openRecord(folder, name, configuration, warn)
       withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))

@@ -1,6 +1,6 @@
 /** `schism check --follow`: checks a history while it grows. */
 import { existsSync, statSync } from 'node:fs'
-import { errorsOf, hasReason, type Reason } from '../../results/outcome.ts'
+import { hasReason, listErrorReasons, type Reason } from '../../results/outcome.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { follow } from '../judge/growing/follow.ts'
@@ -57,7 +57,7 @@ export const followHistory = async (
       Math.min(limits.timeoutMs, LAST_CHECK_MS),
     )
     if (last.hasEnded) return await checkWhole()
-    if (last.verdict.valid === false || errorsOf(last.verdict).length > 0) return last
+    if (last.verdict.valid === false || listErrorReasons(last.verdict).length > 0) return last
     const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
     return await sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
   } finally {

@@ -7,7 +7,7 @@ import { FormatError } from '../../results/formats/format-error.ts'
 import { refuseRoundedNumbers } from '../../results/formats/rounded-numbers.ts'
 import { type Conclusion, hasReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { recordUnjudged } from '../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { Slots } from '../executor/slots.ts'
@@ -136,7 +136,7 @@ async function checkHistories(
     const leftMs = nth < threads ? (args.budget ?? Infinity) : Math.ceil(end - monotonicMs())
     if (leftMs > 0) return pool.judge(input, Math.min(limits.timeoutMs, leftMs))
     const message = 'not checked before the time limit (--budget)'
-    return { verdict: recordUnjudged(input.path, { code: 'not-run', message }) }
+    return { verdict: makeUnjudgedVerdict(input.path, { code: 'not-run', message }) }
   }
   try {
     return await printVerdicts(

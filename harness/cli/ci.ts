@@ -13,7 +13,7 @@ import { loadConfig } from '../ci/file.ts'
 import { runMatrix } from '../ci/matrix.ts'
 import { publishReports } from '../ci/reports.ts'
 import { parseShard, selectShard } from '../ci/shard.ts'
-import { hasEngine, withExecution } from '../library/commands/execution.ts'
+import { hasContainerEngine, withExecutors } from '../library/commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { defineCommand, warn } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
@@ -70,7 +70,7 @@ export const ciCommand = defineCommand({
       source,
       config,
       catalog,
-      hasEngine: await hasEngine(queueAddressOf(args)),
+      hasEngine: await hasContainerEngine(queueAddressOf(args)),
       resolvePath,
       warn,
     })
@@ -81,7 +81,7 @@ export const ciCommand = defineCommand({
     const store = join(folder, ciFiles.runs)
     const context = createContext({ ...args, jobs: config.jobs }, store, signal, progress)
     const session = { title: `schism ci ${source}`, runs: cases.map(({ run }) => run) }
-    const record = await withExecution(context, session, ({ executor }) =>
+    const record = await withExecutors(context, session, ({ executor }) =>
       runMatrix({ source, config, all, cases, shard, folder, executor, progress, print, signal }),
     )
     return publishReports(record, folder, format, process.env)

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { documents } from '../../results/archive/documents.ts'
+import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { triedAbilities } from '../cluster/docker/abilities.ts'
 
 const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
@@ -10,7 +10,7 @@ const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
 const readDocument = async (command: string) => {
   const { stdout } = await execa('node', [bin, command, '--json'], { reject: false })
   const document = JSON.parse(stdout)
-  expect(documents[command]!.parse(document)).toEqual(document)
+  expect(jsonOutputSchemas[command]!.parse(document)).toEqual(document)
   return document
 }
 

@@ -9,11 +9,11 @@ import {
 import { defined } from '../../results/defined.ts'
 import type { Conclusion } from '../../results/outcome.ts'
 import {
-  optionName,
   type ParameterName,
   parseParameter,
   type RunParameters,
   runParameters,
+  toOptionName,
 } from '../../results/run-parameters.ts'
 import { UsageError } from '../errors.ts'
 import { cleanText } from '../foreign-text.ts'
@@ -128,7 +128,7 @@ export const listOptions = (command: CommandDefinition): CommandOptions => {
     const { default: _, ...declaration }: CommandOption = runParameters[name]
     const usually = command.parameters![name] ?? describeDefault(runParameters[name])
     const group = parameterGroups[name] ?? 'run'
-    return [optionName(name), { ...declaration, group, ...defined({ usually }) }]
+    return [toOptionName(name), { ...declaration, group, ...defined({ usually }) }]
   })
   return { ...Object.fromEntries(parameters), ...command.options, ...commonOptions }
 }
@@ -185,9 +185,9 @@ export const parseArguments = (command: Command, given: Readonly<Record<string, 
     return [name, value ?? option.default]
   })
   const parameters = namesOfParameters(command).flatMap((name) => {
-    const texts = readTexts(given[optionName(name)])
+    const texts = readTexts(given[toOptionName(name)])
     const joined = name === 'faults' && texts.length > 0 ? [texts.join(',')] : texts
-    const value = parseOnce(optionName(name), joined, (text) => parseParameter(name, text))
+    const value = parseOnce(toOptionName(name), joined, (text) => parseParameter(name, text))
     return value === undefined ? [] : [[name, value]]
   })
   return { ...Object.fromEntries(values), parameters: Object.fromEntries(parameters) }

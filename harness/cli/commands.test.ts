@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { documents } from '../../results/archive/documents.ts'
+import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import { commandIn } from '../testing/command.ts'
@@ -61,7 +61,7 @@ describe('--json prints a document that matches its schema', () => {
   const fits = (command: string, text: string): void => {
     const document = JSON.parse(text)
     // Parsing drops unknown fields, so equality shows that there are none.
-    expect(documents[command]!.parse(document)).toEqual(document)
+    expect(jsonOutputSchemas[command]!.parse(document)).toEqual(document)
   }
   test.each([
     [
@@ -121,7 +121,9 @@ describe('--json prints a document that matches its schema', () => {
 
   test('and every command except node has a schema', () => {
     // The output of a node is its messages.
-    expect([...Object.keys(documents), 'node'].toSorted()).toEqual(Object.keys(commands).toSorted())
+    expect([...Object.keys(jsonOutputSchemas), 'node'].toSorted()).toEqual(
+      Object.keys(commands).toSorted(),
+    )
   })
 })
 

@@ -3,7 +3,7 @@
 import { createWriteStream } from 'node:fs'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { type WriterName, writers } from '../../results/formats/write.ts'
+import { historyWriters, type WriterName } from '../../results/formats/write.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { loadHistory } from '../judge/input.ts'
@@ -16,7 +16,7 @@ const positional = { input: { ...historyArgument, isRequired: true } } as const
 const options = {
   to: {
     type: 'choice',
-    choices: Object.keys(writers),
+    choices: Object.keys(historyWriters),
     summary: 'edn for Jepsen, Knossos and Elle, or jsonl for schism',
     isRequired: true,
   },
@@ -57,7 +57,7 @@ async function convert(
       'schism: the order of the sessions is a guess: check the result with --no-real-time',
     )
   const to = args.to as WriterName
-  const text = writers[to](history)
+  const text = historyWriters[to](history)
   try {
     if (output === undefined) await pipeline(Readable.from(text), process.stdout, { end: false })
     else await pipeline(Readable.from(text), createWriteStream(output))

@@ -1,6 +1,6 @@
 /** `schism diff`: compares the plans, verdicts and measurements of two runs. */
 
-import { difference } from '../../results/archive/difference.ts'
+import { diffRuns } from '../../results/archive/difference.ts'
 import { loadComparisonSide } from '../../results/archive/stored-history.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { differenceText } from '../../results/report/difference-text.ts'
@@ -27,7 +27,7 @@ async function diff(
   const [one, other] = [args.run, args.other].map((text) =>
     loadComparisonSide(findRunFolder(store, text)),
   )
-  const found = difference(one!, other!)
+  const found = diffRuns(one!, other!)
   if (args.json) printJson(found)
   else console.log(differenceText(found, Math.max(100, process.stdout.columns ?? 160)))
   return [VALID]

@@ -11,7 +11,7 @@ import { afterAll, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { readHistoryFrom } from '../../results/formats/read.ts'
-import { writers } from '../../results/formats/write.ts'
+import { historyWriters } from '../../results/formats/write.ts'
 import { readRun } from '../../results/read-run.ts'
 import { parseParameter } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../catalog.ts'
@@ -211,7 +211,7 @@ test('mutated histories are accepted or refused, without a crash or a hang', asy
   const inputs = fc.oneof(
     mutatedData(events, ['ok', 'info', 'nemesis'], toLines),
     mutatedData(events, ['ok', 'info', 'nemesis']),
-    mutatedText([...writers.edn(history)].join('')),
+    mutatedText([...historyWriters.edn(history)].join('')),
   )
   await fuzz(5500, inputs, (text) => readHistoryFrom(text, 'history'))
 })

@@ -1,7 +1,7 @@
 /** The argument of the commands that read a history: a file, standard input, or any run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { FINDING_PLAN, files, isFileOfRun, LATEST } from '../../results/store.ts'
+import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
 import type { Values } from './command.ts'
 import { storeOf, type storeOption } from './shared-options.ts'
 
@@ -27,4 +27,4 @@ const looksLikePath = (text: string): boolean =>
   basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
 
 const isBesideHistory = (name: string): boolean =>
-  name === FINDING_PLAN || (isFileOfRun(name) && name !== files.history)
+  name === FINDING_PLAN_FILE || (isFileOfRun(name) && name !== files.history)

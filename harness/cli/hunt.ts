@@ -12,8 +12,8 @@ import { conclusionFields, recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'
 import { coverageDocument, describeCounts } from '../hunt/coverage.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { describeHunted, executeHunt, type HuntReport } from '../library/commands/hunt.ts'
-import { minimizedDocument } from '../library/commands/minimized.ts'
+import { describeHuntReport, executeHunt, type HuntReport } from '../library/commands/hunt.ts'
+import { minimizedRunToJson } from '../library/commands/minimized.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
@@ -47,7 +47,7 @@ export const huntCommand = defineCommand({
     const hunted = await executeHunt(request, createContext(args, storeOf(args), signal))
     await junit?.write([recordHunt(hunted, formatHuntCommand(hunted.hunt, args))])
     if (args.json) printDocument(hunted)
-    else console.log(describeHunted(hunted))
+    else console.log(describeHuntReport(hunted))
     return [hunted.summary]
   },
 })
@@ -57,7 +57,7 @@ const printDocument = ({ coverage, summary, minimized }: HuntReport): void =>
     outcome: summary.outcome,
     reasons: summary.reasons,
     tookMs: Math.round(coverage.tookMs),
-    ...(minimized && minimizedDocument(minimized)),
+    ...(minimized && minimizedRunToJson(minimized)),
     coverage: coverageDocument(coverage),
     trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })

@@ -1,15 +1,20 @@
 /** `schism init`: writes a working example for testing your own system. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../errors.ts'
-import { languages, type TemplateName, templates, writeTemplate } from '../user-systems/starts.ts'
+import {
+  starterLanguages,
+  starterTemplates,
+  type TemplateName,
+  writeTemplate,
+} from '../user-systems/starts.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
-const kinds = Object.entries(templates).map(([name, { summary }]) => `${name}: ${summary}`)
+const kinds = Object.entries(starterTemplates).map(([name, { summary }]) => `${name}: ${summary}`)
 
 const positional = {
   start: {
     type: 'choice',
-    choices: Object.keys(templates),
+    choices: Object.keys(starterTemplates),
     default: 'compose',
     summary: kinds.join('; '),
   },
@@ -18,7 +23,7 @@ const positional = {
 const options = {
   language: {
     type: 'choice',
-    choices: Object.keys(languages),
+    choices: Object.keys(starterLanguages),
     summary: 'language of the program',
     usually: 'javascript',
   },
@@ -41,12 +46,12 @@ async function init(
   args: Arguments<typeof positional & typeof options>,
 ): Promise<readonly Conclusion[]> {
   const start = args.start as TemplateName
-  const asked = args.language as keyof typeof languages | undefined
+  const asked = args.language as keyof typeof starterLanguages | undefined
   if (asked !== undefined && start !== 'program')
     throw new UsageError('--language: only works with "init program"')
-  const language = start === 'program' ? languages[asked ?? 'javascript'] : undefined
+  const language = start === 'program' ? starterLanguages[asked ?? 'javascript'] : undefined
   const names = writeTemplate(start, process.cwd(), language?.file)
-  const { next } = language ?? templates[start]
+  const { next } = language ?? starterTemplates[start]
   if (args.json) {
     printJson({ start, files: names, next })
     return [VALID]

@@ -1,8 +1,8 @@
 /** Modes of `schism replay` that need the deterministic virtual machine: pausing a run to inspect it, and branching from it. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { BRANCHES, type BranchesRecord, describeBranches } from '../../results/machine.ts'
-import { type Conclusion, concludeWith, errorsOf, VALID } from '../../results/outcome.ts'
+import { BRANCHES_FILE, type BranchesRecord, describeBranches } from '../../results/machine.ts'
+import { type Conclusion, concludeWith, listErrorReasons, VALID } from '../../results/outcome.ts'
 import { files, writeAtomically } from '../../results/store.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
@@ -10,7 +10,7 @@ import { describeResult, type Executor, type RunResult } from '../executor/execu
 import { withLocalExecutor } from '../executor/local.ts'
 import { measureReproduction, reproduces } from '../executor/reproduction.ts'
 import { judgeRun } from '../judge/judge.ts'
-import type { Execution } from '../library/commands/execution.ts'
+import type { Executors } from '../library/commands/execution.ts'
 import { exploreBranches } from '../replay/branches.ts'
 import { describeDivergence } from '../replay/divergence.ts'
 import type { Recorded } from '../replay/recorded.ts'
@@ -46,7 +46,7 @@ type MachineArguments = Arguments<
 
 interface Replay {
   readonly recorded: Recorded
-  readonly execution: Execution
+  readonly execution: Executors
   readonly progress: Progress
   readonly signal: AbortSignal
 }
@@ -123,7 +123,7 @@ const stopRun = async (visit: Visit, known: string): Promise<Conclusion | undefi
   if (isOutdated) return undefined
   if (!shell.hasStopped)
     throw new EnvironmentError(
-      errorsOf(result.verdict)[0]?.message ?? `the run ended before ${says}`,
+      listErrorReasons(result.verdict)[0]?.message ?? `the run ended before ${says}`,
     )
   const difference = describeDivergence(recorded.run, known, result, false)
   if (difference !== undefined && shell.exitCode !== undefined) warn(difference)
@@ -169,7 +169,7 @@ export const branch = async (args: MachineArguments, replay: Replay): Promise<Co
       }),
   })
   const branches: BranchesRecord = { version: 1, anomaly, moments }
-  writeAtomically(folder, BRANCHES, `${JSON.stringify(branches, null, 2)}\n`)
+  writeAtomically(folder, BRANCHES_FILE, `${JSON.stringify(branches, null, 2)}\n`)
   await judgeRun({ path: folder, verdict }, checkLimitsOf(args), 'report')
   if (args.json) printJson({ folder, results: [verdict], branches })
   else {

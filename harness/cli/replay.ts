@@ -3,7 +3,7 @@
  * branch from it.
  */
 import { UsageError } from '../errors.ts'
-import { withExecution } from '../library/commands/execution.ts'
+import { withExecutors } from '../library/commands/execution.ts'
 import { planReplay } from '../library/commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
@@ -73,7 +73,7 @@ export const replayCommand = defineCommand({
       )
     }
     const session = { title: `schism replay ${run.system}`, runs: [run] }
-    return withExecution(context, session, async (execution) => {
+    return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
       return [await (stop === undefined ? branch(args, replay) : openVmShell(args, replay, stop))]
     })

@@ -6,12 +6,12 @@ import type { RunResult } from '../executor/executor.ts'
 import type { CombinedConclusion } from '../judge/conclusions.ts'
 import { type Batch, executeBatch } from '../library/commands/batch.ts'
 import type { CommandContext } from '../library/commands/execution.ts'
-import { ranges } from '../library/commands/ranges.ts'
+import { optionRanges } from '../library/commands/ranges.ts'
 import { type Arguments, printJson, warn } from './command.ts'
 import { budgetOption, junitOption, runsOption } from './shared-options.ts'
 
 export const repetitionOptions = {
-  runs: { ...runsOption, ...ranges.storedRuns, usually: '1' },
+  runs: { ...runsOption, ...optionRanges.storedRuns, usually: '1' },
   budget: { ...budgetOption, usually: 'none' },
   ...junitOption,
 }

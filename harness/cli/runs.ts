@@ -4,7 +4,7 @@ import { relative } from 'node:path'
 import { parseOption } from '../../checkers/core/options.ts'
 import { RunIndex } from '../../results/archive/index.ts'
 import { rowOutcomes } from '../../results/archive/row.ts'
-import { type Selection, selectRuns } from '../../results/archive/select.ts'
+import { type RunFilter, selectRuns } from '../../results/archive/select.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { runsText } from '../../results/report/runs-text.ts'
@@ -75,7 +75,7 @@ async function runs(args: Arguments<typeof options>): Promise<readonly Conclusio
 /** Line width: that of the terminal, otherwise 160 columns for logs. */
 const width = (): number => Math.max(100, process.stdout.columns ?? 160)
 
-const parseSelection = (args: Arguments<typeof options>): Selection => {
+const parseSelection = (args: Arguments<typeof options>): RunFilter => {
   const since = args.since
   const outcomes = splitLists(args.outcome)
   for (const outcome of outcomes)

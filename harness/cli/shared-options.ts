@@ -5,7 +5,7 @@ import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
 import { DEFAULT_STORE } from '../../results/store.ts'
 import { UsageError } from '../errors.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
-import { ranges } from '../library/commands/ranges.ts'
+import { optionRanges } from '../library/commands/ranges.ts'
 import type { CommandOption, CommandOptions, Values } from './command.ts'
 
 export const storeOption = {
@@ -22,13 +22,13 @@ export const runArgument = {
 } as const satisfies CommandOption
 
 export const budgetOption = {
-  ...ranges.timeLimit,
+  ...optionRanges.timeLimit,
   summary: 'time limit for the command, such as 10m; only minimizing comes on top',
   group: 'execution',
 } as const satisfies CommandOption
 
 export const runsOption = {
-  ...ranges.runs,
+  ...optionRanges.runs,
   summary: 'number of runs',
   alias: 'repeat',
   group: 'execution',
@@ -42,7 +42,7 @@ export const seedsOption = {
 
 export const minimizeOptions = {
   shrink: {
-    ...ranges.timeLimit,
+    ...optionRanges.timeLimit,
     summary: 'time limit for minimizing a violation',
     usually: '60s; in containers 5m, in the vm 15m',
     group: 'search',
@@ -64,13 +64,13 @@ export const junitOption = {
 
 export const checkOptions = {
   'check-timeout': {
-    ...ranges.timeLimit,
+    ...optionRanges.timeLimit,
     summary: 'time limit for checking one history; after it the verdict is unknown',
     usually: '60s',
     group: 'execution',
   },
   memory: {
-    ...ranges.memory,
+    ...optionRanges.memory,
     summary: 'memory limit for checking one history; beyond it the verdict is unknown',
     default: DEFAULT_CHECK_LIMITS.memoryBytes,
     group: 'execution',
@@ -99,7 +99,7 @@ export const queueAddressOf = ({ queue }: Values<typeof queueOption>): string | 
 
 export const jobsOption = {
   jobs: {
-    ...ranges.jobs,
+    ...optionRanges.jobs,
     summary: 'runs at the same time',
     usually: 'one per core; in real time 1',
     group: 'execution',

@@ -2,13 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { outcomeOf } from '../../results/archive/row.ts'
-import { readStored, verdictForReport } from '../../results/archive/stored.ts'
+import { toRowOutcome } from '../../results/archive/row.ts'
+import { readStoredRun, verdictForReport } from '../../results/archive/stored.ts'
 import { readStoredHistory } from '../../results/archive/stored-history.ts'
 import { describeControl, type KnownBug } from '../../results/known-bug.ts'
 import { type Conclusion, VIOLATION } from '../../results/outcome.ts'
 import { consoleReport } from '../../results/report/console.ts'
-import type { Share } from '../../results/sequential-test.ts'
+import type { ViolationCount } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
 import { readLogs } from '../judge/report.ts'
 import { findRunArgument } from '../replay/find-run.ts'
@@ -37,7 +37,7 @@ async function show(
     return [VIOLATION]
   }
   const { folder } = found
-  const stored = readStored(folder)
+  const stored = readStoredRun(folder)
   const { run, verdict } = stored
   const { history, numbers, missing } = readStoredHistory(stored)
   const reportPath = join(folder, files.report)
@@ -46,7 +46,7 @@ async function show(
     printJson({
       id: run?.id ?? basename(folder),
       folder,
-      outcome: run === undefined ? 'damaged' : outcomeOf(verdict),
+      outcome: run === undefined ? 'damaged' : toRowOutcome(verdict),
       missing,
       run,
       verdict,
@@ -64,7 +64,7 @@ async function show(
 
 const describeKnownBug = (name: string, bug: KnownBug): string => {
   const { system, title, source, fixedIn, affected, recorded } = bug
-  const seen = (runs: Share | undefined): string =>
+  const seen = (runs: ViolationCount | undefined): string =>
     runs === undefined ? '' : `: seen in ${runs.violations} of ${runs.runs} runs`
   return [
     `KNOWN BUG  ${system}: ${title}`,

@@ -1,6 +1,6 @@
 /** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
-import { minimizedDocument } from '../library/commands/minimized.ts'
-import { describeShrunk, executeShrink } from '../library/commands/shrink.ts'
+import { minimizedRunToJson } from '../library/commands/minimized.ts'
+import { describeShrinkResult, executeShrink } from '../library/commands/shrink.ts'
 import { defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
@@ -32,8 +32,8 @@ export const shrinkCommand = defineCommand({
     )
     const { conclusion, runs, minimized } = shrunk
     if (args.json)
-      printJson({ ...conclusion, runs, ...(minimized && minimizedDocument(minimized)) })
-    else console.log(describeShrunk(shrunk))
+      printJson({ ...conclusion, runs, ...(minimized && minimizedRunToJson(minimized)) })
+    else console.log(describeShrinkResult(shrunk))
     return [conclusion]
   },
 })

@@ -5,7 +5,7 @@ import { pluralize } from '../../results/report/text.ts'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { removeLeftovers } from '../executor/local.ts'
-import { ranges } from '../library/commands/ranges.ts'
+import { optionRanges } from '../library/commands/ranges.ts'
 import { identifyBuild } from '../queue/inputs.ts'
 import { inspectMachine } from '../queue/open-queue.ts'
 import { awaitRedis, checkAddress, hidePassword } from '../queue/redis.ts'
@@ -35,7 +35,7 @@ const options = {
   },
   name: { type: 'text', summary: 'name in messages', usually: 'host name and process id' },
   'run-timeout': {
-    ...ranges.timeLimit,
+    ...optionRanges.timeLimit,
     summary: 'end a run that takes longer',
     usually: 'twice its duration, plus minutes for images and checks',
   },

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { ComposeProject } from './read.ts'
-import { membersOf, selectServices } from './select.ts'
-import { healthOf, imageOf, portsOf, specOf } from './spec.ts'
-import { remarkVolumes } from './volumes.ts'
+import { listContainers, selectServices } from './select.ts'
+import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './spec.ts'
+import { reportVolumeDifferences } from './volumes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-compose-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -23,7 +23,7 @@ const compose = (
 
 /** Returns a service's container spec, assuming that all services take part in the test. */
 const start = (file: ComposeProject, service: string) =>
-  specOf(file, { service, node: service, participants: file.names }, (name) => [name])
+  buildNodeSpec(file, { service, node: service, participants: file.names }, (name) => [name])
 
 const refusal = (read: () => unknown): string => {
   try {
@@ -75,13 +75,13 @@ describe('a compose file', () => {
   })
 
   test('merges YAML anchors and interpolates variables', () => {
-    expect(imageOf(file, 'node1')).toEqual({ reference: 'registry.example/node:1.2' })
+    expect(resolveImage(file, 'node1')).toEqual({ reference: 'registry.example/node:1.2' })
     expect(file.variablesOf('node1')).toEqual({ SIZE: '3', VERBOSE: 'true', ID: '1' })
   })
 
   test('prefers environment variables to defaults, and records the ones it used', () => {
     const other = compose(cluster, { TAG: '9', UNUSED: '1' })
-    expect(imageOf(other, 'node1')).toEqual({ reference: 'registry.example/node:9' })
+    expect(resolveImage(other, 'node1')).toEqual({ reference: 'registry.example/node:9' })
     expect(other.variables).toEqual({ TAG: '9' })
   })
 
@@ -107,13 +107,13 @@ describe('a compose file', () => {
     expect(start(file, 'web').argv).toEqual(['/start.sh'])
     expect(start(file, 'web').settings?.entryPoint).toBeUndefined()
     writeFileSync(join(folder, 'Dockerfile'), '')
-    expect(imageOf(compose('services: {a: {build: .}}'), 'a')).toMatchObject({
+    expect(resolveImage(compose('services: {a: {build: .}}'), 'a')).toMatchObject({
       build: { folder, dockerfile: 'Dockerfile' },
     })
   })
 
   test('gives each node its own data folder, and shares volumes that several services mount', () => {
-    const spec = specOf(
+    const spec = buildNodeSpec(
       file,
       { service: 'node1', node: 'n', participants: ['node1', 'web'] },
       () => [],
@@ -128,9 +128,9 @@ describe('a compose file', () => {
   })
 
   test('lists all TCP ports of a container, whether or not they are published', () => {
-    expect(portsOf(file, 'seed')).toEqual([7000, 9000, 9001])
-    expect(portsOf(file, 'node1')).toEqual([7000])
-    expect(portsOf(file, 'web')).toEqual([])
+    expect(listTcpPorts(file, 'seed')).toEqual([7000, 9000, 9001])
+    expect(listTcpPorts(file, 'node1')).toEqual([7000])
+    expect(listTcpPorts(file, 'web')).toEqual([])
   })
 
   test.each([
@@ -141,7 +141,7 @@ describe('a compose file', () => {
     [{ test: 'true', disable: true }, undefined],
   ])('reads the health check %j', (healthcheck, argv) => {
     const one = compose(JSON.stringify({ services: { a: { healthcheck } } }))
-    expect(healthOf(one.service('a'))).toEqual(argv)
+    expect(findHealthCommand(one.service('a'))).toEqual(argv)
   })
 
   test('selects the matching services and their dependencies', () => {
@@ -152,8 +152,11 @@ describe('a compose file', () => {
       serving: ['node1', 'node2'],
     })
     expect(file.remarks.at(-1)).toMatch(/not started, .*: web$/)
-    expect(membersOf(file, 'node2', found).map(({ name }) => name)).toEqual(['node2-1', 'node2-2'])
-    expect(membersOf(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
+    expect(listContainers(file, 'node2', found).map(({ name }) => name)).toEqual([
+      'node2-1',
+      'node2-2',
+    ])
+    expect(listContainers(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
   })
 
   test('mounts read-only bind mounts, and copies writable bind mounts into the container', () => {
@@ -227,7 +230,7 @@ services:
     sharedMemoryBytes: 256 * 2 ** 20,
     hosts: ['six:::1', 'four:127.0.0.1'],
   })
-  remarkVolumes(file, { service: 'one', node: 'one', participants: ['one'] })
+  reportVolumeDifferences(file, { service: 'one', node: 'one', participants: ['one'] })
   expect(file.remarks.join()).toMatch(/containers can write to \/conf/)
 })
 
@@ -236,7 +239,7 @@ test('reports each volume that the run mounts differently than the file says', (
   const file = compose(
     'services: {a: {image: a, scale: 2, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}',
   )
-  remarkVolumes(file, { service: 'a', node: 'a', participants: ['a', 'b'] })
+  reportVolumeDifferences(file, { service: 'a', node: 'a', participants: ['a', 'b'] })
   expect(file.remarks.map((line) => line.replace(/^.*yml: service a: /, ''))).toEqual([
     expect.stringMatching(/^containers use a copy of .*some\.conf, so changes to \/c are lost/),
     'disk faults do not affect /e, only /d',
@@ -297,10 +300,10 @@ describe('an invalid compose file is rejected with a precise message', () => {
 
   test('a service needs an image, or a build folder with a Dockerfile', () => {
     const file = compose('services:\n  a: {command: x}\n  b: {build: ./none}\n')
-    expect(refusal(() => imageOf(file, 'a'))).toMatch(
+    expect(refusal(() => resolveImage(file, 'a'))).toMatch(
       /^file:2:3: services\.a: expected image or build/,
     )
-    expect(refusal(() => imageOf(file, 'b'))).toMatch(
+    expect(refusal(() => resolveImage(file, 'b'))).toMatch(
       /^file:3:7: services\.b\.build: .*no Dockerfile/,
     )
   })

@@ -13,7 +13,7 @@ import {
   visit,
 } from 'yaml'
 import { messageOf, UsageError } from '../errors.ts'
-import { interpolate, type Variables } from './interpolate.ts'
+import { interpolate, type VariableLookup } from './interpolate.ts'
 
 /** Parses integers as docker compose does: they may have underscores and any length, and a leading 0 means octal. */
 const integerTag: ScalarTag = {
@@ -27,7 +27,7 @@ const integerTag: ScalarTag = {
   },
 }
 
-export type Path = readonly PropertyKey[]
+export type YamlPath = readonly PropertyKey[]
 
 /** A file that expands more aliases than this is rejected as an alias bomb. */
 const MAX_ALIASES = 1000
@@ -37,7 +37,7 @@ const MAX_DEPTH = 32
 
 export class ComposeDocument {
   /** The paths tagged `!reset` or `!override`. Values from earlier files are discarded at these paths. */
-  readonly cleared: readonly Path[]
+  readonly cleared: readonly YamlPath[]
   private readonly value: unknown
   private readonly lines = new LineCounter()
   private readonly document: ReturnType<typeof parseDocument>
@@ -71,8 +71,8 @@ export class ComposeDocument {
   }
 
   /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
-  interpolated(variables: Variables): unknown {
-    const fill = (value: unknown, path: Path): unknown => {
+  interpolated(variables: VariableLookup): unknown {
+    const fill = (value: unknown, path: YamlPath): unknown => {
       if (typeof value === 'string') {
         try {
           return interpolate(value, variables)
@@ -98,14 +98,14 @@ export class ComposeDocument {
   }
 
   /** Removes the entries tagged `!reset`. @returns the paths tagged `!reset` or `!override` */
-  private removeReset(): readonly Path[] {
-    const cleared: Path[] = []
+  private removeReset(): readonly YamlPath[] {
+    const cleared: YamlPath[] = []
     visit(this.document, {
       Pair: (_, { key, value }, around) => {
         const tag = (value as Node | null)?.tag
         if (tag !== '!reset' && tag !== '!override') return undefined
         const keys = around.flatMap((one) => (isPair(one) ? [keyOf(one.key)] : []))
-        cleared.push([...keys, keyOf(key)] as Path)
+        cleared.push([...keys, keyOf(key)] as YamlPath)
         return tag === '!reset' ? visit.REMOVE : undefined
       },
     })
@@ -113,20 +113,20 @@ export class ComposeDocument {
   }
 
   /** Builds a one-line error: `file:line:column: path: message`. */
-  errorAt(path: Path, message: string): UsageError {
+  errorAt(path: YamlPath, message: string): UsageError {
     const name = path.length === 0 ? '' : `${path.map(String).join('.')}: `
     return new UsageError(`${this.positionOf(path)}: ${name}${message}`)
   }
 
   /** The length of the longest prefix of `path` that exists in this file. */
-  matchedDepth(path: Path): number {
+  matchedDepth(path: YamlPath): number {
     for (let length = path.length; length > 0; length--)
       if (this.offset(path.slice(0, length)) !== undefined) return length
     return 0
   }
 
   /** Returns `file:line:column` for a path. If the file lacks the path, uses the path's nearest parent. */
-  private positionOf(path: Path): string {
+  private positionOf(path: YamlPath): string {
     const offset = this.offset(path.slice(0, this.matchedDepth(path)))
     return offset === undefined ? this.file : this.positionAt(offset)
   }
@@ -137,7 +137,7 @@ export class ComposeDocument {
   }
 
   /** Returns the character offset of the map key or list item at `path`. */
-  private offset(path: Path): number | undefined {
+  private offset(path: YamlPath): number | undefined {
     if (path.length === 0) return undefined
     const around = this.document.getIn(path.slice(0, -1), true)
     const last = path.at(-1)

@@ -7,12 +7,12 @@ import { getOwnValue } from '../../checkers/core/maps.ts'
 import { messageOf } from '../errors.ts'
 import { interpolate } from './interpolate.ts'
 
-export type Values = Readonly<Record<string, string>>
+export type EnvValues = Readonly<Record<string, string>>
 /** Returns the value of an environment variable; undefined if it is not set. */
 type LookUp = (name: string) => string | undefined
 
 /** Parses an env file. `earlier` has the variables of earlier files. @throws Error that begins with the line number */
-export const readVariables = (text: string, lookUp: LookUp, earlier: Values = {}): Values => {
+export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues = {}): EnvValues => {
   const found = new Map<string, string>()
   const value = (name: string): string | undefined =>
     lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
@@ -44,7 +44,11 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: Values = {}
 }
 
 /** Reads a file whose values are taken literally (`format: raw`). */
-export const readRaw = (text: string, lookUp: LookUp, earlier: Values = {}): Values =>
+export const readRawVariables = (
+  text: string,
+  lookUp: LookUp,
+  earlier: EnvValues = {},
+): EnvValues =>
   Object.fromEntries(
     text.split(/\r?\n/).flatMap((line) => {
       if (line.trim() === '' || line.startsWith('#')) return []

@@ -5,24 +5,24 @@
 
 import { devNull } from 'node:os'
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { readRegular } from '../../results/regular-file.ts'
+import { readRegularFile } from '../../results/regular-file.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { addSecretVariables } from '../secrets.ts'
-import { readVariables, type Values } from './dotenv.ts'
+import { type EnvValues, readVariables } from './dotenv.ts'
 
 type Shell = Readonly<Record<string, string | undefined>>
 
 type Need = 'optional' | 'required'
 
-export class Environment {
+export class ComposeEnvironment {
   private constructor(
     private readonly shell: Shell,
-    private readonly files: Values,
+    private readonly files: EnvValues,
     private readonly taken: Map<string, string>,
   ) {}
 
-  static of(shell: Shell): Environment {
-    return new Environment(shell, {}, new Map())
+  static of(shell: Shell): ComposeEnvironment {
+    return new ComposeEnvironment(shell, {}, new Map())
   }
 
   value(name: string): string | undefined {
@@ -33,25 +33,30 @@ export class Environment {
   }
 
   /** The variables of schism's environment that were used so far. */
-  get used(): Values {
+  get used(): EnvValues {
     return Object.fromEntries([...this.taken].toSorted(([a], [b]) => (a < b ? -1 : 1)))
   }
 
   /** Adds variables from env files. Existing variables take precedence. */
-  with(paths: readonly string[], need: Need): Environment {
+  with(paths: readonly string[], need: Need): ComposeEnvironment {
     return this.withValues(this.read(paths, need))
   }
 
   /** Adds variables. Existing variables take precedence. */
-  withValues(values: Values): Environment {
-    return new Environment(this.shell, { ...values, ...this.files }, this.taken)
+  withValues(values: EnvValues): ComposeEnvironment {
+    return new ComposeEnvironment(this.shell, { ...values, ...this.files }, this.taken)
   }
 
   /** Reads env files; a later file wins. @throws UsageError that names the file and the line */
-  read(paths: readonly string[], need: Need, parse = readVariables, earlier: Values = {}): Values {
-    let found: Values = {}
+  read(
+    paths: readonly string[],
+    need: Need,
+    parse = readVariables,
+    earlier: EnvValues = {},
+  ): EnvValues {
+    let found: EnvValues = {}
     for (const path of paths) {
-      const text = readText(path, need)
+      const text = readProjectFile(path, need)
       if (text === undefined) continue
       try {
         found = { ...found, ...parse(text, (name) => this.value(name), { ...earlier, ...found }) }
@@ -68,11 +73,11 @@ export class Environment {
 const MAX_BYTES = 16 * 2 ** 20
 
 /** Reads a compose file or an env file. @throws UsageError if a required file cannot be read */
-export const readText = (path: string, need: Need): string | undefined => {
+export const readProjectFile = (path: string, need: Need): string | undefined => {
   // Users pass /dev/null to mean "no variables", so treat it as an empty file.
   if (path === devNull) return ''
   try {
-    return readRegular(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
+    return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
   } catch (error) {
     if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new UsageError(`${path}: cannot be read: ${messageOf(error)}`)

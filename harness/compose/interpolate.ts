@@ -3,7 +3,7 @@
  * `${NAME:?message}`, `${NAME?message}`, `${NAME:+other}`, `${NAME+other}`, also nested, and `$$` for a dollar.
  */
 
-export interface Variables {
+export interface VariableLookup {
   readonly value: (name: string) => string | undefined
   /** Called for each unset variable without a default. Such a variable expands to the empty string. */
   readonly unset: (name: string) => void
@@ -12,7 +12,7 @@ export interface Variables {
 }
 
 /** Expands the variables in `text`. @throws Error for an invalid expression or a missing required variable */
-export const interpolate = (text: string, variables: Variables): string => {
+export const interpolate = (text: string, variables: VariableLookup): string => {
   const [value, end] = expand(text, 0, variables, 'text')
   if (end < text.length) throw new Error(`unexpected } in ${JSON.stringify(text)}`)
   return value
@@ -24,7 +24,7 @@ type Within = 'text' | 'braces'
 const expand = (
   text: string,
   from: number,
-  variables: Variables,
+  variables: VariableLookup,
   within: Within,
 ): readonly [value: string, end: number] => {
   let value = ''
@@ -47,7 +47,7 @@ const expand = (
 const variable = (
   text: string,
   at: number,
-  variables: Variables,
+  variables: VariableLookup,
 ): readonly [value: string, next: number] => {
   const rest = text.slice(at)
   if (rest.startsWith('$$')) return ['$', at + 2]
@@ -73,7 +73,12 @@ const variable = (
 const isSet = (value: string | undefined, sign: string): value is string =>
   value !== undefined && (value !== '' || !sign.startsWith(':'))
 
-const chooseValue = (name: string, sign: string, other: string, variables: Variables): string => {
+const chooseValue = (
+  name: string,
+  sign: string,
+  other: string,
+  variables: VariableLookup,
+): string => {
   const value = variables.value(name)
   const isThere = isSet(value, sign)
   switch (sign.at(-1)) {
@@ -89,7 +94,7 @@ const chooseValue = (name: string, sign: string, other: string, variables: Varia
   }
 }
 
-const plainValue = (name: string, { value, unset }: Variables): string => {
+const plainValue = (name: string, { value, unset }: VariableLookup): string => {
   const found = value(name)
   if (found === undefined) unset(name)
   return found ?? ''

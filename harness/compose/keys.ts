@@ -3,7 +3,7 @@
  * keys, schism prints a line with the reason before the run.
  */
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import type { Raw } from './merge.ts'
+import type { YamlMap } from './merge.ts'
 import { buildSchema, mountSchema, networkSchema, serviceSchema } from './schema.ts'
 
 interface SectionKeys {
@@ -16,7 +16,8 @@ interface SectionKeys {
 }
 
 const limits = 'use the faults cpu and memory to limit nodes'
-export const restarts = 'a node that ends is restarted only by a heal, or before the final reads'
+export const restartPolicyNote =
+  'a node that ends is restarted only by a heal, or before the final reads'
 const newNetworkReason = 'each run has a new bridge network'
 
 const parts = {
@@ -56,7 +57,7 @@ const parts = {
     harmless: 'labels update_config rollback_config endpoint_mode',
     ignored: {
       [limits]: 'resources',
-      [restarts]: 'restart_policy',
+      [restartPolicyNote]: 'restart_policy',
       '"replicas" alone decides the number of containers': 'mode',
       'all nodes run on this machine': 'placement',
     },
@@ -106,7 +107,7 @@ const defaults: Readonly<Record<string, readonly unknown[]>> = {
 /** Returns the keys that schism ignores in one section of a compose file, such as a service, with the reasons. */
 export const findIgnoredKeys = (
   part: keyof typeof parts,
-  raw: Raw,
+  raw: YamlMap,
 ): readonly { readonly key: string; readonly reason: string }[] => {
   const { known, harmless, ignored }: SectionKeys = parts[part]
   const names = (text: string): readonly string[] => text.split(/\s+/)

@@ -9,9 +9,9 @@ import { z } from 'zod'
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { suggestion } from '../suggestion.ts'
-import { ComposeDocument, type Path } from './document.ts'
-import { type Environment, readText } from './environment.ts'
-import { isRecord, mergeParts, normalizeService, type Raw } from './merge.ts'
+import { ComposeDocument, type YamlPath } from './document.ts'
+import { type ComposeEnvironment, readProjectFile } from './environment.ts'
+import { isRecord, mergeYamlMaps, normalizeService, type YamlMap } from './merge.ts'
 import { withAbsoluteFile, withAbsolutePaths } from './paths.ts'
 
 const named = (what: string) =>
@@ -20,7 +20,7 @@ const named = (what: string) =>
       error: `expected a map from names to ${what}`,
     })
     .nullish()
-    .transform((found): Readonly<Record<string, Raw>> => found ?? {})
+    .transform((found): Readonly<Record<string, YamlMap>> => found ?? {})
 const emptyOrNamed = (what: string) =>
   z.preprocess(
     (found) =>
@@ -55,9 +55,11 @@ const schema = z.looseObject({
 })
 
 const sections = ['services', 'networks', 'volumes', 'configs', 'secrets'] as const
-export type Sections = Readonly<Record<(typeof sections)[number], Readonly<Record<string, Raw>>>>
+export type ProjectSections = Readonly<
+  Record<(typeof sections)[number], Readonly<Record<string, YamlMap>>>
+>
 
-const emptySections: Sections = {
+const emptySections: ProjectSections = {
   services: {},
   networks: {},
   volumes: {},
@@ -66,7 +68,7 @@ const emptySections: Sections = {
 }
 
 interface LoadContext {
-  readonly environment: Environment
+  readonly environment: ComposeEnvironment
   /** Relative paths are resolved against this folder. */
   readonly folder: string
   /** Collects every parsed file, so that error messages can give a position. */
@@ -78,17 +80,17 @@ interface LoadContext {
 }
 
 /** Reads and merges compose files. @throws UsageError that names the file, line and column */
-export const loadProject = (files: readonly string[], context: LoadContext): Sections =>
+export const loadProject = (files: readonly string[], context: LoadContext): ProjectSections =>
   files.reduce((before, file) => mergeFile(file, before, context), emptySections)
 
 /** Returns the project's `name` from the last file that sets it. */
 export const findProjectName = (
   files: readonly string[],
-  environment: Environment,
+  environment: ComposeEnvironment,
 ): string | undefined =>
   files
     .map((file) => {
-      const document = new ComposeDocument(file, readText(file, 'required')!)
+      const document = new ComposeDocument(file, readProjectFile(file, 'required')!)
       const filled = document.interpolated({
         value: (name) => environment.value(name),
         unset: () => {},
@@ -97,7 +99,11 @@ export const findProjectName = (
     })
     .findLast((name) => name !== undefined)
 
-const mergeFile = (file: string, before: Sections, context: LoadContext): Sections => {
+const mergeFile = (
+  file: string,
+  before: ProjectSections,
+  context: LoadContext,
+): ProjectSections => {
   const { document, found, own } = read(file, context)
   const services = Object.fromEntries(
     Object.keys(own.services).map((name) => [
@@ -123,7 +129,7 @@ const mergeFile = (file: string, before: Sections, context: LoadContext): Sectio
 }
 
 const read = (file: string, context: LoadContext) => {
-  const document = new ComposeDocument(file, readText(file, 'required')!)
+  const document = new ComposeDocument(file, readProjectFile(file, 'required')!)
   context.documents.push(document)
   const { environment, folder, unset } = context
   const result = schema.safeParse(
@@ -134,9 +140,9 @@ const read = (file: string, context: LoadContext) => {
     throw document.errorAt(path, message)
   }
   const found = result.data
-  const each = (some: Readonly<Record<string, Raw>>, change: (one: Raw) => Raw) =>
+  const each = (some: Readonly<Record<string, YamlMap>>, change: (one: YamlMap) => YamlMap) =>
     Object.fromEntries(Object.entries(some).map(([name, one]) => [name, change(one)]))
-  const own: Sections = {
+  const own: ProjectSections = {
     services: each(found.services, (one) => withAbsolutePaths(normalizeService(one), folder)),
     networks: found.networks,
     volumes: found.volumes,
@@ -147,7 +153,7 @@ const read = (file: string, context: LoadContext) => {
 }
 
 interface ExtendsContext {
-  readonly services: Readonly<Record<string, Raw>>
+  readonly services: Readonly<Record<string, YamlMap>>
   readonly file: string
   readonly document: ComposeDocument
   readonly context: LoadContext
@@ -164,7 +170,7 @@ const describeType = (value: unknown): string => {
 }
 
 /** Resolves `extends`: merges a service over its base service. */
-const extendService = (name: string, place: ExtendsContext, chain: readonly string[]): Raw => {
+const extendService = (name: string, place: ExtendsContext, chain: readonly string[]): YamlMap => {
   const { extends: base, ...own } = place.services[name]!
   if (base === undefined || base === null) return own
   const refuse = (message: string) => place.document.errorAt(['services', name, 'extends'], message)
@@ -187,7 +193,7 @@ const extendService = (name: string, place: ExtendsContext, chain: readonly stri
     ...emptySections,
     services: { [name]: below },
   })
-  return mergeParts(getOwnValue(cleared.services, name) ?? {}, own)
+  return mergeYamlMaps(getOwnValue(cleared.services, name) ?? {}, own)
 }
 
 /** Reads the services of another file, resolving its relative paths against its own folder. */
@@ -204,21 +210,21 @@ const readServicesFrom = (
 }
 
 /** Merges two projects; `later` overrides `before`. */
-const mergeSections = (before: Sections, later: Sections): Sections =>
+const mergeSections = (before: ProjectSections, later: ProjectSections): ProjectSections =>
   Object.fromEntries(
     sections.map((section) => {
-      const both: Record<string, Raw> = { ...before[section] }
+      const both: Record<string, YamlMap> = { ...before[section] }
       for (const [name, one] of Object.entries(later[section])) {
         const earlier = getOwnValue(both, name)
-        both[name] = earlier === undefined ? one : mergeParts(earlier, one)
+        both[name] = earlier === undefined ? one : mergeYamlMaps(earlier, one)
       }
       return [section, both]
     }),
-  ) as unknown as Sections
+  ) as unknown as ProjectSections
 
 /** Returns a copy without the value at the given path. */
-const withoutPath = <T extends object>(from: T, [key, ...rest]: Path): T => {
-  const { [String(key)]: there, ...others } = from as Raw
+const withoutPath = <T extends object>(from: T, [key, ...rest]: YamlPath): T => {
+  const { [String(key)]: there, ...others } = from as YamlMap
   if (!Object.hasOwn(from, String(key))) return from
   return (
     rest.length > 0 && typeof there === 'object' && there !== null

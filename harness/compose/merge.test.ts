@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { ComposeProject } from './read.ts'
-import { imageOf, portsOf } from './spec.ts'
+import { listTcpPorts, resolveImage } from './spec.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-merge-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -67,7 +67,7 @@ describe('a second compose file', () => {
       depends_on: { one: { until: 'started' }, two: { until: 'healthy' } },
     })
     expect(file.variablesOf('kv')).toEqual({ A: '1', B: '2' })
-    expect(portsOf(file, 'kv')).toEqual([7000, 7001])
+    expect(listTcpPorts(file, 'kv')).toEqual([7000, 7001])
   })
 
   test('removes values tagged !reset, and replaces values tagged !override', () => {
@@ -77,7 +77,7 @@ describe('a second compose file', () => {
     })
     const file = read(['a.yml', 'b.yml'])
     expect(file.service('kv').user).toBeUndefined()
-    expect(portsOf(file, 'kv')).toEqual([2])
+    expect(listTcpPorts(file, 'kv')).toEqual([2])
     expect(file.variablesOf('kv')).toEqual({ A: '1' })
   })
 
@@ -87,7 +87,7 @@ describe('a second compose file', () => {
       'deep/b.yml': 'services: {kv: {image: !reset null, build: ./src}}',
       'src/Dockerfile': '',
     })
-    expect(imageOf(read(['a.yml', 'deep/b.yml']), 'kv')).toMatchObject({
+    expect(resolveImage(read(['a.yml', 'deep/b.yml']), 'kv')).toMatchObject({
       build: { folder: join(folder, 'src') },
     })
   })
@@ -113,7 +113,7 @@ describe('other compose files', () => {
       'more/own.env': 'OWN=1',
     })
     const file = read(['a.yml'])
-    expect(imageOf(file, 'db')).toEqual({ reference: 'db:outer-there' })
+    expect(resolveImage(file, 'db')).toEqual({ reference: 'db:outer-there' })
     expect(file.variablesOf('db')).toEqual({ OWN: '1' })
     expect(file.service('kv')).toMatchObject({ image: 'a:outer', user: '5' })
   })
@@ -143,14 +143,14 @@ describe('variables', () => {
   test('come from the environment first, then from .env, and may refer to other variables', () => {
     write({ 'a.yml': compose, '.env': `A=file\nB="\${A}+\${D}"\n` })
     const file = read(['a.yml'], { A: 'shell', D: 'd' })
-    expect(imageOf(file, 'kv')).toEqual({ reference: 'shell-shell+d-none' })
+    expect(resolveImage(file, 'kv')).toEqual({ reference: 'shell-shell+d-none' })
     expect(file.variablesOf('kv')).toEqual({ A: 'shell', INNER: 'shell+d' })
     expect(file.variables).toEqual({ A: 'shell', D: 'd' })
   })
 
   test('come from the given env files instead of .env, and the last file wins', () => {
     write({ 'a.yml': compose, '.env': 'A=0\nC=0', 'one.env': 'A=1\nB=1', 'two.env': `B=\${A}2` })
-    expect(imageOf(read(['a.yml'], {}, ['one.env', 'two.env']), 'kv')).toEqual({
+    expect(resolveImage(read(['a.yml'], {}, ['one.env', 'two.env']), 'kv')).toEqual({
       reference: '1-12-none',
     })
     expect(() => read(['a.yml'], {}, ['three.env'])).toThrow(/three\.env: cannot be read/)
@@ -158,7 +158,7 @@ describe('variables', () => {
 
   test('include COMPOSE_PROJECT_NAME, which overrides the project name', () => {
     write({ 'a.yml': `name: own\nservices: {kv: {image: "\${COMPOSE_PROJECT_NAME}"}}` })
-    expect(imageOf(read(['a.yml']), 'kv')).toEqual({ reference: 'own' })
+    expect(resolveImage(read(['a.yml']), 'kv')).toEqual({ reference: 'own' })
     expect(read(['a.yml'], { COMPOSE_PROJECT_NAME: 'given' }).name).toBe('given')
   })
 

@@ -5,9 +5,9 @@
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { splitAtColons } from '../../results/platform.ts'
 
-export type Raw = Readonly<Record<string, unknown>>
+export type YamlMap = Readonly<Record<string, unknown>>
 
-export const isRecord = (value: unknown): value is Raw =>
+export const isRecord = (value: unknown): value is YamlMap =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 type Scalar = string | number | bigint | boolean
@@ -17,7 +17,9 @@ const isScalarList = (value: unknown): value is readonly Scalar[] =>
   Array.isArray(value) && value.every((item) => typeof item !== 'object')
 
 /** Converts a list of `NAME=value` entries to a map. */
-export const assignmentsOf = (list: readonly Scalar[]): Readonly<Record<string, string | null>> =>
+export const parseAssignments = (
+  list: readonly Scalar[],
+): Readonly<Record<string, string | null>> =>
   Object.fromEntries(
     list.map(String).map((entry) => {
       const at = entry.indexOf('=')
@@ -26,7 +28,7 @@ export const assignmentsOf = (list: readonly Scalar[]): Readonly<Record<string, 
   )
 
 const asAssignments = (value: unknown): unknown =>
-  isScalarList(value) ? assignmentsOf(value) : value
+  isScalarList(value) ? parseAssignments(value) : value
 const asList = (value: unknown): unknown =>
   typeof value === 'string' || typeof value === 'number' ? [value] : value
 const byName =
@@ -54,7 +56,7 @@ const normalize: Readonly<Record<string, (value: unknown) => unknown>> = {
   },
 }
 
-export const normalizeService = (service: Raw): Raw =>
+export const normalizeService = (service: YamlMap): YamlMap =>
   Object.fromEntries(
     Object.entries(service).map(([key, value]) => [
       key,
@@ -70,7 +72,7 @@ const assignmentFields = new Set(['environment', 'labels', 'annotations', 'sysct
 const listsByTarget = new Set(['volumes', 'configs', 'secrets', 'devices'])
 
 /** Merges `later` over `before`. Services must be normalized. @param within the dotted path of the parent */
-export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
+export const mergeYamlMaps = (before: YamlMap, later: YamlMap, within = ''): YamlMap => {
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {
     const [earlierValue, path] = [getOwnValue(both, key), `${within}${key}`]
@@ -85,7 +87,7 @@ export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
     else if (isRecord(earlierValue) && isRecord(value))
       both[key] = assignmentFields.has(path)
         ? { ...earlierValue, ...value }
-        : mergeParts(earlierValue, value, `${path}.`)
+        : mergeYamlMaps(earlierValue, value, `${path}.`)
     else both[key] = value
   }
   return both

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { describePlanned } from '../cluster/docker/planned-subnet.ts'
-import { networkOf, remarkNetworks } from './networks.ts'
+import { planNetwork, reportNetworkDifferences } from './networks.ts'
 import { ComposeProject } from './read.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-networks-'))
@@ -16,11 +16,11 @@ const compose = (text: string): ComposeProject => {
   return new ComposeProject([path], { shell: {} })
 }
 const members = ['a', 'b-1', 'b-2'].map((name) => ({ name, service: name[0]! }))
-const planOf = (text: string) => networkOf(compose(text), members)
+const planOf = (text: string) => planNetwork(compose(text), members)
 
 const remarksOf = (text: string): readonly string[] => {
   const file = compose(text)
-  remarkNetworks(file, ['a', 'b'])
+  reportNetworkDifferences(file, ['a', 'b'])
   return file.remarks.map((line) => line.replace(/^.*yml: /, ''))
 }
 

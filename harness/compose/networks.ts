@@ -13,7 +13,7 @@ interface Participant {
 }
 
 /** Plans the run's subnet and fixed addresses. `services` must be the list whose subnets were checked with `listSubnets`. */
-export const networkOf = (
+export const planNetwork = (
   file: ComposeProject,
   participants: readonly Participant[],
   services: readonly string[] = [...new Set(participants.map(({ service }) => service))],
@@ -39,7 +39,7 @@ export const listSubnets = (
   file: ComposeProject,
   services: readonly string[],
 ): readonly { readonly network: string; readonly subnet: string }[] => {
-  const { ipv4Subnet, ipv6Subnet, ipv6 } = networkOf(file, [], services)
+  const { ipv4Subnet, ipv6Subnet, ipv6 } = planNetwork(file, [], services)
   const { main: network } = networksOf(file, services)
   return [ipv4Subnet, ipv6 ? ipv6Subnet : undefined].flatMap((subnet) =>
     subnet === undefined ? [] : [{ network, subnet }],
@@ -47,7 +47,10 @@ export const listSubnets = (
 }
 
 /** Tells the user how the run's network differs from the file. @throws UsageError for an invalid subnet or address */
-export const remarkNetworks = (file: ComposeProject, services: readonly string[]): void => {
+export const reportNetworkDifferences = (
+  file: ComposeProject,
+  services: readonly string[],
+): void => {
   const { main, all } = networksOf(file, services)
   const { ipv4 } = subnetsOf(file, services, main)
   if (services.some((service) => addressesIn(file, service, main).ipv4 !== undefined))

@@ -2,20 +2,21 @@
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { splitAtColons } from '../../results/platform.ts'
-import { isRecord, type Raw } from './merge.ts'
+import { isRecord, type YamlMap } from './merge.ts'
 
 /** Whether a build context is remote: a repository, an archive on the web, or another image. */
-export const isRemote = (context: string): boolean =>
+export const isRemoteBuildContext = (context: string): boolean =>
   /^(\w+:\/\/|git@|git:|docker-image:|service:|target:|github\.com\/)|\.git(#|$)/.test(context)
 
 const absolute = (folder: string, path: string): string =>
   path.startsWith('~') ? join(homedir(), path.slice(1)) : resolve(folder, path)
 
 /** Makes the paths in a service absolute. The service must have passed through `normalizeService`. */
-export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
+export const withAbsolutePaths = (service: YamlMap, folder: string): YamlMap => {
   const at = (path: unknown): unknown => (typeof path === 'string' ? absolute(folder, path) : path)
   const { build, env_file: files, volumes } = service
-  const isHere = isRecord(build) && !(typeof build.context === 'string' && isRemote(build.context))
+  const isHere =
+    isRecord(build) && !(typeof build.context === 'string' && isRemoteBuildContext(build.context))
   return {
     ...service,
     ...(isHere ? { build: { ...build, context: at(build.context ?? '.') } } : {}),
@@ -40,5 +41,5 @@ const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
 }
 
 /** Resolves the `file` of a config or secret. */
-export const withAbsoluteFile = (source: Raw, folder: string): Raw =>
+export const withAbsoluteFile = (source: YamlMap, folder: string): YamlMap =>
   typeof source.file === 'string' ? { ...source, file: absolute(folder, source.file) } : source

@@ -7,19 +7,19 @@ import { splitAtColons } from '../../results/platform.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { addPasswordsIn, addSecretVariables } from '../secrets.ts'
-import type { ComposeDocument, Path } from './document.ts'
-import { readRaw, readVariables, type Values } from './dotenv.ts'
-import { Environment } from './environment.ts'
+import type { ComposeDocument, YamlPath } from './document.ts'
+import { type EnvValues, readRawVariables, readVariables } from './dotenv.ts'
+import { ComposeEnvironment } from './environment.ts'
 import { findIgnoredKeys } from './keys.ts'
-import { findProjectName, loadProject, type Sections } from './load.ts'
+import { findProjectName, loadProject, type ProjectSections } from './load.ts'
 import { isRecord } from './merge.ts'
 import {
-  type Network,
+  type ComposeNetwork,
+  type ComposeService,
+  type ConfigSource,
+  configSourceSchema,
   networkSchema,
-  type Service,
-  type Source,
   serviceSchema,
-  sourceSchema,
 } from './schema.ts'
 
 export interface ComposeOptions {
@@ -36,16 +36,16 @@ export class ComposeProject {
   readonly name: string
   /** Maps each remark for the user to the services that it concerns. Remarks are added as services are parsed. */
   private readonly servicesByRemark = new Map<string, Set<string>>()
-  private readonly environment: Environment
+  private readonly environment: ComposeEnvironment
   private readonly documents: ComposeDocument[] = []
-  private readonly sections: Sections
-  private readonly read = new Map<string, Service>()
+  private readonly sections: ProjectSections
+  private readonly read = new Map<string, ComposeService>()
 
   /** Later files override earlier files. @throws UsageError that names the file, line and column */
   constructor(files: readonly string[], { shell, envFiles = [] }: ComposeOptions) {
     this.file = files[0]!
     const folder = dirname(resolve(this.file))
-    const around = Environment.of(shell).with(
+    const around = ComposeEnvironment.of(shell).with(
       envFiles.length > 0 ? envFiles : [join(folder, '.env')],
       envFiles.length > 0 ? 'required' : 'optional',
     )
@@ -72,7 +72,7 @@ export class ComposeProject {
   }
 
   /** The environment variables that the compose files used. The command that repeats the run must set them. */
-  get variables(): Values {
+  get variables(): EnvValues {
     return this.environment.used
   }
 
@@ -81,7 +81,7 @@ export class ComposeProject {
   }
 
   /** Returns a service's validated definition. @throws UsageError if the service is invalid */
-  service(name: string): Service {
+  service(name: string): ComposeService {
     const known = this.read.get(name)
     if (known !== undefined) return known
     const raw = this.sections.services[name]!
@@ -99,15 +99,15 @@ export class ComposeProject {
   }
 
   /** Returns a network's definition. It is empty if the file does not define the network. */
-  network(name: string): Network {
+  network(name: string): ComposeNetwork {
     const raw = getOwnValue(this.sections.networks, name) ?? {}
     return this.parsed(networkSchema, raw, ['networks', name])
   }
 
   /** The source of a config or a secret; undefined if there is none of that name. */
-  source(kind: 'configs' | 'secrets', name: string): Source | undefined {
+  source(kind: 'configs' | 'secrets', name: string): ConfigSource | undefined {
     const raw = getOwnValue(this.sections[kind], name)
-    return raw === undefined ? undefined : this.parsed(sourceSchema, raw, [kind, name])
+    return raw === undefined ? undefined : this.parsed(configSourceSchema, raw, [kind, name])
   }
 
   /** The names of all configs or secrets. */
@@ -133,7 +133,7 @@ export class ComposeProject {
   }
 
   /** Builds a one-line error that starts with the position of `path`. */
-  errorAt(path: Path, message: string): UsageError {
+  errorAt(path: YamlPath, message: string): UsageError {
     // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
     const [nearest] = this.documents
       .toReversed()
@@ -156,20 +156,20 @@ export class ComposeProject {
   }
 
   /** The environment of a service's container. `environment` takes precedence over `env_file`. */
-  variablesOf(name: string): Values {
+  variablesOf(name: string): EnvValues {
     const { environment = {}, env_file = [] } = this.service(name)
     const own = this.valuesOf(environment)
     const files: Record<string, string> = {}
     const around = this.environment.withValues(own)
     for (const { path, required, format } of env_file) {
-      const read = format === 'raw' ? readRaw : readVariables
+      const read = format === 'raw' ? readRawVariables : readVariables
       Object.assign(files, around.read([path], required ? 'required' : 'optional', read, files))
     }
     return { ...files, ...own }
   }
 
   /** Fills in variables without a value from the environment. Omits a variable if the environment lacks it too. */
-  valuesOf(assignments: Readonly<Record<string, string | null>>): Values {
+  valuesOf(assignments: Readonly<Record<string, string | null>>): EnvValues {
     return Object.fromEntries(
       Object.entries(assignments).flatMap(([name, value]) => {
         const found = value ?? this.environment.value(name)
@@ -179,7 +179,7 @@ export class ComposeProject {
   }
 
   /** Registers secrets for redaction, because a container may log its variables and commands. */
-  private addSecretsOf(service: Service): void {
+  private addSecretsOf(service: ComposeService): void {
     const { environment = {}, build, entrypoint = [], command = [], healthcheck } = service
     addSecretVariables(environment)
     addSecretVariables(build?.args ?? {})
@@ -198,7 +198,7 @@ export class ComposeProject {
       this.remark(`${place}${key} is ignored: ${reason}`, service)
   }
 
-  private parsed<T extends z.ZodType>(type: T, value: unknown, path: Path): z.output<T> {
+  private parsed<T extends z.ZodType>(type: T, value: unknown, path: YamlPath): z.output<T> {
     const result = type.safeParse(value)
     if (result.success) return result.data
     const { path: within, message } = findBestIssue(result.error.issues)
@@ -207,5 +207,5 @@ export class ComposeProject {
 }
 
 /** Returns the source of a mount: a volume name or a local path. */
-const sourceOf = (volume: NonNullable<Service['volumes']>[number]): string | undefined =>
+const sourceOf = (volume: NonNullable<ComposeService['volumes']>[number]): string | undefined =>
   typeof volume === 'string' ? splitAtColons(volume)[0] : volume.source

@@ -7,18 +7,18 @@ import { dirname, resolve, sep } from 'node:path'
 import { quote } from '../../results/command-line.ts'
 import { findSubnetConflict, readOwnAddresses } from '../cluster/host-addresses.ts'
 import type { NodeSpec } from '../plugin/container.ts'
-import type { Path } from './document.ts'
+import type { YamlPath } from './document.ts'
 import { listSubnets } from './networks.ts'
 import type { ComposeProject } from './read.ts'
 
 /** The privileges that the user grants to containers, on the command line or in the config. A compose file cannot grant any. */
-export interface Consent {
+export interface GrantedPrivileges {
   readonly allowCapabilities?: readonly string[]
   readonly allowMounts?: readonly string[]
 }
 
 interface Privilege {
-  readonly path: Path
+  readonly path: YamlPath
   readonly danger: string
   /** The command-line option that grants this privilege. */
   readonly option: string
@@ -37,7 +37,7 @@ const DEFAULT_CAPABILITIES =
 export const requireConsent = (
   file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
-  consent: Consent,
+  consent: GrantedPrivileges,
 ): void => {
   const missing = [
     ...listCapabilities(specs, consent),
@@ -56,7 +56,7 @@ const normalize = (capability: string): string => capability.toUpperCase().repla
 
 const listCapabilities = (
   specs: ReadonlyMap<string, NodeSpec>,
-  { allowCapabilities = [] }: Consent,
+  { allowCapabilities = [] }: GrantedPrivileges,
 ): readonly Privilege[] => {
   const allowed = [...DEFAULT_CAPABILITIES, ...allowCapabilities.map(normalize)]
   return [...specs].flatMap(([service, { settings }]) =>
@@ -74,7 +74,7 @@ const listCapabilities = (
 /** The `rtprio` and `nice` ulimits let a container starve host processes, so they need the same consent as SYS_NICE. */
 const listPriorities = (
   specs: ReadonlyMap<string, NodeSpec>,
-  { allowCapabilities = [] }: Consent,
+  { allowCapabilities = [] }: GrantedPrivileges,
 ): readonly Privilege[] => {
   if (allowCapabilities.map(normalize).includes('SYS_NICE')) return []
   return [...specs].flatMap(([service, { settings }]) =>
@@ -93,7 +93,7 @@ const listPriorities = (
 export const listUnconfirmedSubnets = (
   file: ComposeProject,
   services: readonly string[],
-  { allowCapabilities = [] }: Consent,
+  { allowCapabilities = [] }: GrantedPrivileges,
 ) =>
   listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
 
@@ -104,7 +104,7 @@ export const listUnconfirmedSubnets = (
 const listRoutes = (
   file: ComposeProject,
   services: readonly string[],
-  consent: Consent,
+  consent: GrantedPrivileges,
 ): readonly Privilege[] =>
   listUnconfirmedSubnets(file, services, consent).flatMap(({ network, subnet }) => {
     const reason = findSubnetConflict(subnet, readOwnAddresses())
@@ -123,7 +123,7 @@ const listRoutes = (
 const listMounts = (
   file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
-  { allowMounts = [] }: Consent,
+  { allowMounts = [] }: GrantedPrivileges,
 ): readonly Privilege[] => {
   const allowed = allowMounts.map(findRealPath)
   const projects = [process.cwd(), dirname(file.file)].map(findRealPath)

@@ -6,7 +6,7 @@
 import { split } from 'shlex'
 import { z } from 'zod'
 import { messageOf } from '../errors.ts'
-import { assignmentsOf } from './merge.ts'
+import { parseAssignments } from './merge.ts'
 
 const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
   error: 'expected text, a number or true or false',
@@ -48,7 +48,7 @@ const command = z.union([z.string().transform(splitCommand), z.array(text)], {
 
 /** `NAME: value`, or a list of `NAME=value`. Missing values come from schism's environment. */
 const assignments = z
-  .union([z.record(z.string(), scalar.nullable()), z.array(text).transform(assignmentsOf)], {
+  .union([z.record(z.string(), scalar.nullable()), z.array(text).transform(parseAssignments)], {
     error: 'expected NAME: value or a list of NAME=value',
   })
   .transform((found) =>
@@ -209,15 +209,15 @@ export const serviceSchema = z.object({
   configs: optional(z.array(grant)),
   secrets: optional(z.array(grant)),
 })
-export type Service = z.infer<typeof serviceSchema>
+export type ComposeService = z.infer<typeof serviceSchema>
 
 /** The source of a config or a secret. */
-export const sourceSchema = z.object({
+export const configSourceSchema = z.object({
   file: optional(z.string()),
   content: optional(z.string()),
   environment: optional(z.string()),
 })
-export type Source = z.infer<typeof sourceSchema>
+export type ConfigSource = z.infer<typeof configSourceSchema>
 
 const subnet = z.object({ subnet: optional(z.string()), gateway: optional(z.string()) })
 
@@ -225,4 +225,4 @@ export const networkSchema = z.object({
   enable_ipv6: optional(flag),
   ipam: optional(z.object({ config: optional(z.array(subnet)) })),
 })
-export type Network = z.infer<typeof networkSchema>
+export type ComposeNetwork = z.infer<typeof networkSchema>

@@ -8,7 +8,7 @@ import type { Dependency, Member } from '../plugin/members.ts'
 import { suggestion } from '../suggestion.ts'
 import type { ComposeProject } from './read.ts'
 
-export interface Selection {
+export interface ServiceSelection {
   readonly tested: readonly string[]
   /** The services that are started but not tested. */
   readonly helpers: readonly string[]
@@ -28,7 +28,7 @@ interface WantedServices {
 export const selectServices = (
   file: ComposeProject,
   { services, clientServices = [], helpers = [] }: WantedServices,
-): Selection => {
+): ServiceSelection => {
   const tested = matchServices(file, services)
   const beside = matchServices(file, helpers)
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
@@ -49,11 +49,11 @@ export const selectServices = (
  * All services that get both faults and clients (say `node1`, `node2`, `node3`) share the role `server`. Any other tested
  * service has its own role.
  */
-export const membersOf = (
+export const listContainers = (
   file: ComposeProject,
   service: string,
-  { tested, serving }: Selection,
-  size = replicasOf(file, service),
+  { tested, serving }: ServiceSelection,
+  size = countReplicas(file, service),
 ): readonly Member[] => {
   const names =
     size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
@@ -66,7 +66,7 @@ export const membersOf = (
 /** The `depends_on` and `links` edges that involve a tested service, except those of one-shot services. */
 export const listDependencies = (
   file: ComposeProject,
-  { tested, helpers }: Selection,
+  { tested, helpers }: ServiceSelection,
 ): readonly Dependency[] => {
   const started = [...tested, ...helpers]
   const isOneShot = (name: string): boolean =>
@@ -77,7 +77,7 @@ export const listDependencies = (
     .filter(({ from, to }) => !isOneShot(from) && !isOneShot(to))
 }
 
-export const replicasOf = (file: ComposeProject, service: string): number => {
+export const countReplicas = (file: ComposeProject, service: string): number => {
   const { scale, deploy } = file.service(service)
   const replicas = scale ?? deploy?.replicas ?? 1
   if (replicas === 0)
@@ -86,7 +86,7 @@ export const replicasOf = (file: ComposeProject, service: string): number => {
 }
 
 /** The entries of `links`: `SERVICE` or `SERVICE:ALIAS`. */
-export const linksOf = (
+export const parseLinks = (
   file: ComposeProject,
   name: string,
 ): readonly { readonly service: string; readonly alias: string | undefined }[] =>
@@ -100,7 +100,7 @@ const listDirectDependencies = (file: ComposeProject, name: string): readonly st
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { required }]) => ({ service, required, key: 'depends_on' }),
   )
-  const linked = linksOf(file, name).map(({ service }) => ({
+  const linked = parseLinks(file, name).map(({ service }) => ({
     service,
     required: true,
     key: 'links',

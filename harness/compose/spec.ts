@@ -15,24 +15,24 @@ import type {
 } from '../plugin/container.ts'
 import { addSecret } from '../secrets.ts'
 import { suggestion } from '../suggestion.ts'
-import { readText } from './environment.ts'
-import { isRemote } from './paths.ts'
+import { readProjectFile } from './environment.ts'
+import { isRemoteBuildContext } from './paths.ts'
 import type { ComposeProject } from './read.ts'
-import type { Service } from './schema.ts'
-import { linksOf } from './select.ts'
-import { type ServiceContainer, storageOf } from './volumes.ts'
+import type { ComposeService } from './schema.ts'
+import { parseLinks } from './select.ts'
+import { planStorage, type ServiceContainer } from './volumes.ts'
 
 /** Returns the names of a service's containers. */
 type ContainersOf = (service: string) => readonly string[]
 
-export const specOf = (
+export const buildNodeSpec = (
   file: ComposeProject,
   place: ServiceContainer,
   containersOf: ContainersOf,
 ): NodeSpec => {
   const service = file.service(place.service)
   const { entrypoint, command } = service
-  const { dataFolder, ...storage } = storageOf(file, place)
+  const { dataFolder, ...storage } = planStorage(file, place)
   const granted = listConfigFiles(file, place.service)
   return {
     argv: [...(entrypoint ?? []), ...(command ?? [])],
@@ -50,7 +50,7 @@ export const specOf = (
   }
 }
 
-export const imageOf = (file: ComposeProject, name: string): Image => {
+export const resolveImage = (file: ComposeProject, name: string): Image => {
   const { image, build } = file.service(name)
   if (build === undefined) {
     if (image !== undefined) return { reference: image }
@@ -58,12 +58,12 @@ export const imageOf = (file: ComposeProject, name: string): Image => {
   }
   const path = ['services', name, 'build']
   const { context: folder, dockerfile = 'Dockerfile', dockerfile_inline: text, args = {} } = build
-  if (isRemote(folder)) throw file.errorAt(path, `${folder}: expected a local folder`)
+  if (isRemoteBuildContext(folder)) throw file.errorAt(path, `${folder}: expected a local folder`)
   if (text === undefined && !existsSync(resolve(folder, dockerfile)))
     throw file.errorAt(path, `no Dockerfile at ${resolve(folder, dockerfile)}`)
   // Read these files now to reject named pipes, which would block the build.
   for (const name of [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore'])
-    readText(resolve(folder, name), 'optional')
+    readProjectFile(resolve(folder, name), 'optional')
   return {
     build: {
       folder,
@@ -76,7 +76,9 @@ export const imageOf = (file: ComposeProject, name: string): Image => {
 }
 
 /** The command of a service's health check; undefined if there is none. */
-export const healthOf = ({ healthcheck }: Service): readonly string[] | undefined => {
+export const findHealthCommand = ({
+  healthcheck,
+}: ComposeService): readonly string[] | undefined => {
   if (healthcheck?.test === undefined || healthcheck.disable === true) return undefined
   const [kind, ...words] = healthcheck.test
   if (kind === 'NONE') return undefined
@@ -87,7 +89,7 @@ export const healthOf = ({ healthcheck }: Service): readonly string[] | undefine
 const MAX_PORT = 65_535
 
 /** The container's TCP ports, from `ports` and `expose`. */
-export const portsOf = (file: ComposeProject, name: string): readonly number[] => {
+export const listTcpPorts = (file: ComposeProject, name: string): readonly number[] => {
   const { ports = [], expose = [] } = file.service(name)
   const found = [
     ...ports.map((port, at) => ({ port, at, key: 'ports' })),
@@ -115,7 +117,7 @@ const withByteSuffix = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
 /** Turns `name:[::1]` into `name:::1`. */
 const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1')
 
-const settingsOf = (service: Service): ContainerSettings => {
+const settingsOf = (service: ComposeService): ContainerSettings => {
   const { sysctls, ulimits } = service
   const kernel = Object.entries(sysctls ?? {}).map(([key, value]) => [key, value ?? ''] as const)
   return defined({
@@ -133,7 +135,7 @@ const settingsOf = (service: Service): ContainerSettings => {
     sharedMemoryBytes: parseBytes.parse(withByteSuffix(service.shm_size ?? '')) ?? undefined,
     init: service.init || undefined,
     readOnly: service.read_only || undefined,
-    health: healthOf(service),
+    health: findHealthCommand(service),
   })
 }
 
@@ -145,7 +147,7 @@ const aliasesOf = (
   const { container_name, hostname, networks = {} } = file.service(service)
   const number = /^-(\d+)$/.exec(node.slice(service.length))?.[1] ?? '1'
   const links = participants.flatMap((other) =>
-    linksOf(file, other).flatMap((link) => (link.service === service ? [link.alias] : [])),
+    parseLinks(file, other).flatMap((link) => (link.service === service ? [link.alias] : [])),
   )
   const names = [
     service,
@@ -162,7 +164,7 @@ const afterOf = (
   name: string,
   containersOf: ContainersOf,
 ): readonly StartsAfter[] => {
-  const linked = linksOf(file, name).map(({ service }) => [service, 'started'] as const)
+  const linked = parseLinks(file, name).map(({ service }) => [service, 'started'] as const)
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { until }]) => [service, until] as const,
   )
@@ -248,6 +250,6 @@ const buildSecretsOf = (file: ComposeProject, name: string): Readonly<Record<str
     (file.service(name).build?.secrets ?? []).map(({ source, target = source }) => {
       const found = sourceOf(file, name, { kind: 'secrets', source })
       addSecretOf(found)
-      return [target, 'path' in found ? readText(found.path, 'required')! : found.text]
+      return [target, 'path' in found ? readProjectFile(found.path, 'required')! : found.text]
     }),
   )

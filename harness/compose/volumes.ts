@@ -10,7 +10,7 @@ import { splitAtColons } from '../../results/platform.ts'
 import { messageOf } from '../errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../plugin/container.ts'
 import type { ComposeProject } from './read.ts'
-import { replicasOf } from './select.ts'
+import { countReplicas } from './select.ts'
 
 interface Mount {
   readonly kind: 'volume' | 'bind' | 'tmpfs'
@@ -29,7 +29,7 @@ export interface ServiceContainer {
   readonly participants: readonly string[]
 }
 
-export const storageOf = (file: ComposeProject, place: ServiceContainer) => {
+export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
   const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
   const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
   const [dataFolder, ...further] = own
@@ -113,9 +113,9 @@ const findSource = (
 }
 
 /** Tells the user how the run's volumes differ from the file. */
-export const remarkVolumes = (file: ComposeProject, place: ServiceContainer): void => {
+export const reportVolumeDifferences = (file: ComposeProject, place: ServiceContainer): void => {
   const { service } = place
-  const { dataFolder, volumes, copies } = storageOf(file, place)
+  const { dataFolder, volumes, copies } = planStorage(file, place)
   for (const { from, to } of copies)
     file.remark(
       `containers use a copy of ${from}, so changes to ${to} are lost after the run`,
@@ -128,7 +128,7 @@ export const remarkVolumes = (file: ComposeProject, place: ServiceContainer): vo
     )
   for (const { kind, from } of mountsOf(file, service)) {
     const isNamed = kind === 'volume' && from !== undefined
-    if (isNamed && !isShared(file, from, place) && replicasOf(file, service) > 1)
+    if (isNamed && !isShared(file, from, place) && countReplicas(file, service) > 1)
       file.remark(`each container has its own volume ${from}`, service)
   }
   for (const { kind, to, readOnly } of mountsOf(file, service))

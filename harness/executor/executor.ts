@@ -8,7 +8,7 @@ import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { recordUnjudged } from '../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../cluster/cluster.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
@@ -109,7 +109,7 @@ export const searchJob = (spec: RunSpec): Job => ({
 
 /** The result of a run that failed before it got a verdict. */
 export const failedResult = ({ spec }: Job, reason: Reason, tookMs = 0): RunResult => ({
-  verdict: recordUnjudged(`${spec.system}, seed ${spec.seed}`, reason),
+  verdict: makeUnjudgedVerdict(`${spec.system}, seed ${spec.seed}`, reason),
   tookMs,
 })
 

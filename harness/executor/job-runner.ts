@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { defined } from '../../results/defined.ts'
-import { errorsOf, INTERRUPTION } from '../../results/outcome.ts'
+import { INTERRUPTION, listErrorReasons } from '../../results/outcome.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, RunSpec } from '../../results/run.ts'
 import { files, runFolder, writeAtomically } from '../../results/store.ts'
@@ -102,7 +102,7 @@ export class JobRunner {
     })
     const { verdict, folder, report } = result
     // Discards reused containers, so that the failure cannot affect the next run.
-    if (errorsOf(verdict).length > 0) await succeeds(this.close())
+    if (listErrorReasons(verdict).length > 0) await succeeds(this.close())
     if (keep === 'unless-valid') {
       // Errors are ignored: the verdict is already stored, and the next run will report a full disk.
       catchMessages(() =>

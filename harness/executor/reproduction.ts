@@ -1,7 +1,7 @@
 /** Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use it. */
 import type { VerdictRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
-import type { Share } from '../../results/sequential-test.ts'
+import type { ViolationCount } from '../../results/sequential-test.ts'
 import { runConcurrently } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
@@ -21,7 +21,7 @@ export const reproduces = (
 }
 
 /** `runs` counts only conclusive runs. */
-export interface Reproduction extends Share {
+export interface Reproduction extends ViolationCount {
   /** The number of inconclusive runs. */
   readonly unjudged: number
 }

@@ -5,7 +5,7 @@
 import { combineValidity, type Limits, type Verdict } from '../../checkers/core/checker.ts'
 import { FAIL, type History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { recordUnjudged } from '../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { OptionError } from './choose.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'
@@ -39,7 +39,7 @@ export const noteAssumptions = async (
       `the operations fit two models: --model ${choice.model} finds a violation ` +
       `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
     return {
-      ...recordUnjudged(verdict.input, { code: 'ambiguous-model', message }),
+      ...makeUnjudgedVerdict(verdict.input, { code: 'ambiguous-model', message }),
       notes: verdict.notes,
     }
   }

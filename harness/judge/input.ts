@@ -90,8 +90,8 @@ export const findStoredVerdict = async (input: JudgeInput): Promise<VerdictRecor
   const isStored = input.reasons === undefined && input.choice === undefined
   const found = isStored ? await findRun(input.path) : undefined
   if (found === undefined) return undefined
-  const { readStored } = await import('../../results/archive/stored.ts')
-  return readStored(found.folder).verdict
+  const { readStoredRun } = await import('../../results/archive/stored.ts')
+  return readStoredRun(found.folder).verdict
 }
 
 /** Reads the history of an input. @throws UsageError, FormatError if it is not valid */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Limits } from '../../checkers/core/checker.ts'
 import { findLogPatterns, type LogLine } from '../../checkers/shared/log-patterns.ts'
 import { readTail } from '../../results/read-end.ts'
-import { listRegular } from '../../results/regular-file.ts'
+import { listRegularFiles } from '../../results/regular-file.ts'
 import { files } from '../../results/store.ts'
 import { findRun, type JudgeInput } from './input.ts'
 
@@ -27,7 +27,7 @@ export const scanLogFolder = (folder: string, limits: Limits): readonly string[]
   findLogPatterns(linesIn(folder), limits)
 
 function* linesIn(folder: string): Generator<LogLine> {
-  for (const file of listRegular(folder)) {
+  for (const file of listRegularFiles(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
     for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES)

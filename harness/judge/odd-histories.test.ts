@@ -17,7 +17,7 @@ import {
 } from '../../checkers/testing/odd-values.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from '../../results/formats/read.ts'
-import { writers } from '../../results/formats/write.ts'
+import { historyWriters } from '../../results/formats/write.ts'
 import { UsageError } from '../errors.ts'
 import { loadAllCheckers, sampleHistories, troubledRun } from '../testing/sample-histories.ts'
 import { inferModel } from './infer-model.ts'
@@ -59,7 +59,7 @@ const judge = (
   const history = unlessRefused(() => read(withEdits(events, edits, isStructural)))
   if (history === undefined) return false
   unlessRefused(() => inferModel('h', history))
-  for (const write of Object.values(writers)) unlessRefused(() => [...write(history)])
+  for (const write of Object.values(historyWriters)) unlessRefused(() => [...write(history)])
   const verdicts = chosen.map(([name, check]) => [name, check(history, fewSteps())] as const)
   reportForeignHistory(makeVerdictRecord('h', Object.fromEntries(verdicts)), history)
   return true

@@ -2,7 +2,7 @@
 
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import type { VerdictRecord } from '../../results/run.ts'
-import { recordUnjudged } from '../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { UsageError } from '../errors.ts'
 import { workerPool } from '../worker-pool.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
@@ -62,7 +62,8 @@ export class JudgePool {
       const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)
       verdict ??= input.verdict
       return {
-        verdict: verdict ?? withReasons(recordUnjudged(input.path, reason), input.reasons ?? []),
+        verdict:
+          verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
       }
     } finally {
       clearTimeout(timer)

@@ -8,7 +8,7 @@ import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { recordUnjudged } from '../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { classifyError } from '../classify-error.ts'
 import { messageOf } from '../errors.ts'
 import type { Activity } from './activity.ts'
@@ -187,6 +187,6 @@ export default async (task: JudgeTask): Promise<JudgeAnswer> => {
     const found = classifyError(error, 'syscall' in Object(error) ? 'usage' : 'bug')
     if (found.code === 'bug') throw error
     const reason: Reason = found.code === 'usage' ? { ...found, code: 'malformed-input' } : found
-    return { verdict: recordUnjudged(task.input.path, reason) }
+    return { verdict: makeUnjudgedVerdict(task.input.path, reason) }
   }
 }

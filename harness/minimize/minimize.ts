@@ -1,10 +1,10 @@
 /** Minimizes a violation on any backend, and stores the smallest run as a finding. */
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
-import { errorsOf, hasReason } from '../../results/outcome.ts'
+import { hasReason, listErrorReasons } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { pointLatest } from '../../results/store.ts'
-import { type ViolationShare, withInterval } from '../../results/violation-share.ts'
+import { updateLatestLink } from '../../results/store.ts'
+import { type ViolationShare, withConfidenceInterval } from '../../results/violation-share.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
@@ -106,7 +106,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   return {
     ...finding,
     candidates: candidates.count,
-    ...(repeated?.runs && { repeated: withInterval(repeated) }),
+    ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
 }
 
@@ -175,7 +175,7 @@ export class ExecutedCandidates implements Candidates {
     if (kept === undefined || !existsSync(kept)) return
     // A run from someone else is outside the store, in a folder that schism must not write to.
     const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
-    if (isInStore) pointLatest(dirname(kept), basename(kept))
+    if (isInStore) updateLatestLink(dirname(kept), basename(kept))
   }
 
   private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
@@ -184,7 +184,7 @@ export class ExecutedCandidates implements Candidates {
       `${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`,
     )
     // A failed fault is specific to this candidate, so it does not count as an infrastructure failure.
-    const isBroken = errorsOf(result.verdict).some(({ code }) => code !== 'fault-failed')
+    const isBroken = listErrorReasons(result.verdict).some(({ code }) => code !== 'fault-failed')
     this.failures = isBroken && !isShown ? this.failures + 1 : 0
   }
 }

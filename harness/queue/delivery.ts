@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { isInside, relativePath } from '../../results/platform.ts'
-import { pointLatest, withFileError } from '../../results/store.ts'
+import { updateLatestLink, withFileError } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { BadEntry, parseEntry } from './entries.ts'
@@ -58,7 +58,7 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
     })
   }
   const [first] = Object.keys(files)
-  if (first !== undefined) pointLatest(store, first.split('/')[0]!)
+  if (first !== undefined) updateLatestLink(store, first.split('/')[0]!)
 }
 
 /** Compressing less than this would take longer than sending it. */

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
-import { withSlashes } from '../../results/platform.ts'
+import { withForwardSlashes } from '../../results/platform.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { explainVariable, listReferences } from '../secret-references.ts'
 import { version } from '../version.ts'
@@ -28,7 +28,7 @@ const readBuild = (): string => {
   const root = join(import.meta.dirname, '../..')
   const readCode = (folder: string): readonly Buffer[] =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-      .map(withSlashes)
+      .map(withForwardSlashes)
       .filter((path) => path.endsWith('.js') && !/(^|\/)(page|testing)\//.test(path))
       .toSorted()
       .map((path) => readFileSync(join(root, folder, path)))

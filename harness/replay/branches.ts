@@ -12,13 +12,13 @@
  * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MOST_BATCHES` batches in total.
  */
 import { type BranchMoment, findDecisiveInterval } from '../../results/machine.ts'
-import type { Share } from '../../results/sequential-test.ts'
+import type { ViolationCount } from '../../results/sequential-test.ts'
 
 export interface BranchOptions {
   /** The end of the run, in seconds. */
   readonly endS: number
   /** Executes one branch for each seed, and counts those with a verdict and those that show the anomaly. */
-  readonly measure: (atS: number, seeds: readonly number[]) => Promise<Share>
+  readonly measure: (atS: number, seeds: readonly number[]) => Promise<ViolationCount>
   readonly isOver: () => boolean
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { readStored } from '../../results/archive/stored.ts'
+import { readStoredRun } from '../../results/archive/stored.ts'
 import { defined } from '../../results/defined.ts'
 import { type KnownBug, specifyKnownBug } from '../../results/known-bug.ts'
 import { readRun } from '../../results/read-run.ts'
@@ -181,7 +181,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
     return {
       place: runFile,
       code: run,
-      anomaly: readStored(folder).verdict?.anomalies[0]?.type,
+      anomaly: readStoredRun(folder).verdict?.anomalies[0]?.type,
       // Treat run.json as a plan file, so that its calls are validated.
       specify: () => ({ ...run, planFile: runFile }),
     }
@@ -189,7 +189,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
   if (plan === undefined)
     throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
   // A finding does not keep the values of variables, but its run in the store does.
-  const { variables } = readStored(folder).run ?? {}
+  const { variables } = readStoredRun(folder).run ?? {}
   // The user may have given the system another name.
   const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })
   return {

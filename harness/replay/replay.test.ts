@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { documents } from '../../results/archive/documents.ts'
+import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { describeBranches, findDecisiveInterval } from '../../results/machine.ts'
 import { random } from '../random.ts'
 import { commandIn } from '../testing/command.ts'
@@ -103,7 +103,7 @@ test('shrink minimizes a simulated run', async () => {
   expect((await schism(...run.split(' '))).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('shrink', 'latest', '--jobs', '1', '--json')
   const { before, after } = JSON.parse(stdout).hunt
-  documents.shrink!.parse(JSON.parse(stdout))
+  jsonOutputSchemas.shrink!.parse(JSON.parse(stdout))
   expect([exitCode, before.operations > 50, after.operations <= 3, after.episodes]).toEqual([
     1,
     true,

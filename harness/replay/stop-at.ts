@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseOption } from '../../checkers/core/options.ts'
 import { readRun } from '../../results/read-run.ts'
-import { listRegular, readRegular } from '../../results/regular-file.ts'
+import { listRegularFiles, readRegularFile } from '../../results/regular-file.ts'
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
 import { files, withFileError } from '../../results/store.ts'
 import { catchMessages, UsageError } from '../errors.ts'
@@ -31,7 +31,7 @@ export const parseStopAt = (text: string): StopAt => {
 }
 
 const readText = (file: string): string =>
-  withFileError(file, 'cannot be read', () => readRegular(file).toString())
+  withFileError(file, 'cannot be read', () => readRegularFile(file).toString())
 
 /** The lines of a stored history; none if there is no such file. */
 export const readHistoryLines = (folder: string): readonly string[] => {
@@ -76,7 +76,7 @@ export const findStop = (stop: StopAt, folder: string): Requests & { readonly sa
     spans: [],
     linesMax: Number.POSITIVE_INFINITY,
   }
-  const [first] = listRegular(logs)
+  const [first] = listRegularFiles(logs)
     .flatMap((name) => logExcerpt(basename(name, '.log'), readText(join(logs, name)), all).lines)
     .filter(({ at = -1, node, text }) => at > 0 && stop.log.test(`${node}: ${text}`))
     .toSorted((a, b) => a.at! - b.at!)

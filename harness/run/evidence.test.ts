@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
-import { errorsOf } from '../../results/outcome.ts'
+import { listErrorReasons } from '../../results/outcome.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { loadCatalog, requirePlugIn } from '../catalog.ts'
 import type { Call } from '../index.ts'
@@ -65,7 +65,7 @@ const judge = async ({ mistake = () => undefined, changes, ...asked }: Setup) =>
   const request = { system: 'raft', faults: [], options: {}, seed: 1, nodes: 3, timeLimitS: 4 }
   const run = planRun({ ...request, cluster: 'sim', rate: 50, ...asked }, catalog)
   const { history, verdict } = await runInMemory(run, catalog)
-  const problems = errorsOf(verdict)
+  const problems = listErrorReasons(verdict)
   const { checkers } = planWorkload(run, requirePlugIn('workload', catalog.workloads, run.workload))
   const verdicts = Object.values(checkers).map((check) => check(history, unlimited))
   return { objections: [...new Set(verdicts.flatMap(objectionsOf))], verdicts, history, problems }

@@ -11,7 +11,7 @@ import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import {
   createRunFolder,
-  EXECUTED,
+  EXECUTED_FILE,
   files,
   HistoryLog,
   writeAtomically,
@@ -124,8 +124,8 @@ const runAndJudge = async (asked: RunOptions, uncaught: UncaughtErrors): Promise
   if (signal.aborted) reasons.unshift(INTERRUPTION)
   await attempt('closing the history', () => testRun.close())
   const executed = mapStrings(testRun.executedSchedule(), maskSecrets)
-  await attempt(`writing ${EXECUTED}`, () =>
-    writeAtomically(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
+  await attempt(`writing ${EXECUTED_FILE}`, () =>
+    writeAtomically(folder, EXECUTED_FILE, `${JSON.stringify(executed, null, 2)}\n`),
   )
   progress.printLine('checking the history')
   // The logs are saved first, because the verdict quotes them.

@@ -4,7 +4,7 @@
  */
 
 import { refuseDeepNesting } from '../../results/formats/rounded-numbers.ts'
-import { type FileRules, readRegular } from '../../results/regular-file.ts'
+import { type FileRules, readRegularFile } from '../../results/regular-file.ts'
 import {
   executedSchedule,
   type Schedule,
@@ -41,7 +41,7 @@ const readContent = (file: string): Schedule => {
 export const readJson = (file: string, rules: FileRules = { followsLinks: true }): unknown => {
   let text: string
   try {
-    text = readRegular(file, rules).toString()
+    text = readRegularFile(file, rules).toString()
   } catch (error) {
     throw new UsageError(`${file}: cannot be read: ${messageOf(error)}`)
   }

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { type RunRow, readRow } from '../../results/archive/row.ts'
+import { type RunRow, readRunRow } from '../../results/archive/row.ts'
 import { files } from '../../results/store.ts'
 import { wallTime } from '../clock.ts'
 import { type Progress, ProgressCounter } from './progress.ts'
@@ -89,7 +89,7 @@ class Follower {
       ...this.counter.progress,
       quietS: Math.max(0, Math.round((wallTime().getTime() - this.grewMs) / 1000)),
       damaged: this.damaged,
-      ...(hasVerdict ? { ended: readRow(this.folder) } : {}),
+      ...(hasVerdict ? { ended: readRunRow(this.folder) } : {}),
     }
     for (const watcher of this.watchers) watcher(progress)
     if (hasVerdict) this.stop()

@@ -1,6 +1,6 @@
 /** Filters, sorts and paginates the table of runs according to the query string. */
 import { type RunRow, rowOutcomes } from '../../results/archive/row.ts'
-import { type Selection, selectRuns } from '../../results/archive/select.ts'
+import { type RunFilter, selectRuns } from '../../results/archive/select.ts'
 import { tally } from '../../results/tally.ts'
 
 /** Columns that the table can be sorted by. Missing values come last. */
@@ -41,7 +41,7 @@ export const tablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
   }
 }
 
-const selectionOf = (query: URLSearchParams): Selection => {
+const selectionOf = (query: URLSearchParams): RunFilter => {
   const all = (name: string): readonly string[] => query.getAll(name).filter(Boolean)
   const seed = query.get('seed') ?? ''
   const since = Date.parse(query.get('since') ?? '')

@@ -9,8 +9,8 @@ import type { RunDifference } from '../../results/archive/difference.ts'
 import type { RunIndex } from '../../results/archive/index.ts'
 import type { RunRow } from '../../results/archive/row.ts'
 import { configurationKey } from '../../results/archive/select.ts'
-import { readStored } from '../../results/archive/stored.ts'
-import { readRegular } from '../../results/regular-file.ts'
+import { readStoredRun } from '../../results/archive/stored.ts'
+import { readRegularFile } from '../../results/regular-file.ts'
 import { reportPolicy } from '../../results/report/html.ts'
 import { contentPolicy, htmlPage, inline } from '../../results/report/html-page.ts'
 import type { PageFiles } from '../../results/report/page-build.ts'
@@ -114,7 +114,7 @@ export class Site {
     if (folder === undefined || row === undefined) return noRun
     if (what === 'live') return this.progress(folder)
     if (what !== '') return notFound
-    const { run, verdict, missing } = readStored(folder)
+    const { run, verdict, missing } = readStoredRun(folder)
     const { changes } = this.options
     return json({ row, run, verdict, missing, files: filesOf(folder), changes })
   }
@@ -175,7 +175,7 @@ export class Site {
   private async report(folder: string): Promise<HttpResponse> {
     const path = join(folder, files.report)
     const page = await pageFiles()
-    const stored = existsSync(path) ? readRegular(path) : undefined
+    const stored = existsSync(path) ? readRegularFile(path) : undefined
     // The content security policy would block the script in a report from another schism version.
     if (stored?.includes(page.script) && stored.includes(page.style))
       return reportPage(stored, page)

@@ -37,7 +37,7 @@ const isCommandResult = (exitCode: number | undefined): boolean =>
   exitCode !== undefined && exitCode !== 255 && !isNotStarted(exitCode)
 
 /** Builds faults from the user's shell commands. @throws UsageError if a fault lacks one of its three commands */
-export const commandFaults = (given: FaultCommands): ReadonlyMap<string, Fault> => {
+export const createCommandFaults = (given: FaultCommands): ReadonlyMap<string, Fault> => {
   const kinds = (['fault', 'heal', 'evidence'] as const).map((kind) => {
     const entries = (given[`${kind}Command`] ?? []).map((text) => {
       const [, name, command] = /^([a-z][a-z0-9-]*)=(.*\S.*)$/s.exec(text) ?? []

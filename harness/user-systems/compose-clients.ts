@@ -29,12 +29,12 @@ interface AskedClients extends ClientChoice {
   readonly canLead: boolean
 }
 
-export type ClientSide = Pick<
+export type SystemClientFields = Pick<
   System,
   'options' | 'clients' | 'claims' | 'primaries' | 'ready' | 'wallTime'
 >
 
-export default function describeClients(asked: AskedClients, catalog: Catalog): ClientSide {
+export default function describeClients(asked: AskedClients, catalog: Catalog): SystemClientFields {
   const chosen = chooseClient(asked, catalog)
   const access = new ServiceAccess(chosen, asked.services)
   const { wallTime } = chosen.protocol

@@ -6,30 +6,34 @@
 import { extname, join } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import type { Catalog } from '../catalog.ts'
-import { restarts } from '../compose/keys.ts'
-import { networkOf, remarkNetworks } from '../compose/networks.ts'
+import { restartPolicyNote } from '../compose/keys.ts'
+import { planNetwork, reportNetworkDifferences } from '../compose/networks.ts'
 import { ComposeProject } from '../compose/read.ts'
-import { type Consent, listUnconfirmedSubnets, requireConsent } from '../compose/rights.ts'
 import {
+  type GrantedPrivileges,
+  listUnconfirmedSubnets,
+  requireConsent,
+} from '../compose/rights.ts'
+import {
+  countReplicas,
+  listContainers,
   listDependencies,
-  membersOf,
-  replicasOf,
-  type Selection,
+  type ServiceSelection,
   selectServices,
 } from '../compose/select.ts'
-import { healthOf, imageOf, portsOf, specOf } from '../compose/spec.ts'
-import { remarkVolumes } from '../compose/volumes.ts'
+import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from '../compose/spec.ts'
+import { reportVolumeDifferences } from '../compose/volumes.ts'
 import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
-import describeClients, { type ClientSide, findService } from './compose-clients.ts'
-import { portIn } from './login.ts'
+import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
+import { findPortInCommand } from './login.ts'
 import { NO_PORT, noClient } from './no-client.ts'
 
 /** Services of a compose file as a system: `schism test --compose … --service … --client …`. */
-export interface ComposeSystem extends ClientChoice, Consent {
+export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
   /** The compose files. Later files override earlier files. */
   readonly compose: readonly string[]
   /** Env files to read instead of the `.env` beside the first compose file. */
@@ -59,7 +63,7 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
       port: asked.port ?? portOf(file, name, client.protocol),
     }),
     environment: file.variablesOf(name),
-    health: healthOf(file.service(name)),
+    health: findHealthCommand(file.service(name)),
   }))
   const { askLeader } = asked
   const canLead = selection.tested.some((name) => selection.serving.includes(name))
@@ -69,19 +73,19 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
   for (const service of composed.participants) {
     const place = { service, node: service, participants: composed.participants }
     // Called only to validate the service's image before anything runs.
-    imageOf(file, service)
+    resolveImage(file, service)
     specs.set(
       service,
-      specOf(file, place, () => []),
+      buildNodeSpec(file, place, () => []),
     )
-    remarkVolumes(file, place)
+    reportVolumeDifferences(file, place)
   }
   requireConsent(file, specs, asked)
   for (const service of selection.tested)
     if (!['no', 'false', undefined].includes(file.service(service).restart))
-      file.remark(`restart is ignored: ${restarts}`, service)
+      file.remark(`restart is ignored: ${restartPolicyNote}`, service)
   file.remarkShared(composed.participants)
-  remarkNetworks(file, composed.participants)
+  reportNetworkDifferences(file, composed.participants)
   const { remarks, variables } = file
   const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
   const source = { file: clientsFile, data, protocol: client.client }
@@ -93,9 +97,9 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
  * workers get clients. A service is skipped if all its ports are default ports of other protocols.
  */
 const withoutOtherProtocols = (
-  selection: Selection,
+  selection: ServiceSelection,
   { file, asked, catalog }: { file: ComposeProject; asked: ComposeSystem; catalog: Catalog },
-): Selection => {
+): ServiceSelection => {
   const { client, protocol } = chooseClient(asked, catalog)
   // Keep the selection if the user chose the client services, or if the client may speak any protocol.
   if (asked.clientServices?.length || client === 'stdio' || protocol === noClient) return selection
@@ -103,7 +107,7 @@ const withoutOtherProtocols = (
     .map(({ port }) => port)
     .filter((port) => port !== protocol.port && port !== asked.port)
   const foreign = selection.serving.filter((service) => {
-    const ports = portsOf(file, service)
+    const ports = listTcpPorts(file, service)
     return ports.length > 0 && ports.every((port) => others.includes(port))
   })
   if (foreign.length === selection.serving.length) return selection
@@ -120,18 +124,18 @@ class Composed {
 
   constructor(
     private readonly file: ComposeProject,
-    private readonly selection: Selection,
-    private readonly consent: Consent,
+    private readonly selection: ServiceSelection,
+    private readonly consent: GrantedPrivileges,
   ) {
     this.participants = [...selection.tested, ...selection.helpers]
   }
 
-  system(clients: ClientSide): System {
+  system(clients: SystemClientFields): System {
     const { file, selection } = this
     const { tested } = selection
-    const size = tested.reduce((sum, service) => sum + replicasOf(file, service), 0)
-    const helpers = selection.helpers.flatMap((service) => membersOf(file, service, selection))
-    const image = imageOf(file, tested[0]!)
+    const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
+    const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
+    const image = resolveImage(file, tested[0]!)
     return {
       summary: `${tested.join(', ')} of ${file.file}`,
       image,
@@ -143,17 +147,17 @@ class Composed {
       ...clients,
       members: (nodes) =>
         tested.flatMap((service) =>
-          membersOf(
+          listContainers(
             file,
             service,
             selection,
-            tested.length === 1 ? nodes : replicasOf(file, service),
+            tested.length === 1 ? nodes : countReplicas(file, service),
           ),
         ),
       helpers,
       dependencies: listDependencies(file, selection),
       network: (members) => this.network(members),
-      imageOf: ({ name }) => imageOf(file, this.serviceOf(name)),
+      imageOf: ({ name }) => resolveImage(file, this.serviceOf(name)),
       spec: (node, peers) => this.spec(node.name, peers),
     }
   }
@@ -165,7 +169,7 @@ class Composed {
       ({ subnet }) => subnet,
     )
     return {
-      ...networkOf(file, placed, participants),
+      ...planNetwork(file, placed, participants),
       ...(unconfirmed.length > 0 && { unconfirmed }),
     }
   }
@@ -175,7 +179,7 @@ class Composed {
     const service = this.serviceOf(node)
     const containersOf = (other: string): readonly string[] =>
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
-    const spec = specOf(file, { service, node, participants }, containersOf)
+    const spec = buildNodeSpec(file, { service, node, participants }, containersOf)
     const { restart = 'no' } = file.service(service)
     if (restart === 'no' || restart === 'false') return spec
     if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }
@@ -189,10 +193,10 @@ class Composed {
 
 /** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
 const portOf = (file: ComposeProject, service: string, protocol: Protocol): number => {
-  const ports = portsOf(file, service)
+  const ports = listTcpPorts(file, service)
   if (protocol === noClient) return ports[0] ?? NO_PORT
   const { entrypoint = [], command = [] } = file.service(service)
-  const given = portIn([...entrypoint, ...command])
+  const given = findPortInCommand([...entrypoint, ...command])
   if (given !== undefined && (protocol.port !== undefined || ports.length === 0)) return given
   if (protocol.port !== undefined && (ports.length === 0 || ports.includes(protocol.port)))
     return protocol.port

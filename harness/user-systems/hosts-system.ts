@@ -13,8 +13,8 @@ import type { ClusterNode } from '../plugin/members.ts'
 import type { Protocol, Target } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
-import { commandFaults, type FaultCommands } from './command-faults.ts'
-import { type OwnCluster, withoutContainers } from './own-cluster.ts'
+import { createCommandFaults, type FaultCommands } from './command-faults.ts'
+import { type ContainerlessBackend, containerlessSystemFields } from './own-cluster.ts'
 
 export interface HostsSystem extends ClientChoice, FaultCommands {
   /** The servers, each as `HOST`, `HOST:PORT` or `NAME=HOST:PORT`. */
@@ -26,7 +26,7 @@ const FIRST_ANSWER_MS = 10_000
 const POLL_MS = 200
 
 /** Builds a system from running servers. Its catalog has only the faults that the user defined with commands. @throws UsageError */
-export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
+export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
   const targetOf = (context: ClientContext): Target => ({
@@ -37,7 +37,7 @@ export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
     namespace: (context.cluster as RunningCluster).facts.namespace!,
   })
   const system: System = {
-    ...withoutContainers,
+    ...containerlessSystemFields,
     ...describeSystem(targetOf),
     version: UNKNOWN_VERSION,
     summary: given.hosts.join(', '),
@@ -57,8 +57,8 @@ export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
       if (reason !== undefined) throw reason
     },
   }
-  const faults = commandFaults(given)
-  const cluster: OwnCluster = {
+  const faults = createCommandFaults(given)
+  const cluster: ContainerlessBackend = {
     name: 'hosts',
     abilities: [],
     usualAbilities: [],

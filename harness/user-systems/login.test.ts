@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { expandArgv, portIn } from './login.ts'
+import { expandArgv, findPortInCommand } from './login.ts'
 
 test.each([
   [
@@ -25,5 +25,5 @@ test.each([
   [['mysqld', '--port=3307'], 3307],
   [['server', '--portable', '1', '--peer-port', '2'], undefined],
 ])('the port in the command %j is %s', (argv, port) => {
-  expect(portIn(argv)).toBe(port)
+  expect(findPortInCommand(argv)).toBe(port)
 })

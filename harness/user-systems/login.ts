@@ -21,7 +21,7 @@ export const expandArgv = (argv: readonly string[], environment: Values): readon
   })
 
 /** The port in a server's command: `--port 1`, `--port=1`, `-p 1`, `-c port=1`. */
-export const portIn = (words: readonly string[]): number | undefined => {
+export const findPortInCommand = (words: readonly string[]): number | undefined => {
   const [, port] =
     /(?:^|\s)(?:--port[= ]|-p ?|-c port=|-cport=)(\d+)(?=\s|$)/.exec(words.join(' ')) ?? []
   return port === undefined ? undefined : Number(port)

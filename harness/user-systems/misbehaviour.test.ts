@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { errorsOf } from '../../results/outcome.ts'
+import { listErrorReasons } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { commandIn } from '../testing/command.ts'
 import { Loopback } from '../testing/loopback.ts'
@@ -46,7 +46,7 @@ test.each([
   async (mode, code, type) => {
     expect((await runProgram(mode)).exitCode).toBe(code)
     const verdict = readVerdict()
-    expect([verdict.anomalies[0]?.type, errorsOf(verdict)]).toEqual([type, []])
+    expect([verdict.anomalies[0]?.type, listErrorReasons(verdict)]).toEqual([type, []])
     expect((await schism('check', latest)).exitCode).toBe(code)
   },
 )
@@ -68,7 +68,7 @@ test('a node that answers no client leaves the run without a verdict', {
 
 test('a program that exits at startup is reported as not ready, with its exception', async () => {
   const { exitCode } = await schism('test', '--program', 'node missing.mjs', '-w', 'echo')
-  expect([exitCode, errorsOf(readVerdict())]).toMatchObject([
+  expect([exitCode, listErrorReasons(readVerdict())]).toMatchObject([
     253,
     [{ code: 'not-ready', message: expect.stringContaining('Cannot find module') }],
   ])

@@ -5,7 +5,7 @@ import type { Environment } from '../cluster/cluster.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { System } from '../plugin/system.ts'
 
-export interface OwnCluster {
+export interface ContainerlessBackend {
   readonly name: 'programs' | 'hosts'
   /** The fault-injection abilities that a hunt uses by default, when the user names no faults. */
   readonly usualAbilities: readonly Ability[]
@@ -17,7 +17,7 @@ export interface OwnCluster {
   createEnvironment(run: RunRecord): Environment
 }
 
-export const withoutContainers: Pick<System, 'image' | 'spec' | 'version'> = {
+export const containerlessSystemFields: Pick<System, 'image' | 'spec' | 'version'> = {
   image: { packages: [] },
   spec: () => ({ argv: [] }),
   version: 'own',

@@ -24,7 +24,7 @@ import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
 import { buildTopology } from '../schedule/topology.ts'
-import { type OwnCluster, withoutContainers } from './own-cluster.ts'
+import { type ContainerlessBackend, containerlessSystemFields } from './own-cluster.ts'
 
 export interface ProgramSystem {
   /** A file, or a command with its arguments. */
@@ -43,13 +43,13 @@ const DEFAULT_NODES = 5
 const RECOVERY_MS = 30_000
 
 /** Builds a system from a Maelstrom program. Its catalog has only this workload and the applicable faults. @throws UsageError */
-export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
+export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = requirePlugIn('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
   const names = given.nodeNames === undefined ? undefined : parseNodeNames(given.nodeNames)
   const usualNodes = names?.length ?? DEFAULT_NODES
   const system: System = {
-    ...withoutContainers,
+    ...containerlessSystemFields,
     summary: given.program,
     version: 'program',
     sizes: {
@@ -71,7 +71,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   }
   const requireFaults = (faults: readonly string[]): void =>
     refusePauses(faults, catalog, buildTopology(system, usualNodes))
-  const cluster: OwnCluster = {
+  const cluster: ContainerlessBackend = {
     name: 'programs',
     abilities: processAbilities,
     requireFaults,

@@ -6,7 +6,7 @@ import { execa, execaSync } from 'execa'
 import { describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
 import { readGuide, runGuideStep } from '../testing/guide.ts'
-import { languages } from './starts.ts'
+import { starterLanguages } from './starts.ts'
 
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-programs-'))
@@ -246,7 +246,7 @@ describe('the example program in', () => {
   test.each(['javascript', ...installed.map(([name]) => name)])(
     '%s survives lost messages',
     async (language) => {
-      const { file, next } = languages[language as keyof typeof languages]
+      const { file, next } = starterLanguages[language as keyof typeof starterLanguages]
       await schism('init', 'program', '--language', language)
       expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
       for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })

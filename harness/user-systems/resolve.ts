@@ -26,10 +26,10 @@ import type { RemoteEnvironment } from '../run/run.ts'
 import { hideVariables, revealVariables } from '../secret-references.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
 import type { MachineOptions } from '../vm/machine.ts'
-import { hostsSystem } from './hosts-system.ts'
+import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
-import type { OwnCluster } from './own-cluster.ts'
-import { programSystem } from './program-system.ts'
+import type { ContainerlessBackend } from './own-cluster.ts'
+import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
 
 export interface ResolvedSystem {
@@ -37,7 +37,7 @@ export interface ResolvedSystem {
   readonly spec: SystemSpec
   readonly system: System
   /** The backend of a `--program` or `--hosts` system. Absent if the system runs in containers or in the simulator. */
-  readonly cluster?: OwnCluster
+  readonly cluster?: ContainerlessBackend
   /** How the deterministic VM loads the system. Absent if `cluster` is set. */
   readonly source?: SystemSource
   /** The caller's catalog, with this system added. */
@@ -89,7 +89,8 @@ const findSystem = async (
   const hidden = hideSystemSecrets(asked, catalog)
   const given = revealSystemSecrets(asked)
   if (typeof given !== 'string' && !('compose' in given)) {
-    const own = 'program' in given ? programSystem(given, catalog) : hostsSystem(given, catalog)
+    const own =
+      'program' in given ? createProgramSystem(given, catalog) : createHostsSystem(given, catalog)
     return { ...addToCatalog(own, hidden, own.catalog), cluster: own.cluster, remarks: [] }
   }
   if (typeof given !== 'string') {
@@ -139,7 +140,7 @@ const addToCatalog = (
 }
 
 /** The first command-line argument that selects the system, such as `--program`. */
-export const nameOption = ({ spec }: ResolvedSystem): string =>
+export const findSystemArgument = ({ spec }: ResolvedSystem): string =>
   formatSystem(spec.userSystem ?? spec.system)[0]!
 
 /**
@@ -159,7 +160,7 @@ export const chooseCluster = async (
     return cluster?.name ?? (canSimulate && (await prefersSimulation()) ? 'sim' : 'docker')
   const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
   if (cluster !== undefined ? asked !== cluster.name : asked === 'programs' || asked === 'hosts')
-    throw refuse(`cannot be combined with ${nameOption(found)}`)
+    throw refuse(`cannot be combined with ${findSystemArgument(found)}`)
   if (asked === 'sim' && !canSimulate)
     throw refuse(
       `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../errors.ts'
 
-export const templates = {
+export const starterTemplates = {
   compose: {
     summary: 'a Docker Compose file, without code',
     next: [
@@ -40,13 +40,13 @@ export const templates = {
 } as const satisfies Readonly<
   Record<string, { readonly summary: string; readonly next: readonly string[] }>
 >
-export type TemplateName = keyof typeof templates
+export type TemplateName = keyof typeof starterTemplates
 
 const testProgram = (file: string): string =>
   `npx schism test --program ./${file} --workload broadcast --faults partition`
 
 /** The languages in which the `program` template is available. */
-export const languages = {
+export const starterLanguages = {
   javascript: { file: 'node.mjs', next: [testProgram('node.mjs')] },
   python: { file: 'node.py', next: [testProgram('node.py')] },
   go: { file: 'node.go', next: ['go build node.go', testProgram('node')] },

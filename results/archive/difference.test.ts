@@ -4,7 +4,7 @@ import { History } from '../../checkers/core/history/history.ts'
 import { differenceText } from '../report/difference-text.ts'
 import { runsText } from '../report/runs-text.ts'
 import { sampleRun } from '../report/sample.test-helper.ts'
-import { difference, runDifference, type Side } from './difference.ts'
+import { type ComparedRun, diffRuns, runDifference } from './difference.ts'
 import { computeRunStats } from './numbers.ts'
 import type { RunRow } from './row.ts'
 import { configurationKey, selectRuns } from './select.ts'
@@ -12,7 +12,10 @@ import { configurationKey, selectRuns } from './select.ts'
 const sample = (workload: 'set' | 'register', faults = true) =>
   sampleRun(workload, { seconds: 20, faults })
 
-const side = ({ run, verdict, history }: ReturnType<typeof sample>, change: object = {}): Side => ({
+const side = (
+  { run, verdict, history }: ReturnType<typeof sample>,
+  change: object = {},
+): ComparedRun => ({
   stored: { folder: `/runs/${run.id}`, run: { ...run, ...change }, verdict, missing: [] },
   numbers: computeRunStats(history),
 })
@@ -22,7 +25,7 @@ describe('a comparison of two runs', () => {
   const register = sample('register', false)
 
   test('lists only the changed parameters, and ignores ids and clock origins', () => {
-    const found = difference(
+    const found = diffRuns(
       side(set, { clockOrigin: '2026-11-21T04:57:58.000Z' }),
       side(set, { seed: 7, id: 'other', rate: 99, clockOrigin: '2026-11-22T00:00:00.000Z' }),
     )
@@ -36,7 +39,7 @@ describe('a comparison of two runs', () => {
   })
 
   test('lists differences in parameters, verdicts, operations and faults', () => {
-    const found = difference(side(set), side(register))
+    const found = diffRuns(side(set), side(register))
     expect(runDifference.parse(found)).toEqual(found)
     expect(found.runs.map(({ outcome }) => outcome)).toEqual(['violation', 'valid'])
     expect(found.plan).toEqual(
@@ -63,11 +66,11 @@ describe('a comparison of two runs', () => {
   })
 
   test('works when one run is damaged', () => {
-    const broken: Side = {
+    const broken: ComparedRun = {
       stored: { folder: '/runs/x', run: undefined, verdict: undefined, missing: ['no run.json'] },
       numbers: undefined,
     }
-    const found = difference(broken, side(set))
+    const found = diffRuns(broken, side(set))
     expect(runDifference.parse(found)).toEqual(found)
     expect(found.runs[0]).toEqual({
       id: 'x',
@@ -82,7 +85,7 @@ describe('a comparison of two runs', () => {
   })
 
   test('is printed as tables that fit the given width', () => {
-    const text = differenceText(difference(side(set), side(register)), 100)
+    const text = differenceText(diffRuns(side(set), side(register)), 100)
     for (const row of text.split('\n')) expect(stringWidth(row), row).toBeLessThanOrEqual(100)
     expect(text).toMatch(/found +A +B\n {2}lost \(set\) +1 anomaly +no anomalies/)
     expect(text).toMatch(/ {2}partition +1 of 1 installed +-/)

@@ -8,19 +8,19 @@ import { defined } from '../defined.ts'
 import { formatValue } from '../report/text.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
-import { type RunNumbers, runNumbers } from './numbers.ts'
-import { outcomeOf, rowOutcomes } from './row.ts'
+import { type RunStats, runStatsSchema } from './numbers.ts'
+import { rowOutcomes, toRowOutcome } from './row.ts'
 import type { LoadedRun } from './stored.ts'
 
 /** One side of a comparison. `numbers` is undefined if the history is unreadable. */
-export interface Side {
+export interface ComparedRun {
   readonly stored: LoadedRun
-  readonly numbers: RunNumbers | undefined
+  readonly numbers: RunStats | undefined
 }
 
 const count = z.number().int().nonnegative()
 const pair = <T extends z.ZodType>(of: T) => z.tuple([of, of])
-const kind = runNumbers.shape.kinds.element
+const kind = runStatsSchema.shape.kinds.element
 
 export const runDifference = z.object({
   version: z.literal(1),
@@ -48,22 +48,22 @@ export const runDifference = z.object({
   faults: z
     .array(z.object({ fault: z.string(), planned: pair(count), held: pair(count) }))
     .describe('all faults, by name'),
-  totals: pair(runNumbers.omit({ kinds: true, faults: true }).nullable()),
+  totals: pair(runStatsSchema.omit({ kinds: true, faults: true }).nullable()),
 })
 export type RunDifference = z.infer<typeof runDifference>
 
 type Pair<T> = [T, T]
 
 /** Compares two runs. O(size of their plans and verdicts). */
-export const difference = (one: Side, other: Side): RunDifference => {
-  const both = <T>(of: (side: Side) => T): Pair<T> => [of(one), of(other)]
+export const diffRuns = (one: ComparedRun, other: ComparedRun): RunDifference => {
+  const both = <T>(of: (side: ComparedRun) => T): Pair<T> => [of(one), of(other)]
   return {
     version: 1,
     runs: both(({ stored: { folder, run, verdict, missing } }) => ({
       id: run?.id ?? basename(folder),
       folder,
       ...defined({ startedAt: run?.startedAt }),
-      outcome: run === undefined ? 'damaged' : outcomeOf(verdict),
+      outcome: run === undefined ? 'damaged' : toRowOutcome(verdict),
       missing: [...missing],
     })),
     plan: joinByName(both(({ stored }) => flattenRun(stored.run)))

@@ -12,9 +12,9 @@ import { outcomes } from '../outcome.ts'
 import { runRecord } from '../run.ts'
 import { violationShare } from '../violation-share.ts'
 import { runDifference } from './difference.ts'
-import { runNumbers } from './numbers.ts'
+import { runStatsSchema } from './numbers.ts'
 import { rowOutcomes, runRow } from './row.ts'
-import { reason, verdictRecord } from './verdict.ts'
+import { reasonSchema, verdictRecord } from './verdict.ts'
 
 const count = z.number().int().nonnegative()
 const texts = z.array(z.string())
@@ -22,12 +22,12 @@ const versioned = <T extends z.ZodRawShape>(shape: T) =>
   z.object({ version: z.literal(1), ...shape })
 
 /** Schemas that several documents share, by name. */
-export const parts = {
+export const sharedSchemas = {
   verdict: verdictRecord,
-  reason,
+  reason: reasonSchema,
   run: runRecord,
   row: runRow,
-  numbers: runNumbers,
+  numbers: runStatsSchema,
 } as const
 
 const trial = z.object({
@@ -68,7 +68,7 @@ const build = z.object({
 })
 
 /** The fields that determine the exit code. */
-const conclusion = { outcome: z.enum(outcomes), reasons: z.array(reason) }
+const conclusion = { outcome: z.enum(outcomes), reasons: z.array(reasonSchema) }
 
 const minimized = {
   folder: z.string().exactOptional().describe('folder of the minimized run'),
@@ -82,7 +82,7 @@ const minimized = {
 }
 
 /** The schema of the `--json` output, by command. */
-export const documents: Readonly<Record<string, z.ZodObject>> = {
+export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
     folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per run'),
@@ -130,7 +130,7 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
         state: z.enum(['bad', 'good', 'skipped']),
         runs: count,
         says: z.string(),
-        reason: reason.exactOptional().describe('why it was skipped'),
+        reason: reasonSchema.exactOptional().describe('why it was skipped'),
       }),
     ),
   }),
@@ -158,7 +158,7 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
     missing: texts.describe('files that could not be read, with the reason'),
     run: runRecord.exactOptional(),
     verdict: verdictRecord.exactOptional(),
-    numbers: runNumbers.exactOptional(),
+    numbers: runStatsSchema.exactOptional(),
     report: z.string().exactOptional().describe('path of report.html, if it exists'),
   }),
   diff: runDifference,

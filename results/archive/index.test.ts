@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
 import { createRunFolder, StoreError, writeAtomically, writeRun, writeVerdict } from '../store.ts'
-import { INDEX, RunIndex } from './index.ts'
+import { INDEX_FILE, RunIndex } from './index.ts'
 import { resolveRun } from './resolve.ts'
 
 let root = ''
@@ -112,9 +112,9 @@ describe('the index of a store', () => {
   ])('is rebuilt when its file is %s', (_, damage) => {
     keep('a', 'register')
     outcomes()
-    const path = join(store, INDEX)
+    const path = join(store, INDEX_FILE)
     const good = readFileSync(path, 'utf8')
-    writeAtomically(store, INDEX, damage(good))
+    writeAtomically(store, INDEX_FILE, damage(good))
     expect(outcomes()).toEqual(['a valid'])
     expect(readFileSync(path, 'utf8')).toBe(good)
   })
@@ -144,11 +144,11 @@ describe('the index of a store', () => {
   test('still lists the runs of a read-only store', () => {
     keep('a', 'register')
     // Root ignores permissions, so block the index file with a folder of the same name.
-    mkdirSync(join(store, INDEX))
+    mkdirSync(join(store, INDEX_FILE))
     chmodSync(store, 0o555)
     expect(outcomes()).toEqual(['a valid'])
     chmodSync(store, 0o755)
-    expect(existsSync(join(store, INDEX, 'anything'))).toBe(false)
+    expect(existsSync(join(store, INDEX_FILE, 'anything'))).toBe(false)
   })
 })
 
@@ -163,7 +163,7 @@ describe('opening a store', () => {
   test('rejects an unrelated folder, and leaves no index in it', () => {
     writeFileSync(join(store, 'letter.txt'), '')
     refused(store, /nothing in it is a run's folder/)
-    expect(existsSync(join(store, INDEX))).toBe(false)
+    expect(existsSync(join(store, INDEX_FILE))).toBe(false)
   })
   test('rejects a file', () => {
     writeFileSync(join(store, 'file'), '')

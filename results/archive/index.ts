@@ -8,12 +8,12 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { readRegular } from '../regular-file.ts'
+import { readRegularFile } from '../regular-file.ts'
 import { files, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
-import { type RunRow, readRow } from './row.ts'
+import { type RunRow, readRunRow } from './row.ts'
 
 /** The name of the index file in the store. */
-export const INDEX = '.index.json'
+export const INDEX_FILE = '.index.json'
 
 /** A run's row with the mtime of its folder. */
 interface IndexEntry {
@@ -39,7 +39,7 @@ export class RunIndex {
   /** @throws StoreError if the folder is not a store */
   constructor(private readonly store: string) {
     requireStore(store)
-    for (const one of read(join(store, INDEX))) this.known.set(one.row.id, one)
+    for (const one of read(join(store, INDEX_FILE))) this.known.set(one.row.id, one)
     this.sort()
   }
 
@@ -70,7 +70,7 @@ export class RunIndex {
     const runs = JSON.stringify([...this.known.values()])
     const head: IndexHeader = { version: VERSION, sha256: sha256(runs) }
     try {
-      writeAtomically(this.store, INDEX, `${JSON.stringify(head)}\n${runs}\n`)
+      writeAtomically(this.store, INDEX_FILE, `${JSON.stringify(head)}\n${runs}\n`)
     } catch (error) {
       // Ignore a failure to write the index, so that a read-only store can still be listed.
       if (!(error instanceof StoreError)) throw error
@@ -91,12 +91,12 @@ const refreshEntry = (folder: string, kept: IndexEntry | undefined): IndexEntry 
   const isSettled = kept?.row.outcome !== 'unfinished' || !existsSync(join(folder, files.verdict))
   if (kept?.changedMs === changedMs && isSettled) return kept
   if (!existsSync(join(folder, files.run))) return undefined
-  return { changedMs, row: readRow(folder) }
+  return { changedMs, row: readRunRow(folder) }
 }
 
 const read = (path: string): readonly IndexEntry[] => {
   try {
-    const [first = '', runs = ''] = readRegular(path).toString().split('\n')
+    const [first = '', runs = ''] = readRegularFile(path).toString().split('\n')
     const head = JSON.parse(first) as IndexHeader
     const isWhole = head.version === VERSION && head.sha256 === sha256(runs)
     return isWhole ? (JSON.parse(runs) as readonly IndexEntry[]) : []

@@ -12,7 +12,7 @@ import { tally } from '../tally.ts'
 
 const count = z.number().int().nonnegative()
 
-export const runNumbers = z.object({
+export const runStatsSchema = z.object({
   operations: count.describe('number of client operations'),
   ok: count,
   okPerSecond: z.number(),
@@ -43,10 +43,10 @@ export const runNumbers = z.object({
     .exactOptional()
     .describe('time from the last healing until the system served again'),
 })
-export type RunNumbers = z.infer<typeof runNumbers>
+export type RunStats = z.infer<typeof runStatsSchema>
 
 /** Computes the statistics of a history. O(events). */
-export const computeRunStats = (history: History): RunNumbers => {
+export const computeRunStats = (history: History): RunStats => {
   const { kinds, operations, ok, okPerSecond, endNs } = measure(history)
   const { leaders, leaderChanges, recoveryMs } = readRunEvents(history)
   return {
@@ -67,7 +67,7 @@ export const computeRunStats = (history: History): RunNumbers => {
 
 const rounded = (value: number): number => Math.round(value * 1000) / 1000
 
-const faultsOf = (history: History): RunNumbers['faults'] => {
+const faultsOf = (history: History): RunStats['faults'] => {
   const begun = readEpisodes(history)
   const planned = tally([...begun, ...readSkippedEpisodes(history)].map(({ fault }) => fault))
   return [...planned].map(([name, times]) => {

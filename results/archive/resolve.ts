@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { distance } from 'fastest-levenshtein'
-import { withSlashes } from '../platform.ts'
+import { withForwardSlashes } from '../platform.ts'
 import { files, LATEST, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
 
 /** Returns the folder of the run. @throws StoreError if no run or more than one run matches */
@@ -10,7 +10,8 @@ export const resolveRun = (store: string, text: string): string => {
   // Resolve `STORE/latest` even if the link is missing, because some file systems do not support links.
   if (basename(text) === LATEST && text !== LATEST && !existsSync(text))
     return latest(dirname(text))
-  if (withSlashes(text).includes('/') || existsSync(join(text, files.run))) return asFolder(text)
+  if (withForwardSlashes(text).includes('/') || existsSync(join(text, files.run)))
+    return asFolder(text)
   if (text === LATEST) return latest(store)
   const runs = [store, ...listInnerStores(store)].flatMap(listRuns)
   const begun = runs.filter(({ id }) => id.startsWith(text))

@@ -11,7 +11,7 @@ import { printableLine } from '../report/text.ts'
 import { runRecord, type VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
 import { readJson } from './read-json.ts'
-import { reason } from './verdict.ts'
+import { reasonSchema } from './verdict.ts'
 
 /** The outcomes of a verdict, plus `unfinished` (still running, or killed) and `makeDamagedRow` (unreadable files). */
 export const rowOutcomes = [...outcomes, 'unfinished', 'damaged'] as const
@@ -73,13 +73,13 @@ const planPart = runRecord.pick({
 
 const verdictPart = z.object({
   outcome: z.enum(outcomes),
-  reasons: z.array(reason),
+  reasons: z.array(reasonSchema),
   anomalies: z.array(z.object({ type: z.string(), summary: z.string() })),
   checkers: z.record(z.string(), z.object({ stats: z.record(z.string(), z.unknown()).optional() })),
 })
 
 /** Reads a run's row. Damaged files give a `makeDamagedRow` row instead of an exception. */
-export const readRow = (folder: string): RunRow => {
+export const readRunRow = (folder: string): RunRow => {
   try {
     for (const name of [files.run, files.verdict]) refuseLink(join(folder, name))
     return { ...readPlanFields(folder), ...readVerdictFields(folder) }
@@ -170,5 +170,5 @@ const makeDamagedRow = (folder: string, says: string): RunRow => ({
 })
 
 /** The verdict's outcome, or `unfinished` if there is no verdict. */
-export const outcomeOf = (verdict: VerdictRecord | undefined): RunRow['outcome'] =>
+export const toRowOutcome = (verdict: VerdictRecord | undefined): RunRow['outcome'] =>
   verdict?.outcome ?? 'unfinished'

@@ -1,7 +1,7 @@
 /** Filters runs by search words and by fields, for `schism runs` and the pages of `schism serve`. */
 import type { RunRow } from './row.ts'
 
-export interface Selection {
+export interface RunFilter {
   /** Every word must occur somewhere in the run's row. Case is ignored. */
   readonly search?: string
   readonly systems?: readonly string[]
@@ -15,7 +15,7 @@ export interface Selection {
 }
 
 /** The matching runs, in their original order. O(runs). */
-export const selectRuns = (rows: readonly RunRow[], chosen: Selection): readonly RunRow[] => {
+export const selectRuns = (rows: readonly RunRow[], chosen: RunFilter): readonly RunRow[] => {
   const { search = '', systems = [], workloads = [], faults = [], outcomes = [] } = chosen
   const { seed, since } = chosen
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)

@@ -11,7 +11,7 @@ import {
   writeRun,
   writeVerdict,
 } from '../store.ts'
-import { readStored, verdictForReport } from './stored.ts'
+import { readStoredRun, verdictForReport } from './stored.ts'
 import { readStoredHistory } from './stored-history.ts'
 
 const store = mkdtempSync(join(tmpdir(), 'schism-stored-'))
@@ -31,7 +31,7 @@ const keep = (count = events.length): string => {
   log.close()
   return folder
 }
-const stored = (folder: string) => readStoredHistory(readStored(folder))
+const stored = (folder: string) => readStoredHistory(readStoredRun(folder))
 
 describe('a stored run', () => {
   test('loads without any reported problem if its files are intact', () => {
@@ -58,14 +58,14 @@ describe('a stored run', () => {
     expect(stored(gone).missing).toEqual([expect.stringMatching(/no such file/)])
     symlinkSync(store, join(gone, files.history))
     expect(stored(gone)).toMatchObject({ numbers: undefined, missing: [expect.any(String)] })
-    expect(readStored(gone)).toMatchObject({ run: { seed: 45100 }, verdict: { valid: true } })
+    expect(readStoredRun(gone)).toMatchObject({ run: { seed: 45100 }, verdict: { valid: true } })
   })
 
   test('with damaged files reports each of them, and has the outcome unknown', () => {
     const folder = keep()
     writeAtomically(folder, files.run, '{')
     writeFileSync(join(folder, files.verdict), '{"version":1}')
-    const one = readStored(folder)
+    const one = readStoredRun(folder)
     expect(one).toMatchObject({ run: undefined, verdict: undefined })
     expect(one.missing).toEqual([
       expect.stringMatching(/run\.json is not JSON/),

@@ -3,11 +3,11 @@ import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
 import { FormatError, readHistoryFrom, readRunHistory } from '../formats/read.ts'
-import { isMissingOrEmpty, readRegular } from '../regular-file.ts'
+import { isMissingOrEmpty, readRegularFile } from '../regular-file.ts'
 import { files, StoreError } from '../store.ts'
-import type { Side } from './difference.ts'
+import type { ComparedRun } from './difference.ts'
 import { computeRunStats } from './numbers.ts'
-import { type LoadedRun, readStored } from './stored.ts'
+import { type LoadedRun, readStoredRun } from './stored.ts'
 
 /** Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events). */
 export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
@@ -29,7 +29,7 @@ const salvagePrefix = (path: string, { message }: FormatError, missing: readonly
   const [, line] = /^:(\d+): /.exec(message.slice(path.length)) ?? []
   if (line === undefined || statSync(path).size > MAX_SALVAGE_BYTES)
     return withoutHistory(missing, message)
-  const lines = readRegular(path)
+  const lines = readRegularFile(path)
     .toString()
     .split('\n', Number(line) - 1)
   try {
@@ -46,8 +46,8 @@ const salvagePrefix = (path: string, { message }: FormatError, missing: readonly
 const MAX_SALVAGE_BYTES = 256 * 2 ** 20
 
 /** Loads a run as one side of a comparison. */
-export const loadComparisonSide = (folder: string): Side => {
-  const stored = readStored(folder)
+export const loadComparisonSide = (folder: string): ComparedRun => {
+  const stored = readStoredRun(folder)
   const { numbers, missing } = readStoredHistory(stored)
   return { stored: { ...stored, missing }, numbers }
 }

@@ -8,7 +8,7 @@ import type { Witness } from '../../checkers/strong-consistency/linearizable/wit
 import { readRun } from '../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
-import { recordUnjudged } from '../unjudged.ts'
+import { makeUnjudgedVerdict } from '../unjudged.ts'
 import { readJson } from './read-json.ts'
 import { verdictRecord } from './verdict.ts'
 
@@ -21,7 +21,7 @@ export interface LoadedRun {
 }
 
 /** Reads a run's `run.json` and `verdict.json`. Damaged files are listed in `missing` instead of throwing. */
-export const readStored = (folder: string): LoadedRun => {
+export const readStoredRun = (folder: string): LoadedRun => {
   const missing: string[] = []
   const tried = <T>(read: () => T): T | undefined => {
     try {
@@ -55,5 +55,5 @@ export const verdictForReport = (
 ): VerdictRecord => {
   if (verdict !== undefined) return { ...verdict, notes: [...verdict.notes, ...missing] }
   const [message = 'no verdict yet', ...notes] = missing
-  return { ...recordUnjudged(folder, { code: 'not-run', message }), notes }
+  return { ...makeUnjudgedVerdict(folder, { code: 'not-run', message }), notes }
 }

@@ -53,7 +53,7 @@ const witness = z.union([
 
 const stats = z.record(z.string(), z.union([z.number(), z.string()]))
 
-export const reason = z.object({
+export const reasonSchema = z.object({
   code: z.enum(reasonCodes),
   message: z.string(),
   checker: z.string().exactOptional().describe('checker that has no verdict'),
@@ -66,7 +66,7 @@ export const verdictRecord = z.object({
   input: z.string().describe('folder of the run, or history file'),
   outcome: z.enum(outcomes),
   reasons: z
-    .array(reason)
+    .array(reasonSchema)
     .readonly()
     .describe('errors, and why checkers have no verdict; worst first'),
   valid: valid.describe('what the checkers say together, whatever else has happened'),

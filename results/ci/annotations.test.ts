@@ -1,14 +1,20 @@
 /** GitHub's workflow commands: one per line, within the limits, and safe from injection by a system's output. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { annotationLimits, annotations } from './annotations.ts'
-import { anyRecord, caseOf, ended, oneOfEach, recordOf } from './testing/sample.ts'
+import { annotationLimits, formatAnnotations } from './annotations.ts'
+import {
+  anyRecord,
+  makeCase,
+  makeRecord,
+  makeRecordWithEachResult,
+  sampleOutcomes,
+} from './testing/sample.ts'
 
 const shape = /^::(error|warning) title=([^:,\r\n]*)::([^\r\n]*)$/u
 
 describe('annotations', () => {
   test('are errors for violations and harness failures, and warnings for cases without a verdict', () => {
-    const lines = annotations(oneOfEach())
+    const lines = formatAnnotations(makeRecordWithEachResult())
     expect(lines.map((line) => shape.exec(line)?.slice(1, 3))).toEqual([
       ['error', 'violation%3A violation'],
       ['error', 'error%3A error'],
@@ -20,23 +26,23 @@ describe('annotations', () => {
 
   test('are limited to ten per kind, and the tenth says how many were omitted', () => {
     const cases = Array.from({ length: 25 }, (_, nth) => [
-      caseOf({ name: `v${nth}`, ...ended.violation }),
-      caseOf({ name: `u${nth}`, ...ended.unknown }),
+      makeCase({ name: `v${nth}`, ...sampleOutcomes.violation }),
+      makeCase({ name: `u${nth}`, ...sampleOutcomes.unknown }),
     ])
-    const lines = annotations(recordOf(cases.flat()))
+    const lines = formatAnnotations(makeRecord(cases.flat()))
     expect(lines.filter((line) => line.startsWith('::error'))).toHaveLength(10)
     expect(lines.filter((line) => line.startsWith('::warning'))).toHaveLength(10)
     expect(lines[9]).toBe('::error title=schism::16 more stand in the job summary and in ci.json')
   })
 
   test('are empty if every case passed', () => {
-    expect(annotations(recordOf([caseOf()]))).toEqual([])
+    expect(formatAnnotations(makeRecord([makeCase()]))).toEqual([])
   })
 
   test('stay on one line each and within the limits for any text', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
-        for (const line of annotations(record)) {
+        for (const line of formatAnnotations(record)) {
           const [, , title, message] = shape.exec(line) ?? []
           expect(message).toBeDefined()
           expect(

@@ -5,14 +5,14 @@
  */
 import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeSkippedCases, describeVerdict } from './describe.ts'
-import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
 /** Maximum annotations per kind and step, and characters per title and message. GitHub truncates messages at 4,096 bytes. */
 export const annotationLimits = { each: 10, title: 200, message: 1000 }
 
 /** Formats the annotations as GitHub workflow commands, one per line. */
-export const annotations = (record: CiRecord): readonly string[] => {
-  const cases = worstFirst(record.cases)
+export const formatAnnotations = (record: CiRecord): readonly string[] => {
+  const cases = sortWorstFirst(record.cases)
   const errors = [
     ...record.problems.map(({ message }) => ({ title: 'schism', message })),
     ...cases.filter(({ result }) => result === 'violation' || result === 'error').map(describeCase),

@@ -2,7 +2,7 @@
 import chalk from 'chalk'
 import { printableLine } from '../report/text.ts'
 import { describeCounts, describeRepeats, describeShard, describeSkippedCases } from './describe.ts'
-import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
 /** Maximum number of cases that are printed in full. */
 const MAX_DETAILED_CASES = 5
@@ -12,8 +12,8 @@ const MAX_CASE_LINES = 100
 const MAX_SKIPPED_LENGTH = 3000
 
 /** Returns the report without a trailing newline. Colours follow chalk's level. */
-export const ciReport = (record: CiRecord): string => {
-  const bad = worstFirst(record.cases).filter(({ result }) => result !== 'passed')
+export const formatConsoleReport = (record: CiRecord): string => {
+  const bad = sortWorstFirst(record.cases).filter(({ result }) => result !== 'passed')
   const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, MAX_DETAILED_CASES)
   const rest = bad.filter((one) => !detailed.includes(one) && one.result !== 'not-run')
   const left = rest.length - MAX_CASE_LINES

@@ -1,13 +1,18 @@
 import { expect, test } from 'vitest'
-import { annotations } from './annotations.ts'
+import { formatAnnotations } from './annotations.ts'
 import { junit } from './junit.ts'
-import { summary } from './summary.ts'
-import { tap } from './tap.ts'
-import { caseOf, ended, recordOf } from './testing/sample.ts'
+import { formatMarkdownSummary } from './summary.ts'
+import { formatTap } from './tap.ts'
+import { makeCase, makeRecord, sampleOutcomes } from './testing/sample.ts'
 
 test('every report names the faults that belong to the proof of a violation', () => {
   const proofFaults = 'faults between the first and the last operation: kill 2 on n1'
-  const record = recordOf([caseOf({ ...ended.violation, proofFaults })])
-  for (const text of [junit(record), summary(record), annotations(record).join('\n'), tap(record)])
+  const record = makeRecord([makeCase({ ...sampleOutcomes.violation, proofFaults })])
+  for (const text of [
+    junit(record),
+    formatMarkdownSummary(record),
+    formatAnnotations(record).join('\n'),
+    formatTap(record),
+  ])
     expect(text.replaceAll('%3A', ':')).toContain(proofFaults)
 })

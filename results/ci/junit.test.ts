@@ -7,7 +7,13 @@ import { describe, expect, test } from 'vitest'
 import { memoryPages, validateXML } from 'xmllint-wasm'
 import { junit, junitLimits } from './junit.ts'
 import type { CiRecord } from './record.ts'
-import { anyRecord, caseOf, ended, oneOfEach, recordOf } from './testing/sample.ts'
+import {
+  anyRecord,
+  makeCase,
+  makeRecord,
+  makeRecordWithEachResult,
+  sampleOutcomes,
+} from './testing/sample.ts'
 
 const schema = readFileSync(join(import.meta.dirname, 'testing', 'junit.xsd'), 'utf8')
 
@@ -40,14 +46,14 @@ const suitesOf = (record: CiRecord): readonly Suite[] =>
 
 describe('a JUnit file', () => {
   test('is valid under the JUnit XML schema, and a broken document is not', async () => {
-    const document = junit(oneOfEach())
+    const document = junit(makeRecordWithEachResult())
     expect(await errorsOf(document)).toEqual([])
     expect(await errorsOf(document.replace('<failure ', '<defeat '))).not.toEqual([])
     expect(await errorsOf(document.replace('timestamp="2026-11-21T17:05:29"', ''))).not.toEqual([])
   })
 
   test('reports a violation as a failure, a harness failure as an error, and a case without a verdict as skipped', () => {
-    const kinds = suitesOf(oneOfEach()).map(({ '@name': name, testcase }) => [
+    const kinds = suitesOf(makeRecordWithEachResult()).map(({ '@name': name, testcase }) => [
       name,
       ...['failure', 'error', 'skipped'].filter((kind) => kind in testcase),
     ])
@@ -61,13 +67,13 @@ describe('a JUnit file', () => {
   })
 
   test('includes the seed, command and environment that reproduce a case', () => {
-    const [suite] = suitesOf(recordOf([caseOf(ended.violation)]))
+    const [suite] = suitesOf(makeRecord([makeCase(sampleOutcomes.violation)]))
     const properties = Object.fromEntries(
       suite!.properties.property.map((one) => [one['@name'], one['@value']]),
     )
     expect(properties).toMatchObject({
       seed: '4',
-      command: caseOf().command,
+      command: makeCase().command,
       'image digest': 'sha256:5f70bf18a086',
       again: expect.stringContaining('2 of 3 runs'),
     })
@@ -78,7 +84,9 @@ describe('a JUnit file', () => {
 
   test('reports a problem outside the cases as a case with an error', () => {
     const [suite] = suitesOf(
-      recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 of 3 is missing' }] }),
+      makeRecord([], {
+        problems: [{ code: 'infrastructure', message: 'shard 2 of 3 is missing' }],
+      }),
     )
     expect(suite!.testcase).toHaveProperty('error')
   })
@@ -95,10 +103,14 @@ describe('a JUnit file', () => {
   test('stays within its size limit, keeps the worst cases, and counts the omitted ones', () => {
     const detail = '<&"\u0001'.repeat(1000)
     const cases = Array.from({ length: 300 }, (_, nth) =>
-      caseOf({ name: `${nth}`, ...(nth < 290 ? ended.unknown : ended.violation), detail }),
+      makeCase({
+        name: `${nth}`,
+        ...(nth < 290 ? sampleOutcomes.unknown : sampleOutcomes.violation),
+        detail,
+      }),
     )
     const limits = { bytes: 250_000, cases: 200, detail: 16_384 }
-    const document = junit(recordOf(cases), limits)
+    const document = junit(makeRecord(cases), limits)
     expect(Buffer.byteLength(document)).toBeLessThan(limits.bytes)
     expect(document.match(/<failure/g)).toHaveLength(10)
     const left = cases.length - document.match(/<testcase/g)!.length + 1
@@ -107,7 +119,9 @@ describe('a JUnit file', () => {
 
   test("stays within GitLab's limits on bytes and objects", () => {
     const facts = Array.from({ length: 20 }, (_, nth) => [`fact ${nth}`, 'x'])
-    const one = recordOf([caseOf({ ...ended.violation, environment: Object.fromEntries(facts) })])
+    const one = makeRecord([
+      makeCase({ ...sampleOutcomes.violation, environment: Object.fromEntries(facts) }),
+    ])
     const objects = junit(one).match(/<\w|="/g)!.length
     expect(objects).toBeGreaterThan(60)
     expect(objects * junitLimits.cases).toBeLessThan(250_000)

@@ -7,7 +7,7 @@
 import { XMLBuilder } from 'fast-xml-parser'
 import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
-import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
 /** Size limits for the JUnit file. GitLab rejects 30 MB or 250,000 XML objects, and one case takes about 100 objects. */
 export const junitLimits = { bytes: 25_000_000, cases: 2000, detail: 16_384 }
@@ -31,7 +31,7 @@ const MIN_DETAIL_BYTES = 256
 
 /** Builds a document with at most `cases` cases and `detail` bytes of detail for each. */
 const buildDocument = (record: CiRecord, cases: number, detail: number): string => {
-  const listed = worstFirst(record.cases).slice(0, cases)
+  const listed = sortWorstFirst(record.cases).slice(0, cases)
   const left = record.cases.length - listed.length
   const problems = [
     ...record.problems.map(({ message }) => message),

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
-import { reason } from '../archive/verdict.ts'
+import { reasonSchema } from '../archive/verdict.ts'
 import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
 import { clusterNames } from '../run-parameters.ts'
 import { violationShare } from '../violation-share.ts'
@@ -22,11 +22,11 @@ export const ciFiles = {
   runs: 'runs',
 } as const
 
-/** The label of a case in reports. It follows from the outcome and its reasons: see `resultOf`. */
+/** The label of a case in reports. It follows from the outcome and its reasons: see `toCaseResult`. */
 export const caseResult = z.enum(['passed', 'violation', 'error', 'unknown', 'not-run'])
 export type CaseResult = z.infer<typeof caseResult>
 
-export const resultOf = (conclusion: Conclusion): CaseResult => {
+export const toCaseResult = (conclusion: Conclusion): CaseResult => {
   const { outcome } = conclusion
   if (outcome === 'valid') return 'passed'
   if (outcome === 'violation' || outcome === 'error') return outcome
@@ -47,7 +47,7 @@ export const caseRecord = z.object({
   seed: z.number().int(),
   command: z.string().describe('command that repeats the test'),
   outcome: z.enum(outcomes).describe('an expected violation that was found is `valid`'),
-  reasons: z.array(reason).readonly().default([]),
+  reasons: z.array(reasonSchema).readonly().default([]),
   result: caseResult.describe('label in reports'),
   code: count.describe('exit code that this test would give alone'),
   says: z.string().describe('verdict in one sentence, or the reason why there is none'),
@@ -90,7 +90,7 @@ export const ciRecord = z.object({
     .number()
     .optional()
     .describe('if the budget was too short: estimated time for all tests'),
-  problems: z.array(reason).describe('errors outside of the tests, such as a missing shard'),
+  problems: z.array(reasonSchema).describe('errors outside of the tests, such as a missing shard'),
   code: count.describe('exit code'),
   cases: z.array(caseRecord),
 })
@@ -101,7 +101,7 @@ export const listConclusions = (
   record: Pick<CiRecord, 'cases' | 'problems' | 'unfinished' | 'matrix'>,
 ): readonly Conclusion[] => {
   const { cases, problems, unfinished, matrix } = record
-  const ran = cases.filter((one) => resultOf(one) !== 'not-run')
+  const ran = cases.filter((one) => toCaseResult(one) !== 'not-run')
   const isInVain = ran.length === 0 && (cases.length > 0 || matrix === 0)
   return [
     isInVain ? concludeWith('not-run', 'no test has run') : VALID,
@@ -122,7 +122,7 @@ export const countByResult = (
 const severity: readonly CaseResult[] = ['violation', 'error', 'unknown', 'not-run', 'passed']
 
 /** Stable sort by severity, worst first. */
-export const worstFirst = (cases: readonly CaseRecord[]): readonly CaseRecord[] =>
+export const sortWorstFirst = (cases: readonly CaseRecord[]): readonly CaseRecord[] =>
   cases.toSorted((a, b) => severity.indexOf(a.result) - severity.indexOf(b.result))
 
 /** Reads a `ci.json` file. @throws StoreError naming the file and the first field that is wrong */

@@ -1,14 +1,21 @@
 /** The Markdown summary: its order, GitHub's size limit, and the escaping of untrusted text. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { summary } from './summary.ts'
-import { anyRecord, anyText, caseOf, ended, oneOfEach, recordOf } from './testing/sample.ts'
+import { formatMarkdownSummary } from './summary.ts'
+import {
+  anyRecord,
+  anyText,
+  makeCase,
+  makeRecord,
+  makeRecordWithEachResult,
+  sampleOutcomes,
+} from './testing/sample.ts'
 
 const MIB = 1_048_576
 
 describe('the summary', () => {
   test('has the counts first, then the cases that need attention, worst first, then the passed ones', () => {
-    const page = summary(oneOfEach())
+    const page = formatMarkdownSummary(makeRecordWithEachResult())
     expect(page.split('\n')[0]).toBe(
       '## schism: 1 violation, 1 error, 1 unknown, 1 not run, 1 passed',
     )
@@ -22,15 +29,18 @@ describe('the summary', () => {
     const found = places.map((text) => page.indexOf(text))
     expect(found).toEqual(found.toSorted((a, b) => a - b))
     expect(found[0]).toBeGreaterThan(0)
-    expect(page).toContain(caseOf().command)
+    expect(page).toContain(makeCase().command)
     expect(page).toContain('again in 2 of 3 runs of the same schedule')
   })
 
   test('is truncated to less than 1 MiB, and says so', () => {
     const cases = Array.from({ length: 20_000 }, (_, nth) =>
-      caseOf({ name: `${nth}`, ...(nth === 19_999 ? ended.violation : ended.unknown) }),
+      makeCase({
+        name: `${nth}`,
+        ...(nth === 19_999 ? sampleOutcomes.violation : sampleOutcomes.unknown),
+      }),
     )
-    const page = summary(recordOf(cases))
+    const page = formatMarkdownSummary(makeRecord(cases))
     expect(Buffer.byteLength(page)).toBeLessThan(MIB)
     expect(page.indexOf('violation: 19999')).toBeLessThan(300)
     expect(page).toMatch(/does not fit here: see `ci\.json`/)
@@ -39,7 +49,7 @@ describe('the summary', () => {
   test('never exceeds a given byte limit', () => {
     fc.assert(
       fc.property(anyRecord, fc.nat(5000), (record, bytes) => {
-        expect(Buffer.byteLength(summary(record, bytes))).toBeLessThanOrEqual(bytes)
+        expect(Buffer.byteLength(formatMarkdownSummary(record, bytes))).toBeLessThanOrEqual(bytes)
       }),
       { numRuns: 40 },
     )
@@ -48,7 +58,9 @@ describe('the summary', () => {
   test('escapes untrusted text, so it cannot form markup, mentions or links', () => {
     fc.assert(
       fc.property(anyText, (text) => {
-        const page = summary(recordOf([caseOf({ ...ended.unknown, name: text, says: text })]))
+        const page = formatMarkdownSummary(
+          makeRecord([makeCase({ ...sampleOutcomes.unknown, name: text, says: text })]),
+        )
         const told = page.split('\n').filter((row) => !row.startsWith('```') && row !== '')
         const [title, sentence] = told.slice(2)
         for (const row of [title!.replace(/^### \S+ unknown: /u, ''), sentence!])
@@ -60,15 +72,17 @@ describe('the summary', () => {
 
   test('fences a report with more backticks than the report contains', () => {
     const detail = '````\n<b>not bold</b>\n```'
-    const page = summary(recordOf([caseOf({ ...ended.violation, detail })]))
+    const page = formatMarkdownSummary(
+      makeRecord([makeCase({ ...sampleOutcomes.violation, detail })]),
+    )
     expect(page).toContain(`\`\`\`\`\`text\n${detail}\n\`\`\`\`\``)
   })
 
   test('groups the cases that were not run', () => {
     const cases = Array.from({ length: 5000 }, (_, nth) =>
-      caseOf({ name: `case ${nth}`, ...ended['not-run'] }),
+      makeCase({ name: `case ${nth}`, ...sampleOutcomes['not-run'] }),
     )
-    const page = summary(recordOf(cases))
+    const page = formatMarkdownSummary(makeRecord(cases))
     expect(page).toContain('5,000 cases not run: no time: case 0; case 1; ')
     expect(page).toContain('and 4980 more')
     expect(page.length).toBeLessThan(2000)

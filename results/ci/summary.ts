@@ -12,15 +12,15 @@ import {
   describeVerdict,
   truncateBytes,
 } from './describe.ts'
-import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
 /** The size limit of the summary. GitHub accepts at most 1,048,576 bytes from one step. */
-export const SUMMARY_BYTES = 1_000_000
+export const MAX_SUMMARY_BYTES = 1_000_000
 
 /** Renders the summary in at most `bytes` bytes. */
-export const summary = (record: CiRecord, bytes = SUMMARY_BYTES): string => {
+export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTES): string => {
   const head = [`## ${titleOf(record)}`, '', factsOf(record), ...problemsOf(record), ''].join('\n')
-  const cases = worstFirst(record.cases)
+  const cases = sortWorstFirst(record.cases)
   const bad = cases.filter(({ result }) => result !== 'passed' && result !== 'not-run')
   const passed = cases.filter(({ result }) => result === 'passed')
   const blocks = [

@@ -2,12 +2,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { tap } from './tap.ts'
-import { anyRecord, oneOfEach, recordOf } from './testing/sample.ts'
+import { formatTap } from './tap.ts'
+import { anyRecord, makeRecord, makeRecordWithEachResult } from './testing/sample.ts'
 
 describe('TAP', () => {
   test('has one point per case, with a skip if there is no verdict and a YAML block for a failure', () => {
-    const rows = tap(oneOfEach()).trimEnd().split('\n')
+    const rows = formatTap(makeRecordWithEachResult()).trimEnd().split('\n')
     expect(rows.slice(0, 2)).toEqual(['TAP version 14', '1..5'])
     expect(rows.filter((row) => /^(not )?ok/.test(row))).toEqual([
       'ok 1 - passes',
@@ -16,20 +16,22 @@ describe('TAP', () => {
       'ok 4 - unknown # SKIP out of time',
       'ok 5 - not-run # SKIP not run: no time',
     ])
-    const [, block] = tap(oneOfEach()).split(/^ {2}(?:---|\.\.\.)$/m)
+    const [, block] = formatTap(makeRecordWithEachResult()).split(/^ {2}(?:---|\.\.\.)$/m)
     expect(parse(block!)).toMatchObject({ severity: 'fail', seed: 4 })
   })
 
   test('reports a problem that belongs to no case as a failed test point', () => {
     expect(
-      tap(recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 is missing' }] })),
+      formatTap(
+        makeRecord([], { problems: [{ code: 'infrastructure', message: 'shard 2 is missing' }] }),
+      ),
     ).toMatch(/^not ok 1 - shard 2/m)
   })
 
   test('has as many points as its plan says, and no injected directives, for any text', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
-        const rows = tap(record).trimEnd().split('\n')
+        const rows = formatTap(record).trimEnd().split('\n')
         const points = rows.filter((row) => /^(not )?ok /.test(row))
         expect(rows[1]).toBe(`1..${points.length}`)
         expect(points).toHaveLength(record.cases.length + record.problems.length)

@@ -5,7 +5,7 @@ import { printableLine } from '../report/text.ts'
 import { describeRepeats } from './describe.ts'
 import type { CaseRecord, CiRecord } from './record.ts'
 
-export const tap = ({ cases, problems }: CiRecord): string => {
+export const formatTap = ({ cases, problems }: CiRecord): string => {
   const points = [...problems.map(problemOf), ...cases.map(pointOf)]
   const lines = points.flatMap(({ ok, name, skip, more }, at) => [
     `${ok ? 'ok' : 'not ok'} ${at + 1} - ${escaped(name)}${skip === undefined ? '' : ` # SKIP ${escaped(skip)}`}`,

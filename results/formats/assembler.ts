@@ -16,7 +16,7 @@ import {
 } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
 import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
-import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
+import { type EventSink, excerpt, type RawEvent, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, splitKeyValue } from './jepsen.ts'
 import { interleave } from './sessions.ts'
@@ -26,7 +26,7 @@ interface HeldEvent {
   readonly line: number
 }
 
-export class HistoryAssembler implements Sink {
+export class HistoryAssembler implements EventSink {
   private readonly builder = new HistoryBuilder()
   private readonly notes: string[] = []
   private readonly unknownFields = new Set<string>()

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BinaryReader } from './binary.ts'
 import { type FolderFormat, readWholeFile } from './folder-format.ts'
-import { type Access, addSessions, type Transaction } from './sessions.ts'
+import { addSessions, type RegisterAccess, type Transaction } from './sessions.ts'
 
 export const cobra: FolderFormat = {
   name: 'cobra',
@@ -43,7 +43,7 @@ class Versions {
   private readonly taken = new Set<string>()
   private readonly reads: ['r', Long, Long][] = []
 
-  write(transaction: Long, write: Long, key: Long, value: Long): Access {
+  write(transaction: Long, write: Long, key: Long, value: Long): RegisterAccess {
     if (write === ANY_WRITE) return ['w', key, value]
     const full = describeVersion(transaction, write, value)
     const name = this.taken.has(`${key} ${write}`) ? full : write
@@ -52,7 +52,7 @@ class Versions {
     return ['w', key, this.values.get(`${key} ${full}`)!]
   }
 
-  read(transaction: Long, write: Long, key: Long, value: Long): Access {
+  read(transaction: Long, write: Long, key: Long, value: Long): RegisterAccess {
     if (INITIAL.includes(transaction)) return ['r', key, null]
     if (write === ANY_WRITE) return ['r', key, value]
     this.reads.push(['r', key, describeVersion(transaction, write, value)])
@@ -81,7 +81,7 @@ const readTransaction = (reader: BinaryReader, versions: Versions): Transaction 
   if (first !== 'S')
     throw reader.error(`found ${JSON.stringify(first)}: expected S, the start of a transaction`)
   const id = long()
-  const accesses: Access[] = []
+  const accesses: RegisterAccess[] = []
   while (reader.left > 0) {
     const kind = letter()
     if (kind === 'W') accesses.push(versions.write(id, long(), long(), long()))

@@ -5,18 +5,18 @@
 import type { Key } from '../../checkers/core/history/history.ts'
 import { BinaryReader } from './binary.ts'
 import { toExactValue } from './edn-numbers.ts'
-import { excerpt, type Format, truncate } from './format.ts'
+import { excerpt, type HistoryFormat, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
 import {
-  type Access,
   addSessions,
+  type RegisterAccess,
   type Sessions,
   type Transaction,
   zeroAsNull,
 } from './sessions.ts'
 
-export const dbcop: Format = {
+export const dbcop: HistoryFormat = {
   name: 'dbcop',
   summary: "dbcop's history.bincode",
   jepsen: false,
@@ -26,7 +26,7 @@ export const dbcop: Format = {
     addSessions(readBincode(new BinaryReader(source.name, source.rest())), sink),
 }
 
-export const dbcopJson: Format = {
+export const dbcopJson: HistoryFormat = {
   name: 'dbcop-json',
   summary: `dbcop's sessions of {"events", "committed"}`,
   jepsen: false,
@@ -36,7 +36,7 @@ export const dbcopJson: Format = {
     addSessions(withInitialZeros(readJson(source.rest().toString(), source.name)), sink),
 }
 
-export const dbcopText: Format = {
+export const dbcopText: HistoryFormat = {
   name: 'dbcop-text',
   summary: "dbcop's lines such as [x:=1 y==2]",
   jepsen: false,
@@ -55,7 +55,7 @@ const readBincode = (reader: BinaryReader): Sessions => {
     throw reader.error(`found ${found} ${what}: expected what fits into ${reader.left} bytes`)
   }
   const list = <T>(what: string, read: () => T): T[] => Array.from({ length: length(what) }, read)
-  const readEvent = (): Access[] => {
+  const readEvent = (): RegisterAccess[] => {
     const kind = reader.flag('whether an event writes') ? 'w' : 'r'
     const key = reader.unsignedLittleEndian('a key')
     const value = zeroAsNull(reader.unsignedLittleEndian('a value'))
@@ -87,7 +87,7 @@ const readJson = (text: string, name: string): Sessions => {
     if (!Array.isArray(value)) throw wrong(place, value, 'a list')
     return value.map((one, nth) => read(one, `${place}[${nth}]`))
   }
-  const readEvent = (event: unknown, place: string): Access => {
+  const readEvent = (event: unknown, place: string): RegisterAccess => {
     const { Read, Write } = Object(event)
     const { variable, version } = Object(Read ?? Write)
     const [kind, key, value] = Array.isArray(event) ? event : [Read ? 'r' : 'w', variable, version]
@@ -120,7 +120,7 @@ const readText = (text: string, name: string): Sessions => {
   for (const [nth, whole] of text.split('\n').entries()) {
     const wrong = (found: string, expected: string): FormatError =>
       new FormatError(`${name}:${nth + 1}: found ${excerpt(found)}: expected ${expected}`)
-    const readEvent = (word: string): Access => {
+    const readEvent = (word: string): RegisterAccess => {
       const [, key, sign, value] = /^(\w+)(:=(?=\d)|==)(\d{1,20}|\?)$/.exec(word) ?? []
       if (key === undefined) throw wrong(word, 'x:=1, x==1 or x==?')
       return [sign === ':=' ? 'w' : 'r', key, value === '?' ? null : toExactValue(BigInt(value!))]

@@ -9,14 +9,14 @@ import { fieldNames } from '../../checkers/shared/key-names.ts'
 import { makeConvertible } from './convertible.ts'
 import { qualifyKey, sortElements } from './edn-collections.ts'
 import { parseNumber } from './edn-numbers.ts'
-import { characters, escapes, isSymbol, words } from './edn-words.ts'
+import { characters, ednLiterals, isSymbol, stringEscapes } from './edn-words.ts'
 import { excerpt } from './format.ts'
 import type { FormatError } from './format-error.ts'
-import { byte, MAX_EXACT_DIGITS, TextCache } from './scan.ts'
-import type { Source } from './source.ts'
+import { MAX_EXACT_DIGITS, TextCache, toByte } from './scan.ts'
+import type { ByteSource } from './source.ts'
 
 /** Thrown if the buffer ends inside a form. The caller can read more of the file and retry. */
-export const INCOMPLETE = new Error('the form goes on')
+export const INCOMPLETE_FORM = new Error('the form goes on')
 
 /** Deepest nesting of a form. */
 const MAX_DEPTH = 256
@@ -24,27 +24,27 @@ const MAX_DEPTH = 256
 const MAX_KEY_DEPTH = 8
 
 const NEWLINE = 10
-const QUOTE = byte('"')
-const HASH = byte('#')
-const COLON = byte(':')
-const MINUS = byte('-')
-const PLUS = byte('+')
-const CARET = byte('^')
-const APOSTROPHE = byte("'")
-const SEMICOLON = byte(';')
-const BACKSLASH = byte('\\')
-const EXCLAMATION = byte('!')
-const UNDERSCORE = byte('_')
-const OPEN_MAP = byte('{')
-const CLOSE_MAP = byte('}')
-const OPEN_VECTOR = byte('[')
-const CLOSE_VECTOR = byte(']')
-const OPEN_LIST = byte('(')
-const CLOSE_LIST = byte(')')
+const QUOTE = toByte('"')
+const HASH = toByte('#')
+const COLON = toByte(':')
+const MINUS = toByte('-')
+const PLUS = toByte('+')
+const CARET = toByte('^')
+const APOSTROPHE = toByte("'")
+const SEMICOLON = toByte(';')
+const BACKSLASH = toByte('\\')
+const EXCLAMATION = toByte('!')
+const UNDERSCORE = toByte('_')
+const OPEN_MAP = toByte('{')
+const CLOSE_MAP = toByte('}')
+const OPEN_VECTOR = toByte('[')
+const CLOSE_VECTOR = toByte(']')
+const OPEN_LIST = toByte('(')
+const CLOSE_LIST = toByte(')')
 
 const table = (characters: string): Uint8Array => {
   const table = new Uint8Array(256)
-  for (const character of characters) table[byte(character)] = 1
+  for (const character of characters) table[toByte(character)] = 1
   return table
 }
 const space = table(' \t\n\r\f\v,')
@@ -66,10 +66,10 @@ export class EdnParser {
   /** Positive inside a tag or an error, where any word is accepted as a value, such as a class or function name. */
   private lenient = 0
   private readonly names = new TextCache()
-  private source!: Source
+  private source!: ByteSource
 
   /** Starts parsing at the source's position. Call it again after the source has read more. */
-  begin(source: Source): void {
+  begin(source: ByteSource): void {
     this.source = source
     this.bytes = source.bytes
     this.at = source.at
@@ -172,7 +172,7 @@ export class EdnParser {
       if (space[one] === 1) {
         if (one === NEWLINE) this.lines = true
         this.at++
-      } else if (one === 0 && this.at >= this.end) throw INCOMPLETE
+      } else if (one === 0 && this.at >= this.end) throw INCOMPLETE_FORM
       else if ((one !== SEMICOLON && one !== HASH) || !this.skipIgnored()) return one
     }
   }
@@ -188,13 +188,13 @@ export class EdnParser {
     }
     if (first !== SEMICOLON && second !== EXCLAMATION) return false
     const newline = this.bytes.indexOf(NEWLINE, this.at)
-    if (newline < 0 || newline >= this.end) throw INCOMPLETE
+    if (newline < 0 || newline >= this.end) throw INCOMPLETE_FORM
     this.at = newline
     return true
   }
 
   private followingByte(): number | undefined {
-    if (this.at + 1 >= this.end) throw INCOMPLETE
+    if (this.at + 1 >= this.end) throw INCOMPLETE_FORM
     return this.bytes[this.at + 1]
   }
 
@@ -294,7 +294,7 @@ export class EdnParser {
     const { bytes, at: from } = this
     let at = from
     while (ends[bytes[at]!] === 0) at++
-    if (at >= this.end) throw INCOMPLETE
+    if (at >= this.end) throw INCOMPLETE_FORM
     this.at = at
     return this.names.of(bytes, from, at)
   }
@@ -302,7 +302,7 @@ export class EdnParser {
   private word(): unknown {
     const start = this.at
     const word = this.token()
-    const value = words.get(word)
+    const value = ednLiterals.get(word)
     if (value !== undefined) return value
     if (word !== '' && (this.lenient > 0 || isSymbol(word))) return word
     throw this.unexpected(start, 'a value')
@@ -331,19 +331,19 @@ export class EdnParser {
     let at = start + 1
     for (let one = bytes[at]!; one !== QUOTE; one = bytes[++at]!)
       if (one < 32) {
-        if (at >= this.end) throw INCOMPLETE
+        if (at >= this.end) throw INCOMPLETE_FORM
         if (one === NEWLINE) this.lines = true
       } else if (one === BACKSLASH) {
         escaped = true
-        if (++at >= this.end) throw INCOMPLETE
+        if (++at >= this.end) throw INCOMPLETE_FORM
       }
-    if (at >= this.end) throw INCOMPLETE
+    if (at >= this.end) throw INCOMPLETE_FORM
     this.at = at + 1
     if (!escaped) return this.names.of(bytes, start + 1, at)
     return bytes
       .toString('utf8', start + 1, at)
       .replaceAll(/\\(?:u([\da-fA-F]{4})|([0-7]{1,3})|([\s\S]))/g, (all, code, octal, one) => {
-        const known = escapes.get(String(one))
+        const known = stringEscapes.get(String(one))
         if (known !== undefined) return known
         if (one !== undefined) throw this.unexpected(start, `no escape such as ${all}`)
         return String.fromCharCode(code ? Number.parseInt(code, 16) : Number.parseInt(octal, 8))
@@ -355,7 +355,7 @@ export class EdnParser {
     const from = ++this.at
     for (; this.bytes[this.at] !== QUOTE; this.at++) {
       if (this.bytes[this.at] === BACKSLASH) this.at++
-      if (this.at >= this.end) throw INCOMPLETE
+      if (this.at >= this.end) throw INCOMPLETE_FORM
       if (this.bytes[this.at] === NEWLINE) this.lines = true
     }
     return this.source.text(from, this.at++)

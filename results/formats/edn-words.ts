@@ -1,6 +1,6 @@
 /** The words, character names and string escapes of Clojure's notation, with their values. */
 
-export const words = new Map<string, unknown>([
+export const ednLiterals = new Map<string, unknown>([
   ['nil', null],
   ['true', true],
   ['false', false],
@@ -25,7 +25,7 @@ export const characters = new Map([
   ['backspace', '\b'],
 ])
 
-export const escapes = new Map([
+export const stringEscapes = new Map([
   ['n', '\n'],
   ['t', '\t'],
   ['r', '\r'],

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
-import { FormatError, readHistoryFrom, recognise } from './read.ts'
+import { detectFormat, FormatError, readHistoryFrom } from './read.ts'
 
 const runs = propertyRuns(5000)
 const patience = 60_000 + runs
@@ -45,7 +45,7 @@ describe("Jepsen's EDN", () => {
     ['line ends of Windows', register.join('\r\n')],
     ['a mark of byte order', `\ufeff${register.join('\n')}`],
   ])('is parsed when written as %s', (_, text) => {
-    expect(recognise(text.replace('\ufeff', ''))).toBe('edn')
+    expect(detectFormat(text.replace('\ufeff', ''))).toBe('edn')
     expect(events(text)).toEqual(expected)
   })
 

@@ -2,14 +2,14 @@
  * Reads Jepsen's `history.edn`: one map per event, either at the top level or all in one vector or list. Comments, discarded
  * forms and records (`#jepsen.history.Op{…}`) may appear anywhere.
  */
-import { EdnParser, INCOMPLETE } from './edn-parser.ts'
-import type { Format, RawEvent, Sink } from './format.ts'
+import { EdnParser, INCOMPLETE_FORM } from './edn-parser.ts'
+import type { EventSink, HistoryFormat, RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { type Fields, fields, toEvent } from './jepsen.ts'
-import { byte } from './scan.ts'
-import type { Source } from './source.ts'
+import { type EventFields, eventFieldNames, toEvent } from './jepsen.ts'
+import { toByte } from './scan.ts'
+import type { ByteSource } from './source.ts'
 
-export const edn: Format = {
+export const edn: HistoryFormat = {
   name: 'edn',
   summary: "Jepsen's history.edn: maps {:type :invoke, :process 0, :f :read, …}",
   jepsen: true,
@@ -19,13 +19,13 @@ export const edn: Format = {
 }
 
 const NEWLINE = 10
-const SEMICOLON = byte(';')
+const SEMICOLON = toByte(';')
 /** The first bytes of a discarded form, a tag, metadata or a quote. */
-const prefixes = new Set([byte('#'), byte('^'), byte("'")])
-const OPEN_MAP = byte('{')
+const prefixes = new Set([toByte('#'), toByte('^'), toByte("'")])
+const OPEN_MAP = toByte('{')
 const brackets = new Map([
-  [byte('['), byte(']')],
-  [byte('('), byte(')')],
+  [toByte('['), toByte(']')],
+  [toByte('('), toByte(')')],
 ])
 
 class Reader {
@@ -38,8 +38,8 @@ class Reader {
   private isPrefixed = false
 
   constructor(
-    private readonly source: Source,
-    private readonly sink: Sink,
+    private readonly source: ByteSource,
+    private readonly sink: EventSink,
   ) {}
 
   read(): void {
@@ -106,7 +106,7 @@ class Reader {
         else source.at = parser.at
         return true
       } catch (error) {
-        if (error !== INCOMPLETE) throw error
+        if (error !== INCOMPLETE_FORM) throw error
         if (!source.readMore()) return this.handleTruncation()
       }
   }
@@ -120,16 +120,16 @@ class Reader {
     this.isPrefixed = false
     const { source, parser, sink } = this
     const { at, line } = source
-    const map: Fields = {}
+    const map: EventFields = {}
     parser.at++
     for (let name = parser.nextField(); name !== undefined; name = parser.nextField())
-      if (!fields.has(name)) {
+      if (!eventFieldNames.has(name)) {
         parser.skipValue()
         sink.unknownField(name, line)
-      } else if (map[name as keyof Fields] !== undefined)
+      } else if (map[name as keyof EventFields] !== undefined)
         throw source.error(at, `field "${name}" twice: expected every key once`)
       else
-        map[name as keyof Fields] =
+        map[name as keyof EventFields] =
           name === 'error' || name === 'exception' ? parser.lenientValue() : parser.value()
     let event: RawEvent
     try {

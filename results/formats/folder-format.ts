@@ -1,8 +1,8 @@
 /** Formats in which a history is a folder, with files for each client. */
 import { closeSync, readFileSync } from 'node:fs'
-import { openRegular } from '../regular-file.ts'
+import { openRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
-import type { FormatName, Sink } from './format.ts'
+import type { EventSink, FormatName } from './format.ts'
 
 export interface FolderFormat {
   readonly name: FormatName
@@ -13,13 +13,13 @@ export interface FolderFormat {
   /** Whether a file with this beginning belongs to such a folder. Checking one client's file alone would give false positives. */
   recognisesFile(head: string): boolean
   /** @throws FormatError with the location */
-  read(folder: string, sink: Sink): void
+  read(folder: string, sink: EventSink): void
 }
 
 /** Reads a file of a history folder. Rejects links and devices, because the folder may be untrusted. @throws StoreError */
 export const readWholeFile = (path: string): Buffer =>
   withFileError(path, 'cannot be read', () => {
-    const file = openRegular(path)
+    const file = openRegularFile(path)
     try {
       return readFileSync(file)
     } finally {

@@ -3,7 +3,7 @@
  * number. Errors are one line: the file, the location, what was found and what was expected.
  */
 import type { EventInput, Process } from '../../checkers/core/history/history.ts'
-import type { Source } from './source.ts'
+import type { ByteSource } from './source.ts'
 
 /** The names that `--format` takes. */
 export const formatNames = [
@@ -53,7 +53,7 @@ export interface ReadOptions {
   readonly realTime?: boolean
 }
 
-export interface Format {
+export interface HistoryFormat {
   readonly name: FormatName
   /** One line for help texts. */
   readonly summary: string
@@ -62,14 +62,14 @@ export interface Format {
   /** Whether a file that begins like this is in this format. */
   recognises(head: string): boolean
   /** Reads the whole source. @throws FormatError with the location */
-  read(source: Source, sink: Sink): void
+  read(source: ByteSource, sink: EventSink): void
 }
 
 /** An event as parsed from a file. Its process may be missing. */
 export type RawEvent = Omit<EventInput, 'process'> & { readonly process: Process | undefined }
 
 /** Receives the events that a format parses. */
-export interface Sink {
+export interface EventSink {
   /**
    * Adds an event. The caller may reuse the object afterwards.
    * @param line the line on which the event begins, from 1

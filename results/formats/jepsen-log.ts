@@ -3,12 +3,12 @@
  * `history.txt` has only such lines. In `jepsen.log` and in console output, they follow a timestamp and a logger name, and
  * are mixed with other lines. The events get no times. Porcupine's etcd logs have the same format.
  */
-import { EdnParser, INCOMPLETE } from './edn-parser.ts'
+import { EdnParser, INCOMPLETE_FORM } from './edn-parser.ts'
 import { excerpt, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { toEvent } from './jepsen.ts'
 import { lineFormat } from './lines.ts'
-import { Source } from './source.ts'
+import { ByteSource } from './source.ts'
 
 /** `OPERATION` matches a line up to its value. A line that matches only `PROCESS` is a malformed operation. */
 const OPERATION = /^(?:.*?[\s:])?(\d+|:[\w-]+)\s+:(invoke|ok|fail|info)\s+(?::(\S+)|nil)\s+(?=\S)/
@@ -47,7 +47,7 @@ const valueAndError = (
   try {
     value = parser.value()
   } catch (error) {
-    if (error !== INCOMPLETE && !(error instanceof FormatError)) throw error
+    if (error !== INCOMPLETE_FORM && !(error instanceof FormatError)) throw error
     throw new FormatError(`value ${excerpt(text)}: expected one that Clojure reads`)
   }
   if (!ok && text.startsWith(':')) return { value: null, error: String(value) }
@@ -57,8 +57,8 @@ const valueAndError = (
 
 const parser = new EdnParser()
 
-const sourceOf = (text: string): Source =>
-  new Source('', (buffer, from) => buffer.write(text, from), Buffer.byteLength(text) + 2)
+const sourceOf = (text: string): ByteSource =>
+  new ByteSource('', (buffer, from) => buffer.write(text, from), Buffer.byteLength(text) + 2)
 
 export const jepsenLog = lineFormat({
   name: 'jepsen-log',

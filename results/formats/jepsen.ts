@@ -5,7 +5,7 @@ import { type RawEvent, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 
 /** The fields that readers use. Absent fields are undefined. */
-export interface Fields {
+export interface EventFields {
   index?: unknown
   time?: unknown
   type?: unknown
@@ -20,7 +20,7 @@ export interface Fields {
   'rebalance-log'?: unknown
 }
 
-export const fields: ReadonlySet<string> = new Set([
+export const eventFieldNames: ReadonlySet<string> = new Set([
   ...['index', 'time', 'type', 'process', 'f', 'key', 'value', 'node', 'error', 'exception'],
   'seek-to-beginning?',
   'rebalance-log',
@@ -30,7 +30,7 @@ export const fields: ReadonlySet<string> = new Set([
 const TUPLE = '#jepsen.independent/tuple'
 
 /** Converts a parsed map to an event. @throws FormatError naming the first invalid field */
-export const toEvent = (map: Fields): RawEvent => {
+export const toEvent = (map: EventFields): RawEvent => {
   const type = parseType(map.type)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
@@ -56,7 +56,7 @@ export const toEvent = (map: Fields): RawEvent => {
 }
 
 /** Jepsen's Kafka tests record seeks and rebalances in extra fields. Moves them into the value, for the `log` checker. */
-const withLogFields = (map: Fields): unknown => {
+const withLogFields = (map: EventFields): unknown => {
   const { value = null, 'rebalance-log': rebalances } = map
   if (!Array.isArray(value)) return value
   if (map.f === 'assign' && map['seek-to-beginning?'] === true)

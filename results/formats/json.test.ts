@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
-import { FormatError, readHistoryFrom, recognise } from './read.ts'
+import { detectFormat, FormatError, readHistoryFrom } from './read.ts'
 
 const runs = propertyRuns(5000)
 const patience = 60_000 + runs
@@ -24,7 +24,7 @@ describe("elle-cli's JSON", () => {
       `\r\n${JSON.stringify(objects, null, 1).replaceAll('\n', '\r\n')}`,
     ],
   ])('is parsed when written %s', (_, text) => {
-    expect(recognise(text)).toBe('json')
+    expect(detectFormat(text)).toBe('json')
     const { history, notes } = read(text)
     expect([...history]).toMatchObject([
       objects[0],

@@ -3,14 +3,14 @@
  * at a time, so the file need not fit into a string.
  */
 
-import type { Format, RawEvent, Sink } from './format.ts'
+import type { EventSink, HistoryFormat, RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { type Fields, fields, toEvent } from './jepsen.ts'
+import { type EventFields, eventFieldNames, toEvent } from './jepsen.ts'
 import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
-import { byte } from './scan.ts'
-import type { Source } from './source.ts'
+import { toByte } from './scan.ts'
+import type { ByteSource } from './source.ts'
 
-export const json: Format = {
+export const json: HistoryFormat = {
   name: 'json',
   summary: 'one JSON array of objects {"type", "process", "f", "value", …}, as elle-cli takes them',
   jepsen: true,
@@ -19,15 +19,15 @@ export const json: Format = {
 }
 
 const NEWLINE = 10
-const QUOTE = byte('"')
-const BACKSLASH = byte('\\')
-const COMMA = byte(',')
-const OPEN_ARRAY = byte('[')
-const CLOSE_ARRAY = byte(']')
-const OPEN_OBJECT = byte('{')
-const CLOSE_OBJECT = byte('}')
+const QUOTE = toByte('"')
+const BACKSLASH = toByte('\\')
+const COMMA = toByte(',')
+const OPEN_ARRAY = toByte('[')
+const CLOSE_ARRAY = toByte(']')
+const OPEN_OBJECT = toByte('{')
+const CLOSE_OBJECT = toByte('}')
 
-const readArray = (source: Source, sink: Sink): void => {
+const readArray = (source: ByteSource, sink: EventSink): void => {
   expect(source, OPEN_ARRAY, '[')
   while (next(source) !== CLOSE_ARRAY) {
     if (next(source) !== OPEN_OBJECT) throw unexpected(source, 'an object')
@@ -46,7 +46,7 @@ const readArray = (source: Source, sink: Sink): void => {
 }
 
 /** Skips white space and returns the next byte; undefined at the end of the file. */
-const next = (source: Source): number | undefined => {
+const next = (source: ByteSource): number | undefined => {
   for (;;) {
     const one = source.bytes[source.at]!
     if (one === NEWLINE) source.newline(source.at)
@@ -56,16 +56,16 @@ const next = (source: Source): number | undefined => {
   }
 }
 
-const expect = (source: Source, one: number, expected: string): void => {
+const expect = (source: ByteSource, one: number, expected: string): void => {
   if (next(source) !== one) throw unexpected(source, expected)
   source.at++
 }
 
-const unexpected = (source: Source, expected: string): FormatError =>
+const unexpected = (source: ByteSource, expected: string): FormatError =>
   source.error(source.at, `found ${source.excerptAt(source.at)}: expected ${expected}`)
 
 /** The offset after the object that begins at the source's position. */
-const objectEnd = (source: Source): number => {
+const objectEnd = (source: ByteSource): number => {
   for (;;) {
     const end = bracketsEnd(source.bytes, source.at, source.end)
     if (end > 0) return end
@@ -104,7 +104,7 @@ const stringEnd = (bytes: Buffer, from: number, end: number): number => {
 }
 
 const objectOf = (
-  source: Source,
+  source: ByteSource,
   end: number,
 ): { readonly event: RawEvent; readonly unknownFields: readonly string[] } => {
   const text = source.text(source.at, end)
@@ -112,7 +112,7 @@ const objectOf = (
     const map = JSON.parse(text) as Record<string, unknown>
     refuseRoundedNumbers([map.key, map.value, map.error], text)
     refuseDeepFields(map)
-    const unknownFields = Object.keys(map).filter((name) => !fields.has(name))
+    const unknownFields = Object.keys(map).filter((name) => !eventFieldNames.has(name))
     return { event: toEvent(withoutColons(map)), unknownFields }
   } catch (error) {
     if (error instanceof FormatError) throw source.error(source.at, error.message)
@@ -124,7 +124,7 @@ const objectOf = (
 }
 
 /** Strips the leading colon from `type`, `process` and `f`. Some tools keep it when they convert keywords to JSON. */
-const withoutColons = (map: Record<string, unknown>): Fields => {
+const withoutColons = (map: Record<string, unknown>): EventFields => {
   for (const name of ['type', 'process', 'f']) {
     const value = map[name]
     if (typeof value === 'string' && value.startsWith(':')) map[name] = value.slice(1)

@@ -5,25 +5,25 @@
 import type { OpType } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
 import {
-  byte,
   EventDraft,
   MAX_DEPTH,
   MAX_EXACT_DIGITS,
   matchesAt,
+  SCAN_FAILED,
   TextCache,
-  UNKNOWN,
+  toByte,
 } from './scan.ts'
 
 const NEWLINE = 10
-const QUOTE = byte('"')
-const COMMA = byte(',')
-const COLON = byte(':')
-const MINUS = byte('-')
-const BACKSLASH = byte('\\')
-const OPEN_OBJECT = byte('{')
-const CLOSE_OBJECT = byte('}')
-const OPEN_ARRAY = byte('[')
-const CLOSE_ARRAY = byte(']')
+const QUOTE = toByte('"')
+const COMMA = toByte(',')
+const COLON = toByte(':')
+const MINUS = toByte('-')
+const BACKSLASH = toByte('\\')
+const OPEN_OBJECT = toByte('{')
+const CLOSE_OBJECT = toByte('}')
+const OPEN_ARRAY = toByte('[')
+const CLOSE_ARRAY = toByte(']')
 
 const word = (text: string): Uint8Array => new TextEncoder().encode(text)
 const NULL = word('null')
@@ -32,7 +32,7 @@ const FALSE = word('false')
 const isType = (type: unknown): type is OpType =>
   type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info'
 
-export class JsonScan extends EventDraft {
+export class JsonLineScanner extends EventDraft {
   /** The read position. After a successful scan, it is just past the line's newline. */
   at = 0
   private readonly names = new TextCache()
@@ -65,12 +65,12 @@ export class JsonScan extends EventDraft {
         return number !== undefined
       }
       case 'type': {
-        const type = this.type === undefined ? this.any(bytes, 0) : UNKNOWN
+        const type = this.type === undefined ? this.any(bytes, 0) : SCAN_FAILED
         this.type = isType(type) ? type : undefined
         return this.type !== undefined
       }
       case 'process': {
-        const process = this.process === undefined ? this.any(bytes, 0) : UNKNOWN
+        const process = this.process === undefined ? this.any(bytes, 0) : SCAN_FAILED
         const number = typeof process === 'number' && process >= 0 && process < 2 ** 31
         if (!number && process !== 'nemesis') return false
         this.process = process as number | 'nemesis'
@@ -81,10 +81,10 @@ export class JsonScan extends EventDraft {
         this.hasValue = true
         const value = this.any(bytes, 0)
         this.value = value
-        return value !== UNKNOWN
+        return value !== SCAN_FAILED
       }
       case 'key': {
-        const key = this.key === undefined ? this.any(bytes, 0) : UNKNOWN
+        const key = this.key === undefined ? this.any(bytes, 0) : SCAN_FAILED
         if (typeof key !== 'string' && typeof key !== 'number') return false
         this.key = keyNames.of(key)
         return true
@@ -92,7 +92,7 @@ export class JsonScan extends EventDraft {
       case 'f':
       case 'node':
       case 'error': {
-        const text = this[name] === undefined ? this.any(bytes, 0) : UNKNOWN
+        const text = this[name] === undefined ? this.any(bytes, 0) : SCAN_FAILED
         if (typeof text !== 'string' || (name === 'f' && text === '')) return false
         this[name] = text
         return true
@@ -104,15 +104,15 @@ export class JsonScan extends EventDraft {
   /** Reads any value; UNKNOWN if the fast path cannot handle it. */
   private any(bytes: Buffer, depth: number): unknown {
     const first = bytes[this.at]
-    if (first === QUOTE) return this.string(bytes) ?? UNKNOWN
+    if (first === QUOTE) return this.string(bytes) ?? SCAN_FAILED
     if (first === OPEN_ARRAY) return this.array(bytes, depth)
     if (this.passes(bytes, NULL)) return null
     if (this.passes(bytes, TRUE)) return true
-    return this.passes(bytes, FALSE) ? false : (this.integer(bytes) ?? UNKNOWN)
+    return this.passes(bytes, FALSE) ? false : (this.integer(bytes) ?? SCAN_FAILED)
   }
 
   private array(bytes: Buffer, depth: number): unknown {
-    if (depth === MAX_DEPTH) return UNKNOWN
+    if (depth === MAX_DEPTH) return SCAN_FAILED
     const elements: unknown[] = []
     this.at++
     if (bytes[this.at] === CLOSE_ARRAY) {
@@ -121,11 +121,11 @@ export class JsonScan extends EventDraft {
     }
     for (;;) {
       const element = this.any(bytes, depth + 1)
-      if (element === UNKNOWN) return UNKNOWN
+      if (element === SCAN_FAILED) return SCAN_FAILED
       elements.push(element)
       const behind = bytes[this.at++]
       if (behind === CLOSE_ARRAY) return elements
-      if (behind !== COMMA) return UNKNOWN
+      if (behind !== COMMA) return SCAN_FAILED
     }
   }
 

@@ -3,21 +3,21 @@
  * `value`, `node` and `error`. Unknown fields are ignored with a note.
  */
 
-import { excerpt, type Format, type RawEvent, type Sink } from './format.ts'
+import { type EventSink, excerpt, type HistoryFormat, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { type Fields, fields, toEvent } from './jepsen.ts'
-import { JsonScan } from './jsonl-scan.ts'
+import { type EventFields, eventFieldNames, toEvent } from './jepsen.ts'
+import { JsonLineScanner } from './jsonl-scan.ts'
 import { readLines } from './lines.ts'
 import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
-import type { Source } from './source.ts'
+import type { ByteSource } from './source.ts'
 
-export const jsonl: Format = {
+export const jsonl: HistoryFormat = {
   name: 'jsonl',
   summary: 'JSON lines: {"type", "process", "f", "value", …}, as schism writes them',
   jepsen: false,
   recognises: (head) => /^\s*\{\s*("|\}|$)/.test(head),
   read: (source, sink) => {
-    const scan = new JsonScan()
+    const scan = new JsonLineScanner()
     const event = (line: string): RawEvent | undefined => parseLineSlowly(line, source, sink)
     readLines(source, sink, event, () => {
       while (scan.scan(source.bytes, source.at)) {
@@ -29,7 +29,11 @@ export const jsonl: Format = {
 }
 
 /** The slow path: parses one line with `JSON.parse`. */
-const parseLineSlowly = (line: string, source: Source, sink: Sink): RawEvent | undefined => {
+const parseLineSlowly = (
+  line: string,
+  source: ByteSource,
+  sink: EventSink,
+): RawEvent | undefined => {
   if (line.trim() === '') return undefined
   let parsed: unknown
   try {
@@ -39,10 +43,10 @@ const parseLineSlowly = (line: string, source: Source, sink: Sink): RawEvent | u
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw new FormatError(`found ${excerpt(line)}: expected one JSON object`)
-  const map: Fields = parsed
+  const map: EventFields = parsed
   refuseRoundedNumbers([map.key, map.value], line)
   refuseDeepFields(map)
   const event = toEvent(map)
-  for (const field in parsed) if (!fields.has(field)) sink.unknownField(field, source.line)
+  for (const field in parsed) if (!eventFieldNames.has(field)) sink.unknownField(field, source.line)
   return event
 }

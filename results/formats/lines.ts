@@ -2,11 +2,11 @@
  * Formats with one event per line. The last line may be truncated if the writer was killed, so an unreadable last line
  * without a newline is dropped with a note. Any other malformed line is an error.
  */
-import type { Format, RawEvent, Sink } from './format.ts'
+import type { EventSink, HistoryFormat, RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
-import type { Source } from './source.ts'
+import type { ByteSource } from './source.ts'
 
-export interface LineFormat extends Omit<Format, 'read'> {
+export interface LineFormat extends Omit<HistoryFormat, 'read'> {
   /**
    * Parses one line; undefined if the line is not an event.
    * @throws FormatError with what was found and what was expected; the caller adds the location
@@ -15,7 +15,7 @@ export interface LineFormat extends Omit<Format, 'read'> {
 }
 
 /** Builds a format from a parser for single lines. */
-export const lineFormat = ({ event, ...format }: LineFormat): Format => ({
+export const lineFormat = ({ event, ...format }: LineFormat): HistoryFormat => ({
   ...format,
   read: (source, sink) => readLines(source, sink, event),
 })
@@ -25,8 +25,8 @@ export const lineFormat = ({ event, ...format }: LineFormat): Format => ({
  * @param fast an optional fast path that consumes as many lines as it can; `event` parses the lines that it leaves
  */
 export const readLines = (
-  source: Source,
-  sink: Sink,
+  source: ByteSource,
+  sink: EventSink,
   event: LineFormat['event'],
   fast?: () => void,
 ): void => {
@@ -50,11 +50,15 @@ export const readLines = (
 
 const NEWLINE = 10
 
-const take = (source: Source, sink: Sink, event: RawEvent | undefined): void => {
+const take = (source: ByteSource, sink: EventSink, event: RawEvent | undefined): void => {
   if (event !== undefined) sink.add(event, source.line)
 }
 
-const parse = (source: Source, end: number, event: LineFormat['event']): RawEvent | undefined => {
+const parse = (
+  source: ByteSource,
+  end: number,
+  event: LineFormat['event'],
+): RawEvent | undefined => {
   try {
     return event(source.text(source.at, end))
   } catch (error) {

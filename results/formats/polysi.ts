@@ -3,17 +3,17 @@
  * with `r`. Plume and AWDIT use it too, and give the writes of aborted transactions the transaction -1.
  */
 import { toExactValue } from './edn-numbers.ts'
-import { excerpt, type Format } from './format.ts'
+import { excerpt, type HistoryFormat } from './format.ts'
 import { FormatError } from './format-error.ts'
 import {
-  type Access,
   addSessions,
+  type RegisterAccess,
   type Sessions,
   type Transaction,
   zeroAsNull,
 } from './sessions.ts'
 
-export const polysi: Format = {
+export const polysi: HistoryFormat = {
   name: 'polysi',
   summary: "PolySI's lines such as w(key,value,session,transaction)",
   jepsen: false,
@@ -26,7 +26,7 @@ const ABORTED = '-1'
 
 const readSessions = (text: string, name: string): Sessions => {
   const sessions = new Map<number, Transaction[]>()
-  const begun = new Map<string, Access[]>()
+  const begun = new Map<string, RegisterAccess[]>()
   for (const [nth, whole] of text.split('\n').entries()) {
     const line = whole.trim()
     if (line === '') continue
@@ -39,7 +39,7 @@ const readSessions = (text: string, name: string): Sessions => {
     const id = `${process} ${transaction}`
     if (!sessions.has(process)) sessions.set(process, [])
     if (!begun.has(id) || transaction === ABORTED) {
-      const accesses: Access[] = []
+      const accesses: RegisterAccess[] = []
       begun.set(id, accesses)
       sessions.get(process)!.push({ accesses, outcome: transaction === ABORTED ? 'fail' : 'ok' })
     }

@@ -3,9 +3,9 @@
  * "x 9 0 y"}`. The invocation of a get has `:value nil`. Events have no times.
  */
 import { edn } from './edn.ts'
-import type { Format } from './format.ts'
+import type { HistoryFormat } from './format.ts'
 
-export const porcupineKv: Format = {
+export const porcupineKv: HistoryFormat = {
   name: 'porcupine-kv',
   summary: "Porcupine's key-value histories: {:process …} lines with get, put and append",
   jepsen: false,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { FormatError, readHistory, readHistoryFrom, recognise } from './read.ts'
+import { detectFormat, FormatError, readHistory, readHistoryFrom } from './read.ts'
 
 const line = (fields: Record<string, unknown>): string =>
   JSON.stringify({ type: 'invoke', process: 0, f: 'read', value: null, ...fields })
@@ -197,10 +197,10 @@ describe("Porcupine's formats", () => {
   ]
 
   test('are recognised from their content', () => {
-    expect(recognise(etcd.join('\n'))).toBe('porcupine-etcd')
-    expect(recognise(kv.join('\n'))).toBe('porcupine-kv')
-    expect(recognise(line({}))).toBe('jsonl')
-    expect(recognise('index,time,type')).toBeUndefined()
+    expect(detectFormat(etcd.join('\n'))).toBe('porcupine-etcd')
+    expect(detectFormat(kv.join('\n'))).toBe('porcupine-kv')
+    expect(detectFormat(line({}))).toBe('jsonl')
+    expect(detectFormat('index,time,type')).toBeUndefined()
   })
 
   test('distinguish a failed compare-and-set from an error', () => {

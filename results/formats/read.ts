@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
-import { openRegular } from '../regular-file.ts'
+import { openRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
 import { cobra } from './cobra.ts'
@@ -12,7 +12,13 @@ import { dbcop, dbcopJson, dbcopText } from './dbcop.ts'
 import { edn } from './edn.ts'
 import { etcdReport } from './etcd-report.ts'
 import type { FolderFormat } from './folder-format.ts'
-import { excerpt, type Format, type FormatName, formatNames, type ReadOptions } from './format.ts'
+import {
+  excerpt,
+  type FormatName,
+  formatNames,
+  type HistoryFormat,
+  type ReadOptions,
+} from './format.ts'
 import { FormatError } from './format-error.ts'
 import { fillWithWholeLines } from './growing.ts'
 import { jepsenLog, porcupineEtcd } from './jepsen-log.ts'
@@ -20,13 +26,13 @@ import { json } from './json.ts'
 import { jsonl } from './jsonl.ts'
 import { polysi } from './polysi.ts'
 import { porcupineKv } from './porcupine-kv.ts'
-import { type Fill, Source } from './source.ts'
+import { ByteSource, type FillBuffer } from './source.ts'
 
 export type { FormatName, ReadOptions } from './format.ts'
 export { FormatError } from './format-error.ts'
 
 /** All file formats, in detection order. A file is read with the first format that recognises it. */
-const formats: readonly Format[] = [
+const formats: readonly HistoryFormat[] = [
   dbcop,
   dbcopJson,
   dbcopText,
@@ -43,7 +49,7 @@ const folderFormats: readonly FolderFormat[] = [cobra, etcdReport]
 const DBCOP_FILE = 'history.bincode'
 
 /** Detects the format from the beginning of a file; undefined if no format matches. */
-export const recognise = (head: string): FormatName | undefined =>
+export const detectFormat = (head: string): FormatName | undefined =>
   formats.find((format) => format.recognises(head))?.name
 
 /** Reads a history. @throws FormatError; file system errors are passed through */
@@ -73,13 +79,14 @@ export const readHistoryFolder = (folder: string, options: ReadOptions = {}) => 
 
 /** Reads the history in a run's folder, where it must be a regular file. @throws FormatError, StoreError */
 export const readRunHistory = (path: string, options: ReadOptions = {}) => {
-  const file = withFileError(path, 'cannot be read', () => openRegular(path))
+  const file = withFileError(path, 'cannot be read', () => openRegularFile(path))
   return readAndClose(file, path, options)
 }
 
 const readAndClose = (file: number, path: string, options: ReadOptions) => {
   try {
-    const fill: Fill = (buffer, from, maxBytes) => readSync(file, buffer, from, maxBytes, null)
+    const fill: FillBuffer = (buffer, from, maxBytes) =>
+      readSync(file, buffer, from, maxBytes, null)
     return readFrom(options.isGrowing ? fillWithWholeLines(file) : fill, path, options)
   } finally {
     closeSync(file)
@@ -91,7 +98,7 @@ export const readStandardInput = (options: ReadOptions = {}) =>
   readFrom(fillFromStandardInput, 'standard input', options)
 
 /** Reading an empty pipe fails with EAGAIN if another process has made it non-blocking, so wait and retry. */
-const fillFromStandardInput: Fill = (buffer, from, maxBytes) => {
+const fillFromStandardInput: FillBuffer = (buffer, from, maxBytes) => {
   for (;;)
     try {
       return readSync(STANDARD_INPUT, buffer, from, maxBytes, null)
@@ -112,7 +119,7 @@ export const readHistoryFrom = (
 ) => {
   const all = Buffer.from(bytes as string)
   let done = 0
-  const fill: Fill = (buffer, from, maxBytes) => {
+  const fill: FillBuffer = (buffer, from, maxBytes) => {
     const length = all.copy(buffer, from, done, Math.min(all.length, done + maxBytes))
     done += length
     return length
@@ -123,8 +130,8 @@ export const readHistoryFrom = (
 /** Maximum number of bytes that format detection examines. */
 const DETECTION_BYTES = 1 << 20
 
-const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
-  const source = new Source(name, fill)
+const readFrom = (fill: FillBuffer, name: string, options: ReadOptions) => {
+  const source = new ByteSource(name, fill)
   const head = source.text(source.at, Math.min(source.end, DETECTION_BYTES))
   const isEmpty = head.trim() === ''
   if (isEmpty && !options.isGrowing)
@@ -149,7 +156,7 @@ const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
   )
 }
 
-const formatOf = (head: string, name: string, wanted: FormatName | undefined): Format => {
+const formatOf = (head: string, name: string, wanted: FormatName | undefined): HistoryFormat => {
   const ofFolders = folderFormats.find((format) =>
     wanted === undefined ? format.recognisesFile(head) : format.name === wanted,
   )

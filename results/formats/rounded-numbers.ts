@@ -5,7 +5,7 @@
 import { makeConvertible } from './convertible.ts'
 import { truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
-import type { Fields } from './jepsen.ts'
+import type { EventFields } from './jepsen.ts'
 
 /** Deepest nesting of a value. */
 const MAX_DEPTH = 256
@@ -44,7 +44,7 @@ export const refuseDeepNesting = <T>(value: T): T => {
 }
 
 /** Checks the fields of an event other than its key and its value. @throws FormatError when one is nested too deeply */
-export const refuseDeepFields = (map: Fields): void => {
+export const refuseDeepFields = (map: EventFields): void => {
   inspect(
     [map.index, map.time, map.type, map.process, map.f, map.node, map.error, map.exception],
     0,

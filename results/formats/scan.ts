@@ -36,7 +36,7 @@ export class EventDraft {
 }
 
 /** Returned by a scanner that gives up. */
-export const UNKNOWN: unique symbol = Symbol('unknown')
+export const SCAN_FAILED: unique symbol = Symbol('unknown')
 
 /** Scanners give up on values that are nested more deeply than this. */
 export const MAX_DEPTH = 16
@@ -44,7 +44,7 @@ export const MAX_DEPTH = 16
 /** An integer with at most this many digits is always exact as a double. */
 export const MAX_EXACT_DIGITS = 15
 
-export const byte = (character: string): number => character.charCodeAt(0)
+export const toByte = (character: string): number => character.charCodeAt(0)
 
 /** Whether `word` occurs in `bytes` at offset `at`. */
 export const matchesAt = (bytes: Buffer, at: number, word: Uint8Array): boolean => {

@@ -4,13 +4,13 @@
  * close to the true order and a good first guess for a search.
  */
 import type { Key } from '../../checkers/core/history/history.ts'
-import type { Sink } from './format.ts'
+import type { EventSink } from './format.ts'
 
 /** A read or a write in a transaction. A read of null saw the initial state. */
-export type Access = readonly [kind: 'r' | 'w', key: Key, value: number | string | null]
+export type RegisterAccess = readonly [kind: 'r' | 'w', key: Key, value: number | string | null]
 
 export interface Transaction {
-  readonly accesses: readonly Access[]
+  readonly accesses: readonly RegisterAccess[]
   /** Only the last transaction of a session can have the outcome `info`. */
   readonly outcome: 'ok' | 'fail' | 'info'
 }
@@ -28,7 +28,7 @@ export const interleave = <T>(lists: readonly (readonly T[])[]): T[] =>
     .sort((a, b) => a.share - b.share)
     .map(({ item }) => item)
 
-export const addSessions = (sessions: Sessions, sink: Sink): void => {
+export const addSessions = (sessions: Sessions, sink: EventSink): void => {
   sink.forgetRealTime()
   const lists = [...sessions].map(([process, all]) => all.map((one) => ({ process, ...one })))
   for (const { process, accesses, outcome } of interleave(lists)) {

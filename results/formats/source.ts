@@ -5,7 +5,7 @@
 import { FormatError } from './format-error.ts'
 
 /** Reads up to `maxBytes` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the file. */
-export type Fill = (buffer: Buffer, from: number, maxBytes: number) => number
+export type FillBuffer = (buffer: Buffer, from: number, maxBytes: number) => number
 
 /** The size of the first chunk. It is small because most files are small; larger files are read in larger chunks. */
 const FIRST_CHUNK_BYTES = 64 << 10
@@ -13,7 +13,7 @@ const CHUNK_BYTES = 4 << 20
 /** Maximum buffer size. No event is this large, and an unclosed bracket must not exhaust the memory. */
 const MAX_BUFFER_BYTES = 256 << 20
 
-export class Source {
+export class ByteSource {
   /** The bytes from `at` to `end` are not consumed yet. */
   bytes: Buffer
   at = 0
@@ -30,7 +30,7 @@ export class Source {
    */
   constructor(
     readonly name: string,
-    private readonly fill: Fill,
+    private readonly fill: FillBuffer,
     size = FIRST_CHUNK_BYTES,
   ) {
     this.bytes = Buffer.allocUnsafe(size)

@@ -8,12 +8,12 @@ import {
 } from '../../checkers/core/history/history.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
-import { type WriterName, writers } from './write.ts'
+import { historyWriters, type WriterName } from './write.ts'
 
 const runs = propertyRuns(2000)
 const patience = 60_000 + runs
 const written = (format: WriterName, history: History): string =>
-  [...writers[format](history)].join('')
+  [...historyWriters[format](history)].join('')
 
 const value = fc.oneof(
   fc.jsonValue({ maxDepth: 3 }),
@@ -165,8 +165,8 @@ describe('EDN', () => {
       { type: 'invoke', process: 0, f: 'read', key: 'x', value: null },
       { type: 'invoke', process: 1, f: 'read', value: null },
     ])
-    expect(() => writers.edn(mixed)).toThrow(FormatError)
-    expect(() => writers.edn(mixed)).toThrow(
+    expect(() => historyWriters.edn(mixed)).toThrow(FormatError)
+    expect(() => historyWriters.edn(mixed)).toThrow(
       'operation 1 (invoked) has no key, unlike those before',
     )
   })

@@ -14,12 +14,12 @@ import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
 import { FormatError } from './format-error.ts'
 
 /** Writers by format name. Each yields the text of a history in chunks. */
-export const writers = {
+export const historyWriters = {
   edn: (history: History): Iterable<string> => writeEdn(history),
   jsonl: (history: History): Iterable<string> => toChunks(history, jsonLine),
 } as const
 
-export type WriterName = keyof typeof writers
+export type WriterName = keyof typeof historyWriters
 
 const jsonLine = (event: HistoryEvent): string => {
   const key = event.key === undefined ? {} : { key: keyNames.back(event.key) }

@@ -1,5 +1,5 @@
 /** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
-import { errorsOf, type ReasonCode } from '../outcome.ts'
+import { listErrorReasons, type ReasonCode } from '../outcome.ts'
 import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
@@ -10,7 +10,7 @@ export const adviceFor = ({
 }: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
   if (verdict.outcome === 'violation') return []
   // After an error or an interrupt, the checkers are bound to have too few operations, so skip those reasons.
-  const reasons = verdict.outcome === 'error' ? errorsOf(verdict) : verdict.reasons
+  const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
   const name = printableLine(run?.id ?? verdict.input, 200)

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
 import type { History } from '../../checkers/core/history/history.ts'
-import { errorsOf } from '../outcome.ts'
+import { listErrorReasons } from '../outcome.ts'
 import { formatReplayCommand } from '../replay-command.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
@@ -80,7 +80,7 @@ export const consoleReport = (report: ConsoleReport): string => {
       // Skip the problem that the headline already shows.
       ...labelled(
         'problem',
-        errorsOf(verdict)
+        listErrorReasons(verdict)
           .filter(({ message }) => printableLine(message) !== sentence)
           .map(({ message }) => printableLine(message, 1000)),
       ),

@@ -3,7 +3,7 @@
  * leads with the reason and advice, so that it is not mistaken for a valid run.
  */
 import type { Stats } from '../../checkers/core/checker.ts'
-import { errorsOf, outcomeOfReason, type ReasonCode } from '../outcome.ts'
+import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { adviceFor } from './advice.ts'
 import { findVacuity, neverStarted, type ReportInput, subject } from './findings.ts'
@@ -36,7 +36,9 @@ export const firstScreen = (findings: ReportInput, lastLines: readonly LogLine[]
     provesNothing: findVacuity(findings) !== undefined,
     headline: shortHeadline(findings),
     /** What went wrong in the harness or the environment. */
-    problems: someLines(errorsOf(verdict).flatMap(({ message, log = [] }) => [message, ...log])),
+    problems: someLines(
+      listErrorReasons(verdict).flatMap(({ message, log = [] }) => [message, ...log]),
+    ),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
@@ -58,7 +60,8 @@ const someLines = (texts: readonly string[]): readonly string[] =>
 export const notesOf = ({ verdict, events }: ReportInput): readonly string[] => [
   ...verdict.notes,
   ...events.warnings.filter(
-    (text) => !errorsOf(verdict).some(({ message }) => text.endsWith(printableLine(message))),
+    (text) =>
+      !listErrorReasons(verdict).some(({ message }) => text.endsWith(printableLine(message))),
   ),
 ]
 

@@ -1,6 +1,6 @@
 /** Splits the message log into pieces, so that the page inflates only the pieces that it shows. */
 import { join } from 'node:path'
-import { listRegular, readRegular } from '../regular-file.ts'
+import { listRegularFiles, readRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 
@@ -16,8 +16,8 @@ const PIECE_BYTES = 2 ** 20
 /** @param folder the `logs` folder of a run @returns no pieces if the run did not log its messages */
 export const readMessagePieces = (folder: string): readonly MessagePiece[] => {
   const path = join(folder, MESSAGE_LOG)
-  if (!listRegular(folder).includes(MESSAGE_LOG)) return []
-  return cutMessageLog(withFileError(path, 'cannot be read', () => readRegular(path)))
+  if (!listRegularFiles(folder).includes(MESSAGE_LOG)) return []
+  return cutMessageLog(withFileError(path, 'cannot be read', () => readRegularFile(path)))
 }
 
 export const cutMessageLog = (log: Buffer): readonly MessagePiece[] => {

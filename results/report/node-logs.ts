@@ -3,7 +3,7 @@
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readTail } from '../read-end.ts'
-import { listRegular } from '../regular-file.ts'
+import { listRegularFiles } from '../regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { withFileError } from '../store.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
@@ -22,7 +22,7 @@ export const nodeLogs = (
   { clockOrigin, startedAt }: RunRecord,
   spans: readonly Span[],
 ): readonly NodeLog[] => {
-  const all = withFileError(folder, 'cannot be read', () => listRegular(folder))
+  const all = withFileError(folder, 'cannot be read', () => listRegularFiles(folder))
   const names = all.filter((name) => name.endsWith('.log') && name !== MESSAGE_LOG)
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }

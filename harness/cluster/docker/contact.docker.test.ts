@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { type Conclusion, errorsOf } from '../../../results/outcome.ts'
+import { type Conclusion, listErrorReasons } from '../../../results/outcome.ts'
 import { removeRun } from './docker.ts'
 import { engineAddress, openEngine } from './engine.ts'
 
@@ -54,7 +54,7 @@ test.concurrent.for(['always', 'auto'])(
     expect(exitCode, all).toBe(253)
     expect(all).not.toContain('the main phase ended first')
     const { reasons } = JSON.parse(read('verdict.json')) as Conclusion
-    expect(errorsOf({ reasons })).toEqual([
+    expect(listErrorReasons({ reasons })).toEqual([
       {
         code: 'infrastructure',
         message: expect.stringContaining(`lost contact with the containers at ${address}`),

@@ -5,7 +5,7 @@
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
-import { isResult } from '../../../results/store.ts'
+import { isSchismOutput } from '../../../results/store.ts'
 import { describeFile, type Entry, packEntries } from './archive.ts'
 
 interface ContextOptions {
@@ -39,7 +39,7 @@ const pathsIn = async (root: string, below: string): Promise<readonly string[]> 
   const found: string[] = []
   for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const path = posix.join(below, entry.name)
-    if (isResult(join(root, path))) continue
+    if (isSchismOutput(join(root, path))) continue
     const inner = entry.isDirectory() ? await pathsIn(root, path) : []
     // A folder with nothing but results is left out too.
     const isLeft = entry.isDirectory() && inner.length === 0

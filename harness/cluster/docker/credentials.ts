@@ -38,7 +38,9 @@ export const findCredentials = async (
   const serveraddress = await findAddress(engine, registry)
   if (serveraddress === '') return undefined
   const helper = config.credHelpers?.[serveraddress] ?? config.credsStore
-  const found = helper ? await askHelper(helper, serveraddress) : readStored(config, serveraddress)
+  const found = helper
+    ? await askHelper(helper, serveraddress)
+    : readStoredRun(config, serveraddress)
   const secret = found?.identitytoken ?? found?.password
   if (!secret) return undefined
   addSecret(secret)
@@ -58,7 +60,7 @@ const findAddress = async (engine: Engine, registry: string | undefined): Promis
 
 type Login = Omit<Credentials, 'serveraddress'>
 
-const readStored = ({ auths }: DockerConfig, address: string): Login | undefined => {
+const readStoredRun = ({ auths }: DockerConfig, address: string): Login | undefined => {
   const stored = Object.entries(auths ?? {}).find(([key]) => hostOf(key) === hostOf(address))?.[1]
   if (stored?.identitytoken) return { identitytoken: stored.identitytoken }
   const [username = '', ...rest] = Buffer.from(stored?.auth ?? '', 'base64')

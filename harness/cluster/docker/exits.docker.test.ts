@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { errorsOf } from '../../../results/outcome.ts'
+import { listErrorReasons } from '../../../results/outcome.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
 import { baseImage } from './dockerfile.ts'
 
@@ -48,7 +48,7 @@ const runTest = async (mistake: string, episodes: readonly object[]) => {
   const { exitCode } = await execa('node', argv, { cwd, reject: false })
   const text = readFileSync(join(cwd, 'results/runs/latest/verdict.json'), 'utf8')
   const verdict = JSON.parse(text) as VerdictRecord
-  return { exitCode, ...verdict, errors: errorsOf(verdict) }
+  return { exitCode, ...verdict, errors: listErrorReasons(verdict) }
 }
 
 const onNode = (at: number, fault: string, more = {}) => ({

@@ -5,7 +5,7 @@
 import { access, constants, lstat, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import bytes from 'bytes'
-import { isResult } from '../../../results/store.ts'
+import { isSchismOutput } from '../../../results/store.ts'
 import { messageOf, UsageError } from '../../errors.ts'
 import { describeFile, type Entry } from './archive.ts'
 
@@ -48,7 +48,7 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
     // schism's own results grow with each run, and change while they are read.
     const holdsResults = `${name}/`.includes('/results/')
     for (const inner of (await readdir(path)).toSorted())
-      if (!(holdsResults && isResult(join(path, inner))))
+      if (!(holdsResults && isSchismOutput(join(path, inner))))
         await visit(join(path, inner), `${name}/${inner}`)
   }
   try {

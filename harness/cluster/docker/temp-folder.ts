@@ -2,7 +2,7 @@
 import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isBusy } from '../../../results/platform.ts'
+import { isFileBusyError } from '../../../results/platform.ts'
 import { wallTime } from '../../clock.ts'
 import { findLiveness, ownController } from './controller.ts'
 
@@ -56,6 +56,6 @@ export const removeFolder = async (folder: string): Promise<void> => {
   for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
   await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch((error: unknown) => {
     // A server that a command has started may still have a file open. `schism clean` removes the folder later.
-    if (!isBusy(error)) throw error
+    if (!isFileBusyError(error)) throw error
   })
 }

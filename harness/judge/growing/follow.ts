@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorsOf, hasReason } from '../../../results/outcome.ts'
+import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
 import { files } from '../../../results/store.ts'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
 import { findRun, type JudgeInput, type ReportMode } from '../input.ts'
@@ -73,7 +73,7 @@ const checkRepeatedly = async (
       )
       const judged = await pool.judge({ ...input, isGrowing: true }, Math.ceil(timeoutMs))
       const { verdict, hasEnded = false } = judged
-      if (verdict.valid === false || errorsOf(verdict).length > 0) return judged
+      if (verdict.valid === false || listErrorReasons(verdict).length > 0) return judged
       onCheck?.(judged)
       const at = monotonicMs()
       // After a timeout, retry even if the file has not grown: a longer limit may be enough.

@@ -5,7 +5,7 @@ import { pluralize } from '../../../checkers/shared/format.ts'
 import { defined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
-import { recordUnjudged } from '../../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
 import { UsageError } from '../../errors.ts'
 import { weakerModels } from '../infer-model.ts'
 import { findRun, type JudgeInput } from '../input.ts'
@@ -29,7 +29,7 @@ export const judgePrefix = async (
 ): Promise<PrefixResult> => {
   const events = Math.max(0, history.length - 1)
   const undecided = (message: string, code: Reason['code'] = 'incomplete-run'): PrefixResult => ({
-    verdict: { ...recordUnjudged(input.path, { code, message }), events },
+    verdict: { ...makeUnjudgedVerdict(input.path, { code, message }), events },
   })
   if (findObservations(history, 'phase').some(({ phase }) => phase === 'end'))
     return { ...undecided('the history has ended, and was not checked yet'), hasEnded: true }

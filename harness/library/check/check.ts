@@ -3,7 +3,7 @@ import type { Anomaly } from '../../../checkers/core/checker.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { messageOf } from '../../errors.ts'
 import type { Model, ModelCall } from '../../judge/own-model.ts'
-import { type CheckOptions, type Judged, prepareCheck, requireSuccesses } from './prepare.ts'
+import { type CheckOptions, type JudgedHistory, prepareCheck, requireSuccesses } from './prepare.ts'
 import type { Recording } from './read-history.ts'
 
 export interface CheckResult {
@@ -55,7 +55,7 @@ export class ConsistencyError extends Error {
 export const check = async <State, Call extends ModelCall>(
   history: Recording,
   options: CheckOptions<State, Call>,
-): Promise<CheckResult> => toResult(await judge(history, options as CheckOptions))
+): Promise<CheckResult> => toCheckResult(await judge(history, options as CheckOptions))
 
 /**
  * Checks a history with any model, checker or level.
@@ -79,7 +79,7 @@ export const assertValid = async <State, Call extends ModelCall>(
 ): Promise<void> => {
   const judged = await judge(history, options as CheckOptions)
   if (judged.verdict.outcome === 'valid') return
-  throw new ConsistencyError(await withReport(toResult(judged), judged, options.store))
+  throw new ConsistencyError(await withReport(toCheckResult(judged), judged, options.store))
 }
 
 /**
@@ -125,13 +125,13 @@ export const defineModel = <State, Call extends ModelCall = ModelCall>(
   model: Model<State, Call>,
 ): Model<State, Call> => model
 
-const judge = async (history: Recording, options: CheckOptions): Promise<Judged> =>
+const judge = async (history: Recording, options: CheckOptions): Promise<JudgedHistory> =>
   requireSuccesses((await prepareCheck(options))(history))
 
 const MAX_ANOMALIES = 3
 const MAX_LINES = 40
 
-export const toResult = ({ verdict }: Judged): CheckResult => {
+export const toCheckResult = ({ verdict }: JudgedHistory): CheckResult => {
   const { anomalies, reasons, notes, valid, checkers } = verdict
   const outcome = valid === false ? 'violation' : verdict.outcome === 'valid' ? 'valid' : 'unknown'
   const names = Object.keys(checkers).join(', ')
@@ -146,7 +146,7 @@ export const toResult = ({ verdict }: Judged): CheckResult => {
   return { outcome, anomalies: anomalies as readonly Anomaly[], reasons, message: lines.join('\n') }
 }
 
-const describeAnomaly = (anomaly: Judged['verdict']['anomalies'][number]): string[] => {
+const describeAnomaly = (anomaly: JudgedHistory['verdict']['anomalies'][number]): string[] => {
   const { type, summary, reasoning = [] } = anomaly
   return [`${type}: ${summary}`, ...reasoning.slice(0, MAX_LINES).map((line) => `  ${line}`)]
 }
@@ -154,7 +154,7 @@ const describeAnomaly = (anomaly: Judged['verdict']['anomalies'][number]): strin
 /** Saves the HTML report and adds its path to the result. If saving fails, the result is still returned. */
 export const withReport = async (
   result: CheckResult,
-  judged: Judged,
+  judged: JudgedHistory,
   store: string | false | undefined,
 ): Promise<CheckResult> => {
   if (store === false || globalThis.process?.versions?.node === undefined) return result

@@ -43,7 +43,7 @@ export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCal
 }
 
 /** The options that choose checkers. */
-export const CHOICE_NAMES: readonly (keyof CheckOptions)[] = [
+export const CHECKER_OPTION_NAMES: readonly (keyof CheckOptions)[] = [
   'model',
   'consistency',
   'initial',
@@ -52,9 +52,13 @@ export const CHOICE_NAMES: readonly (keyof CheckOptions)[] = [
   'versionOrder',
   'failedCas',
 ]
-const OPTION_NAMES: readonly (keyof CheckOptions)[] = [...CHOICE_NAMES, 'timeoutMs', 'store']
+const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
+  ...CHECKER_OPTION_NAMES,
+  'timeoutMs',
+  'store',
+]
 
-export interface Judged {
+export interface JudgedHistory {
   readonly history: History
   readonly verdict: VerdictRecord
 }
@@ -62,13 +66,13 @@ export interface Judged {
 /** Returns a function that checks a recording. @throws UsageError for invalid options, or later for a bad history or model */
 export const prepareCheck = async (
   options: CheckOptions,
-): Promise<(recording: Recording) => Judged> => {
+): Promise<(recording: Recording) => JudgedHistory> => {
   refuseUnknownOptions(options, OPTION_NAMES)
   const { timeoutMs = DEFAULT_CHECK_LIMITS.timeoutMs } = options
   if (!(timeoutMs > 0))
     throw new UsageError(`timeoutMs: expected a positive number, found ${timeoutMs}`)
   const choice = toChoice(options)
-  const checkers = await chooseByOptions(options)
+  const checkers = await chooseCheckersByOptions(options)
   const anonymous = decideAnonymous(choice, checkers)
   return (recording) => {
     const history = readHistory(recording, anonymous)
@@ -80,7 +84,7 @@ export const prepareCheck = async (
 }
 
 /** Loads the checkers that the options select, keyed by name. @throws UsageError */
-export const chooseByOptions = (
+export const chooseCheckersByOptions = (
   options: CheckOptions,
 ): Promise<Readonly<Record<string, Checker>>> => {
   const own = typeof options.model === 'string' ? undefined : adaptModel(options.model)
@@ -90,7 +94,7 @@ export const chooseByOptions = (
 }
 
 /** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. */
-export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
+export const requireSuccesses = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
     return { history, verdict }

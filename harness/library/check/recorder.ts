@@ -103,10 +103,10 @@ export const recorder = (options: RecorderOptions = {}): Recorder => {
 const makeCaller = (record: Caller['record']): Caller => ({
   record,
   wrap: (object) =>
-    wrapMethods(object, (f, args, run) => record({ f, value: valueOfArguments(args) }, run)),
+    wrapMethods(object, (f, args, run) => record({ f, value: argumentsToValue(args) }, run)),
 })
 
-export const valueOfArguments = (args: readonly unknown[]): unknown =>
+export const argumentsToValue = (args: readonly unknown[]): unknown =>
   args.length <= 1 ? args[0] : args
 
 /**

@@ -1,15 +1,15 @@
 /** Writes the report of a check. This is the only part of `schism/check` that needs Node: the browser's bundle leaves it out. */
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { writers } from '../../../results/formats/write.ts'
+import { historyWriters } from '../../../results/formats/write.ts'
 import { htmlReport } from '../../../results/report/html.ts'
 import { DEFAULT_STORE, files, storeFolders } from '../../../results/store.ts'
 import { wallTime } from '../../clock.ts'
-import type { Judged } from './prepare.ts'
+import type { JudgedHistory } from './prepare.ts'
 
 /** Saves the history and its report in a new folder. @returns the path of the report */
 export const saveReport = async (
-  { history, verdict }: Judged,
+  { history, verdict }: JudgedHistory,
   store = DEFAULT_STORE,
 ): Promise<string | undefined> => {
   const checks = resolve(store, storeFolders.checks)
@@ -19,7 +19,7 @@ export const saveReport = async (
     .replaceAll(/[-:]|\..*/g, '')
   const folder = await mkdtemp(join(checks, `${time}-`))
   const input = join(folder, files.history)
-  await writeFile(input, writers.jsonl(history))
+  await writeFile(input, historyWriters.jsonl(history))
   const report = join(folder, files.report)
   await writeFile(
     report,

@@ -2,9 +2,9 @@
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { ModelCall } from '../../judge/own-model.ts'
 import {
-  CHOICE_NAMES,
+  CHECKER_OPTION_NAMES,
   type CheckOptions,
-  chooseByOptions,
+  chooseCheckersByOptions,
   refuseUnknownOptions,
 } from '../check/prepare.ts'
 
@@ -32,6 +32,6 @@ import {
 export const loadCheckers = async <State, Call extends ModelCall>(
   options: Omit<CheckOptions<State, Call>, 'timeoutMs' | 'store'>,
 ): Promise<Readonly<Record<string, Checker>>> => {
-  refuseUnknownOptions(options, CHOICE_NAMES)
-  return chooseByOptions(options as CheckOptions)
+  refuseUnknownOptions(options, CHECKER_OPTION_NAMES)
+  return chooseCheckersByOptions(options as CheckOptions)
 }

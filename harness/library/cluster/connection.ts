@@ -3,12 +3,12 @@ import type { ChildProcess } from 'node:child_process'
 import type { Reason } from '../../../results/outcome.ts'
 import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../errors.ts'
 import { forkHelper } from '../../platform.ts'
-import type { FromOwner, Operations } from './messages.ts'
+import type { OwnerMessage, OwnerOperations } from './messages.ts'
 import type { AttachOptions } from './types.ts'
 
 type Answer = { readonly value: unknown } | { readonly failure: Reason }
 
-export class Connection {
+export class OwnerConnection {
   private readonly child: ChildProcess
   private readonly waiting = new Map<number, (answer: Answer) => void>()
   private readonly signal: AbortSignal | undefined
@@ -22,7 +22,7 @@ export class Connection {
     this.signal = signal
     // The child inherits no pipes; otherwise a reader of the test's output would also wait for the cleanup.
     this.child = forkHelper(new URL('./owner-main.js', import.meta.url))
-    this.child.on('message', (message: FromOwner) => {
+    this.child.on('message', (message: OwnerMessage) => {
       if ('line' in message) onProgress?.(message.line)
       else if ('crash' in message) this.end ??= message.crash
       else this.waiting.get(message.id)?.(message)
@@ -36,10 +36,10 @@ export class Connection {
     return this.stopping !== undefined
   }
 
-  async call<K extends Exclude<keyof Operations, 'stop'>>(
+  async call<K extends Exclude<keyof OwnerOperations, 'stop'>>(
     operation: K,
-    ...args: Parameters<Operations[K]>
-  ): Promise<Awaited<ReturnType<Operations[K]>>> {
+    ...args: Parameters<OwnerOperations[K]>
+  ): Promise<Awaited<ReturnType<OwnerOperations[K]>>> {
     const answer = this.isStopped ? undefined : await this.ask(operation, args)
     if (answer === undefined || this.isStopped) {
       // Wait for the cleanup before throwing. The caller may exit next, and expects the containers to be gone by then.
@@ -48,7 +48,7 @@ export class Connection {
       throw new UsageError(`${operation}: the cluster has been stopped`)
     }
     if ('failure' in answer) throw toError(answer.failure)
-    return answer.value as Awaited<ReturnType<Operations[K]>>
+    return answer.value as Awaited<ReturnType<OwnerOperations[K]>>
   }
 
   stop(): Promise<void> {
@@ -62,7 +62,7 @@ export class Connection {
   /** Stops the cluster when the signal aborts. Errors are ignored here, because the user's own `stop` call reports them. */
   private readonly abort = (): void => void this.stop().catch(() => {})
 
-  private async ask(operation: keyof Operations, args: readonly unknown[]): Promise<Answer> {
+  private async ask(operation: keyof OwnerOperations, args: readonly unknown[]): Promise<Answer> {
     if (this.end !== undefined) return { failure: this.end }
     const id = ++this.lastId
     try {

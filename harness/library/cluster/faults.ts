@@ -11,7 +11,7 @@ import { random } from '../../random.ts'
 import { Recorder } from '../../recorder.ts'
 import { checkPlan } from '../../schedule/check.ts'
 import { type ActiveEpisode, EpisodeRunner, healAll } from '../../schedule/performer.ts'
-import type { Injected } from './messages.ts'
+import type { InjectionResult } from './messages.ts'
 import type { OpenCluster } from './open.ts'
 import type { HealEvidence } from './types.ts'
 
@@ -42,7 +42,7 @@ export class ManualFaults {
     })
   }
 
-  async inject(name: string, given: Json): Promise<Injected> {
+  async inject(name: string, given: Json): Promise<InjectionResult> {
     const { cluster, active } = this
     const fault = requirePlugIn('fault', cluster.faults, name)
     const plan = checkPlan(name, { fault: name, plan: given }, cluster)
@@ -65,7 +65,7 @@ export class ManualFaults {
     return this.perform(name, plan)
   }
 
-  private async perform(fault: string, plan: Json): Promise<Injected> {
+  private async perform(fault: string, plan: Json): Promise<InjectionResult> {
     const number = this.episodes.push({ fault, plan, for: 0 }) - 1
     const episode = await this.performer.inject(number)
     this.injected.set(number, episode)

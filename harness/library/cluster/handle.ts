@@ -3,8 +3,8 @@ import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import { redirectSockets } from '../../cluster/docker/tunnel/redirect.ts'
 import { UsageError } from '../../errors.ts'
 import { settleAll } from '../../promises.ts'
-import type { Connection } from './connection.ts'
-import type { Layout } from './messages.ts'
+import type { OwnerConnection } from './connection.ts'
+import type { ClusterLayout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'
 
 /** Jest's sandbox lacks `Symbol.asyncDispose` on Node 20. Transpiled `await using` then uses this fallback symbol. */
@@ -18,11 +18,11 @@ export class ClusterHandle implements TestCluster {
   helpers: readonly NodeInfo[] = []
   proxy: string | undefined
   // These are `#` fields, because a failed assertion on this object would print TypeScript's `private` ones.
-  readonly #connection: Connection
+  readonly #connection: OwnerConnection
   readonly #active = new Set<ActiveFault>()
   #endRedirection: (() => void) | undefined
 
-  constructor(connection: Connection, layout: Layout) {
+  constructor(connection: OwnerConnection, layout: ClusterLayout) {
     this.#connection = connection
     this.#update(layout)
   }
@@ -97,7 +97,7 @@ export class ClusterHandle implements TestCluster {
     return this.stop()
   }
 
-  #update({ containers, route, proxy }: Layout): void {
+  #update({ containers, route, proxy }: ClusterLayout): void {
     this.#endRedirection?.()
     this.#endRedirection = route && redirectSockets(route)
     this.proxy = proxy

@@ -4,28 +4,28 @@ import type { Reason } from '../../../results/outcome.ts'
 import type { ContainerAddress, Route } from '../../cluster/cluster.ts'
 import type { Endpoint, HealEvidence } from './types.ts'
 
-export interface Injected {
+export interface InjectionResult {
   /** Identifies this injection in a later `heal`. */
   readonly episode: number
   readonly targets: readonly string[]
   readonly evidence: Evidence
 }
 
-export interface Layout {
+export interface ClusterLayout {
   readonly containers: readonly ContainerAddress[]
   /** `route` and `proxy` are undefined if this machine reaches the containers without a tunnel. */
   readonly route: Route | undefined
   readonly proxy: string | undefined
 }
 
-export interface Operations {
+export interface OwnerOperations {
   /** `source` and `options` are as the user gave them, and not yet checked. */
   start(source: unknown, options: unknown): Promise<void>
   attach(containers: unknown, options: unknown): Promise<void>
-  list(): Promise<Layout>
+  list(): Promise<ClusterLayout>
   forward(endpoint: Endpoint): Promise<Endpoint>
   primaries(): Promise<readonly string[]>
-  inject(fault: string, plan: Json): Promise<Injected>
+  inject(fault: string, plan: Json): Promise<InjectionResult>
   heal(episode: number): Promise<HealEvidence>
   ready(timeoutMs: number | undefined): Promise<void>
   logs(node: string, lines: number): Promise<string>
@@ -34,13 +34,13 @@ export interface Operations {
   stop(): Promise<void>
 }
 
-export interface ToOwner {
+export interface OwnerRequest {
   readonly id: number
-  readonly operation: keyof Operations
+  readonly operation: keyof OwnerOperations
   readonly args: readonly unknown[]
 }
 
-export type FromOwner =
+export type OwnerMessage =
   | { readonly line: string }
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly failure: Reason }

@@ -31,10 +31,10 @@ export interface OpenCluster extends AttachedCluster {
   readonly isAttached: boolean
 }
 
-export type Context = Pick<ClusterRequest, 'progress' | 'signal'>
+export type OpenContext = Pick<ClusterRequest, 'progress' | 'signal'>
 
 /** The schema of a timeout in ms. It has a maximum because Node's timers overflow at 2^31 ms. */
-export const timeout = z.int().min(1).max(2_000_000_000)
+export const timeoutSchema = z.int().min(1).max(2_000_000_000)
 
 const attachOptions = z.strictObject({ seed: z.int().min(0).default(0) })
 
@@ -43,13 +43,13 @@ const clusterOptions = attachOptions.extend({
   version: z.string().optional(),
   options: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).default({}),
   faults: z.array(z.string()).default([]),
-  readyTimeoutMs: timeout.optional(),
+  readyTimeoutMs: timeoutSchema.optional(),
 })
 
 const composeSource = composeSystem.partial({ services: true, client: true })
 
 /** Validates a value against a schema. @throws UsageError whose message begins with `place` */
-export const parse = <T>(place: string, schema: z.ZodType<T>, value: unknown): T => {
+export const parseOrThrow = <T>(place: string, schema: z.ZodType<T>, value: unknown): T => {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   throw new UsageError(`${place}: ${formatFirstIssue(parsed.error)}`)
@@ -64,7 +64,7 @@ const parseSource = (source: unknown): UserSystem => {
   return {
     services: ['*'],
     client: NO_CLIENT,
-    ...defined(parse('startCluster', composeSource, source)),
+    ...defined(parseOrThrow('startCluster', composeSource, source)),
   } as UserSystem
 }
 
@@ -74,9 +74,9 @@ const makeId = (name: string): string =>
 export const startOwnedCluster = async (
   source: unknown,
   options: unknown,
-  context: Context,
+  context: OpenContext,
 ): Promise<OpenCluster> => {
-  const asked = parse('startCluster', clusterOptions, options)
+  const asked = parseOrThrow('startCluster', clusterOptions, options)
   const { version } = asked
   const userSystem = parseSource(source)
   const { spec, system, catalog, remarks } = await loadSystem({ system: '', userSystem })
@@ -131,10 +131,10 @@ const containerIds = z
 export const attachExistingContainers = async (
   given: unknown,
   options: unknown,
-  context: Context,
+  context: OpenContext,
 ): Promise<OpenCluster> => {
-  const { seed } = parse('attachContainers', attachOptions, options)
-  const containers = parse('attachContainers', containerIds, given)
+  const { seed } = parseOrThrow('attachContainers', attachOptions, options)
+  const containers = parseOrThrow('attachContainers', containerIds, given)
   // Restrict the container names, because they are inserted into network rules.
   const wrong = Object.keys(containers).find((name) => name === CLIENTS || !/^[\w.-]+$/.test(name))
   if (wrong !== undefined)

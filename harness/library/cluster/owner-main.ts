@@ -7,21 +7,21 @@ import { classifyError } from '../../classify-error.ts'
 import { cleanText } from '../../foreign-text.ts'
 import { killOwnTree } from '../../platform.ts'
 import { succeeds } from '../../promises.ts'
-import type { FromOwner, ToOwner } from './messages.ts'
-import { Owner } from './owner.ts'
+import type { OwnerMessage, OwnerRequest } from './messages.ts'
+import { ClusterOwner } from './owner.ts'
 
 /** Sends a message to the parent process. It never rejects, because the parent may already have exited. */
-const send = (message: FromOwner): Promise<unknown> =>
+const send = (message: OwnerMessage): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
-const owner = new Owner((line) => void send({ line: cleanText(line) }))
+const owner = new ClusterOwner((line) => void send({ line: cleanText(line) }))
 
 /** Kills this process and its children, so that an open socket or a running image build cannot keep it alive. */
 const end = killOwnTree
 
 const close = (): void => void succeeds(owner.stop()).then(end)
 
-process.on('message', ({ id, operation, args }: ToOwner) => {
+process.on('message', ({ id, operation, args }: OwnerRequest) => {
   void owner
     .perform(operation, args)
     .then(

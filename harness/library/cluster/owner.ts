@@ -8,20 +8,20 @@ import type { Endpoint } from '../../plugin/members.ts'
 import { succeeds } from '../../promises.ts'
 import { ContactWatch } from '../../run/contact-watch.ts'
 import { ManualFaults } from './faults.ts'
-import type { Operations } from './messages.ts'
+import type { OwnerOperations } from './messages.ts'
 import {
   attachExistingContainers,
-  type Context,
   type OpenCluster,
-  parse,
+  type OpenContext,
+  parseOrThrow,
   startOwnedCluster,
-  timeout,
+  timeoutSchema,
 } from './open.ts'
 
 /** How long to wait for a pending injection or heal after the containers have been removed, ms. */
 const LATE_FAULT_MS = 2000
 
-export class Owner implements Operations {
+export class ClusterOwner implements OwnerOperations {
   private readonly interrupt = new AbortController()
   private readonly contact = new ContactWatch(realClock(), () => {})
   private readonly ended: Exit[] = []
@@ -38,7 +38,7 @@ export class Owner implements Operations {
    * Performs one operation for the user's process.
    * @throws if contact with the container engine was lost, because healthy nodes then appear to crash or hang
    */
-  async perform(operation: keyof Operations, args: readonly unknown[]): Promise<unknown> {
+  async perform(operation: keyof OwnerOperations, args: readonly unknown[]): Promise<unknown> {
     if (operation === 'stop') return this.stop()
     let result: unknown
     await this.contact.guard(async () => {
@@ -78,17 +78,24 @@ export class Owner implements Operations {
   }
 
   ready(timeoutMs?: number): Promise<void> {
-    const deadlineMs = parse('ready', timeout, timeoutMs ?? this.opened!.cluster.readyMs)
+    const deadlineMs = parseOrThrow(
+      'ready',
+      timeoutSchema,
+      timeoutMs ?? this.opened!.cluster.readyMs,
+    )
     return this.running.awaitReady(deadlineMs, this.interrupt.signal)
   }
 
   async logs(node: string, lines: number): Promise<string> {
-    const found = await this.running.access!.readLog(node, parse('logs', z.int().min(1), lines))
+    const found = await this.running.access!.readLog(
+      node,
+      parseOrThrow('logs', z.int().min(1), lines),
+    )
     return found.map((line) => `${line}\n`).join('')
   }
 
   exec(node: string, argv: readonly string[]): Promise<string> {
-    return this.running.access!.exec(node, parse('exec', z.array(z.string()).min(1), argv))
+    return this.running.access!.exec(node, parseOrThrow('exec', z.array(z.string()).min(1), argv))
   }
 
   async exits(): Promise<readonly Exit[]> {
@@ -107,7 +114,7 @@ export class Owner implements Operations {
     return this.opened!.cluster.running
   }
 
-  private async open(make: (context: Context) => Promise<OpenCluster>): Promise<void> {
+  private async open(make: (context: OpenContext) => Promise<OpenCluster>): Promise<void> {
     const { signal } = this.interrupt
     signal.throwIfAborted()
     this.opening = make({ progress: this.progress, signal }).then((cluster) => {

@@ -1,6 +1,6 @@
 /** The two ways to get a cluster: start one, or attach to containers that already run. */
 import { fileURLToPath } from 'node:url'
-import { Connection } from './connection.ts'
+import { OwnerConnection } from './connection.ts'
 import { ClusterHandle } from './handle.ts'
 import type {
   AttachOptions,
@@ -78,7 +78,7 @@ const open = async (
 ): Promise<TestCluster> => {
   const { signal: _, onProgress: __, ...settings } = options
   const subject = describe()
-  const connection = new Connection(options)
+  const connection = new OwnerConnection(options)
   try {
     await connection.call(operation, subject, settings)
     return new ClusterHandle(connection, await connection.call('list'))

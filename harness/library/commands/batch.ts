@@ -2,15 +2,15 @@
 import { outcomes, type Reason } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import {
-  describeShare,
+  describeViolationShare,
   type ViolationShare,
-  withInterval,
+  withConfidenceInterval,
 } from '../../../results/violation-share.ts'
 import { monotonicMs } from '../../clock.ts'
 import { describeResult, type Executor, type Job, type RunResult } from '../../executor/executor.ts'
 import { measureReproduction } from '../../executor/reproduction.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
-import { type CommandContext, type Execution, withExecution } from './execution.ts'
+import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 
 export interface Batch {
   readonly command: 'test' | 'replay'
@@ -23,10 +23,10 @@ export interface Batch {
   /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
   readonly isExact?: boolean
   /** Examines all results, and adds output lines, JSON fields and reasons. */
-  readonly review?: (results: readonly RunResult[]) => Review
+  readonly review?: (results: readonly RunResult[]) => BatchReview
 }
 
-export interface Review {
+export interface BatchReview {
   readonly lines: readonly string[]
   readonly json: object
   readonly reasons: readonly Reason[]
@@ -52,7 +52,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const { command, run, count } = batch
   const { signal } = context
   const session = { title: `schism ${command} ${run.system}`, runs: [run] }
-  const { results, share } = await withExecution(context, session, (execution) =>
+  const { results, share } = await withExecutors(context, session, (execution) =>
     execute(batch, execution, context),
   )
   const { lines = [], json = {}, reasons = [] } = batch.review?.(results) ?? {}
@@ -66,9 +66,9 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const worst = outcomes.flatMap((one) =>
     results.filter(({ verdict }) => verdict.outcome === one),
   )[0]
-  const repeated = count > 1 && !batch.isExact ? withInterval(share) : undefined
+  const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
-  const more = [...(repeated ? [describeShare(repeated) + unjudged] : []), ...lines]
+  const more = [...(repeated ? [describeViolationShare(repeated) + unjudged] : []), ...lines]
   const text =
     worst?.report &&
     [
@@ -86,7 +86,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
 /** Shows live progress if runs execute one at a time, and only their outcomes otherwise. */
 const execute = async (
   { run, jobs, count, budgetMs = Number.POSITIVE_INFINITY }: Batch,
-  { executor, queue }: Execution,
+  { executor, queue }: Executors,
   { progress, printLine, signal }: CommandContext,
 ) => {
   const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.cluster) === 1)

@@ -29,14 +29,14 @@ export interface CommandContext
   readonly signal: AbortSignal
 }
 
-export interface Session {
+export interface ExecutionRequest {
   /** The name of the command. Workers show it in their messages. */
   readonly title: string
   /** Sample runs, used to find which backends and files are needed. They load only code that the user has chosen. */
   readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
 }
 
-export interface Execution {
+export interface Executors {
   readonly executor: Executor
   /** The executor on this machine. The minimizer uses it even with a queue, because local simulations are faster. */
   readonly local: Executor
@@ -45,15 +45,15 @@ export interface Execution {
 }
 
 /** Whether runs can use containers. With a remote queue, the workers provide the container engine. */
-export const hasEngine = async (queueAddress: string | undefined): Promise<boolean> =>
+export const hasContainerEngine = async (queueAddress: string | undefined): Promise<boolean> =>
   Boolean(queueAddress) ||
   (await (await import('../../cluster/docker/require-engine.ts')).missing()) === undefined
 
 /** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
-export const withExecution = <T>(
+export const withExecutors = <T>(
   context: CommandContext,
-  { title, runs }: Session,
-  use: (execution: Execution) => Promise<T>,
+  { title, runs }: ExecutionRequest,
+  use: (execution: Executors) => Promise<T>,
 ): Promise<T> => {
   const { queueAddress: address, store, limits, jobs, observer, printLine, warn } = context
   const clusters = [...new Set(runs.map(({ cluster }) => cluster))]

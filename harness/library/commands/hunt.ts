@@ -9,7 +9,7 @@ import type { Hunt } from '../../hunt/draw.ts'
 import { type HuntResult, runHunt } from '../../hunt/hunt.ts'
 import type { Minimized } from '../../minimize/minimize.ts'
 import type { CommandContext } from './execution.ts'
-import { describeMinimized } from './minimized.ts'
+import { describeMinimizedRun } from './minimized.ts'
 import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
 import { parseSeeds } from './ranges.ts'
 
@@ -77,9 +77,9 @@ const minimizeFound = async (
 }
 
 /** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
-export const describeHunted = ({ coverage, summary, minimized }: HuntReport): string =>
+export const describeHuntReport = ({ coverage, summary, minimized }: HuntReport): string =>
   [
-    ...(minimized === undefined ? [] : [describeMinimized(minimized)]),
+    ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
     describeCounts(coverage),
     ...describeCoverage(coverage),
     ...summary.reasons

@@ -1,19 +1,19 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
-import { describeShare } from '../../../results/violation-share.ts'
+import { describeViolationShare } from '../../../results/violation-share.ts'
 import type { Minimized } from '../../minimize/minimize.ts'
 import { describeSize } from '../../minimize/size.ts'
 
-export const describeMinimized = ({ report, record, repeated, savedTo }: Minimized): string =>
+export const describeMinimizedRun = ({ report, record, repeated, savedTo }: Minimized): string =>
   [
     report.text,
     '',
     `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
-    ...(repeated ? [describeShare(repeated, 'the minimized run showed the anomaly')] : []),
+    ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
     ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
   ].join('\n')
 
 /** Returns the fields that describe a minimized run in the `--json` output. */
-export const minimizedDocument = (minimized: Minimized): object => {
+export const minimizedRunToJson = (minimized: Minimized): object => {
   const { folder, record, verdict, candidates, savedTo, repeated } = minimized
   return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated }
 }

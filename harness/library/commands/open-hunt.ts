@@ -16,11 +16,11 @@ import { resolveWorkloadName } from '../../run/plan.ts'
 import { findScheduleSource } from '../../run/request.ts'
 import { hideOptions } from '../../run/secret-options.ts'
 import { chooseCluster, type ResolvedSystem } from '../../user-systems/resolve.ts'
-import { type CommandContext, type Execution, withExecution } from './execution.ts'
+import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 
-export interface OpenedHunt extends SearchOptions, Execution {
-  readonly executor: Execution['executor']
+export interface OpenedHunt extends SearchOptions, Executors {
+  readonly executor: Executors['executor']
   readonly hunt: Hunt
   readonly catalog: Catalog
   readonly store: string
@@ -55,7 +55,7 @@ export const withHunt = async <T>(
   const backend = backends[cluster]
   const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
   const session = { title: `schism ${command} ${open.system}`, runs: [open] }
-  return withExecution(context, session, async (execution) => {
+  return withExecutors(context, session, async (execution) => {
     const begun = monotonicMs()
     execution.queue?.withdrawAfter(allMs)
     const abilities = await findHuntAbilities(open, found, execution, context)
@@ -117,7 +117,7 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
 const findHuntAbilities = async (
   hunt: Hunt,
   found: ResolvedSystem,
-  { queue }: Execution,
+  { queue }: Executors,
   { printLine, signal }: CommandContext,
 ): Promise<readonly string[] | undefined> => {
   const { cluster } = hunt

@@ -1,7 +1,7 @@
 /** The values that the settings of a command may have, on the command line and in code. */
 import { UsageError } from '../../errors.ts'
 
-export const ranges = {
+export const optionRanges = {
   /** The maximum is 24 days, because Node's timers support no longer delay. */
   timeLimit: { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000 },
   runs: { type: 'integer', min: 1, max: 2 ** 28 },

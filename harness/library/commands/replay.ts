@@ -10,7 +10,7 @@ import { withSeeds } from '../../executor/reproduction.ts'
 import { describeDivergence } from '../../replay/divergence.ts'
 import type { Recorded } from '../../replay/recorded.ts'
 import { backends } from '../../run/backends.ts'
-import type { Batch, Review } from './batch.ts'
+import type { Batch, BatchReview } from './batch.ts'
 import { parseSeeds } from './ranges.ts'
 
 export interface ReplayRequest {
@@ -49,7 +49,7 @@ export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch =>
  * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
  * code has changed.
  */
-const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Review => {
+const compareHistories = (recorded: Recorded, results: readonly RunResult[]): BatchReview => {
   // A replay that failed or was interrupted has no history to compare.
   const ended = results.filter(
     ({ verdict, folder }) =>

@@ -13,7 +13,7 @@ import {
 import { readRun } from '../../../results/read-run.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { executedSchedule } from '../../../results/schedule.ts'
-import { EXECUTED, files } from '../../../results/store.ts'
+import { EXECUTED_FILE, files } from '../../../results/store.ts'
 import { monotonicMs } from '../../clock.ts'
 import { UsageError } from '../../errors.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
@@ -25,8 +25,8 @@ import { findViolation, type Violation } from '../../minimize/violation.ts'
 import { listNearbyRuns } from '../../replay/nearby-runs.ts'
 import type { Recorded } from '../../replay/recorded.ts'
 import { backends } from '../../run/backends.ts'
-import { type CommandContext, withExecution } from './execution.ts'
-import { describeMinimized } from './minimized.ts'
+import { type CommandContext, withExecutors } from './execution.ts'
+import { describeMinimizedRun } from './minimized.ts'
 import type { HuntRequest } from './open-hunt.ts'
 
 export interface ShrinkResult {
@@ -54,7 +54,7 @@ export const executeShrink = async (
     )
   const { hunt, isInMemory } = backends[run.cluster]
   const session = { title: `schism shrink ${run.system}`, runs: [run] }
-  return withExecution(context, session, async (execution) => {
+  return withExecutors(context, session, async (execution) => {
     const executor = isInMemory ? execution.local : execution.executor
     const begun = monotonicMs()
     const end = begun + (budgetMs ?? hunt.budgetMs)
@@ -77,8 +77,8 @@ export const executeShrink = async (
   })
 }
 
-export const describeShrunk = ({ conclusion, minimized }: ShrinkResult): string =>
-  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimized(minimized)
+export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): string =>
+  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimizedRun(minimized)
 
 /** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
 const readViolation = async (
@@ -87,10 +87,10 @@ const readViolation = async (
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
   if (folder === undefined || backends[cluster].isInMemory) return undefined
-  if (![files.run, files.history, EXECUTED].every((name) => existsSync(join(folder, name))))
+  if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name))))
     return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
-  const executed = readJson(join(folder, EXECUTED), executedSchedule)
+  const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)
   // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
   const { id, startedAt, clockOrigin, environment } = readRun(folder)
   const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }

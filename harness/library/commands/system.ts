@@ -4,7 +4,7 @@ import type { RunParameters } from '../../../results/run-parameters.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
 import { UsageError } from '../../errors.ts'
 import { listFilesToLoad } from '../../run/own-files.ts'
-import { loadSystem, nameOption, type ResolvedSystem } from '../../user-systems/resolve.ts'
+import { findSystemArgument, loadSystem, type ResolvedSystem } from '../../user-systems/resolve.ts'
 
 export interface SystemRequest {
   /** The system to test. A string is either a name in the catalog or the path of a file. */
@@ -34,7 +34,7 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
   const hasVersion = ![undefined, found.system.version].includes(systemVersion)
   if (found.cluster !== undefined && (image !== undefined || hasVersion))
     throw new UsageError(
-      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${nameOption(found)}`,
+      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`,
     )
   return found
 }

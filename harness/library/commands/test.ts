@@ -6,8 +6,8 @@ import { planRun } from '../../run/plan.ts'
 import { makeRequest, readFinding } from '../../run/request.ts'
 import type { ViolationPolicy } from '../../run/run.ts'
 import { chooseCluster } from '../../user-systems/resolve.ts'
-import type { Batch, Review } from './batch.ts'
-import { type CommandContext, hasEngine } from './execution.ts'
+import type { Batch, BatchReview } from './batch.ts'
+import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 
 export interface TestRequest extends SystemRequest {
@@ -25,7 +25,11 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const system = await loadGivenSystem(asked)
   const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
   const wanted = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
-  const cluster = await chooseCluster(system, wanted, async () => !(await hasEngine(queueAddress)))
+  const cluster = await chooseCluster(
+    system,
+    wanted,
+    async () => !(await hasContainerEngine(queueAddress)),
+  )
   const onViolation = chooseOnViolation(asked, cluster, context)
   const request = makeRequest({ system, cluster, parameters, options, planFile, warn })
   const planNth = (nth: number) =>
@@ -72,7 +76,7 @@ const chooseOnViolation = (
 }
 
 /** Tells the user how to reach a cluster that was left running after a violation, and how to remove it. */
-const describeKept = ([result]: readonly RunResult[]): Review => {
+const describeKept = ([result]: readonly RunResult[]): BatchReview => {
   const kept = result?.kept
   if (kept === undefined) return { lines: [], json: {}, reasons: [] }
   const lines = [

@@ -4,7 +4,7 @@ import { copyValue, formatValue, isPlainObject } from '../../../checkers/core/js
 import { UsageError } from '../../errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
-import { type AsyncMethods, recorder, valueOfArguments, wrapMethods } from '../check/recorder.ts'
+import { type AsyncMethods, argumentsToValue, recorder, wrapMethods } from '../check/recorder.ts'
 import { listThreads, nameThread, type Program, type ProgramCall } from './program.ts'
 
 /** Simulates the tested object's I/O and timers. schism chooses the order in which waiting code resumes. */
@@ -18,13 +18,13 @@ export interface Scheduler {
   wrap<T extends object>(dependency: T): AsyncMethods<T>
 }
 
-export interface Subject {
+export interface ObjectUnderTest {
   create(scheduler: Scheduler): unknown
   dispose?(object: unknown): unknown
 }
 
 /** How an execution ended. `blocked` means that calls are waiting and nothing is left to wake them. */
-export type Ending = 'done' | 'blocked' | 'endless'
+export type ExecutionStatus = 'done' | 'blocked' | 'endless'
 
 /** A program that resumes from more pauses than this is assumed to loop forever. */
 export const MAX_STEPS = 10_000
@@ -43,7 +43,7 @@ const settle = (): Promise<void> =>
     port2.postMessage(0)
   })
 
-export class Execution {
+export class ProgramExecution {
   /** The steps of the execution, one line each. */
   readonly trace: string[] = []
   /** Whether any two calls were concurrent. */
@@ -61,7 +61,7 @@ export class Execution {
   private wake = (): void => {}
 
   constructor(
-    private readonly subject: Subject,
+    private readonly subject: ObjectUnderTest,
     readonly program: Program,
     private readonly schedule: fc.Scheduler,
   ) {
@@ -80,7 +80,7 @@ export class Execution {
    * @param patienceMs how long to wait for real timers and real I/O, if no pause is left
    * @throws any error from `create`
    */
-  async run(patienceMs: number): Promise<Ending> {
+  async run(patienceMs: number): Promise<ExecutionStatus> {
     for (await settle(); !this.isDone; await settle()) {
       if (this.schedule.count() > 0) {
         if (++this.steps > MAX_STEPS) return 'endless'
@@ -137,7 +137,7 @@ export class Execution {
       const client = clients[typeof thread === 'number' ? thread : 0]!
       for (const call of this.program.filter((one) => one.thread === thread)) {
         if (call.isDelayed && typeof thread === 'number') await this.pause()
-        const value = valueOfArguments(call.args)
+        const value = argumentsToValue(call.args)
         const method = this.findMethod(call.f)
         // Ignore a thrown error, because the recorder has already stored it as the call's result.
         await client.record({ f: call.f, value }, () => this.invoke(call, method)).catch(() => {})

@@ -15,11 +15,11 @@ export interface ProgramCall {
 /** A concurrent program. Each thread runs its calls in list order. The list is flat so that shrinking can drop or move any call. */
 export type Program = readonly ProgramCall[]
 
-export type Generators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
+export type ArgumentGenerators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
 
 /** Returns a fast-check arbitrary that generates concurrent programs. @throws UsageError */
 export const programArbitrary = (
-  generators: Generators,
+  generators: ArgumentGenerators,
   threads: number,
   maxLength: number,
 ): fc.Arbitrary<Program> => {

@@ -3,17 +3,17 @@ import { wallTime } from '../../clock.ts'
 import { UsageError } from '../../errors.ts'
 import type { Model } from '../../judge/own-model.ts'
 import type { CallOf } from '../check/calls.ts'
-import { type CheckResult, ConsistencyError, toResult, withReport } from '../check/check.ts'
+import { type CheckResult, ConsistencyError, toCheckResult, withReport } from '../check/check.ts'
 import { prepareCheck, refuseUnknownOptions } from '../check/prepare.ts'
 import { formatMethodCall, type Scheduler } from './execute.ts'
 import {
-  type Generators,
+  type ArgumentGenerators,
   listThreads,
   nameThread,
   type Program,
   programArbitrary,
 } from './program.ts'
-import { type Failure, RaceSearch } from './search.ts'
+import { type FailedExecution, RaceSearch } from './search.ts'
 
 /** A fast-check arbitrary. fast-check's own type has private members, so it would not match across versions. */
 export interface Arbitrary<T> {
@@ -141,7 +141,7 @@ const readNumbers = (options: Partial<typeof DEFAULTS>): typeof DEFAULTS => {
 
 const searchRaces = async <T, Names extends string, State>(
   options: RaceOptions<T, Names, State>,
-): Promise<{ readonly result: RaceResult; readonly failure?: Failure }> => {
+): Promise<{ readonly result: RaceResult; readonly failure?: FailedExecution }> => {
   const others = ['create', 'calls', 'model', 'dispose', 'seed', 'store']
   refuseUnknownOptions(options, [...others, ...Object.keys(DEFAULTS)])
   if (typeof options.create !== 'function')
@@ -157,7 +157,7 @@ const searchRaces = async <T, Names extends string, State>(
     subject: options,
     judge: await prepareCheck({ model: options.model as Model }),
     drawPrograms: (most) =>
-      programArbitrary(options.calls as unknown as Generators, numbers.concurrency, most),
+      programArbitrary(options.calls as unknown as ArgumentGenerators, numbers.concurrency, most),
   })
   const failure = (await search.find()) ?? search.unknown
   const found = { seed, runs: search.executions }
@@ -180,9 +180,9 @@ const searchRaces = async <T, Names extends string, State>(
 
 const MAX_LINES = 60
 
-const describeFailure = (failure: Failure, seed: number) => {
+const describeFailure = (failure: FailedExecution, seed: number) => {
   const { program, trace } = failure
-  const checked = toResult(failure)
+  const checked = toCheckResult(failure)
   const threads = listThreads(program).map((thread) => {
     const calls = program.filter((call) => call.thread === thread)
     const when = typeof thread === 'number' ? '' : `, ${thread} the others`

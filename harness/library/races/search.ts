@@ -13,16 +13,16 @@
  * approach follows Lincheck (Koval et al., CAV 2023).
  */
 import fc from 'fast-check'
-import { recordUnjudged } from '../../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
 import { UsageError } from '../../errors.ts'
-import type { Judged } from '../check/prepare.ts'
+import type { JudgedHistory } from '../check/prepare.ts'
 import type { Recording } from '../check/read-history.ts'
-import { Execution, MAX_STEPS, type Subject } from './execute.ts'
+import { MAX_STEPS, type ObjectUnderTest, ProgramExecution } from './execute.ts'
 import type { Program } from './program.ts'
 
-export interface SearchPlan {
-  readonly subject: Subject
-  readonly judge: (history: Recording) => Judged
+export interface RaceSearchOptions {
+  readonly subject: ObjectUnderTest
+  readonly judge: (history: Recording) => JudgedHistory
   readonly drawPrograms: (maxLength: number) => fc.Arbitrary<Program>
   readonly maxCalls: number
   readonly programs: number
@@ -32,7 +32,7 @@ export interface SearchPlan {
 }
 
 /** An execution whose history was not valid, with its program and its trace. */
-export interface Failure extends Judged {
+export interface FailedExecution extends JudgedHistory {
   readonly program: Program
   readonly trace: readonly string[]
   readonly preemptions: number
@@ -51,14 +51,14 @@ export class RaceSearch {
   executions = 0
   hasOverlap = false
   /** The first run without a verdict. */
-  unknown: Failure | undefined
+  unknown: FailedExecution | undefined
   /** Executions that ended with blocked calls, where the model allows those calls to block. */
-  private readonly waiting: Execution[] = []
+  private readonly waiting: ProgramExecution[] = []
 
-  constructor(private readonly plan: SearchPlan) {}
+  constructor(private readonly plan: RaceSearchOptions) {}
 
   /** Runs the search. Returns the smallest violation found, if any. */
-  async find(): Promise<Failure | undefined> {
+  async find(): Promise<FailedExecution | undefined> {
     try {
       return (await this.findAndShrink()) ?? (await this.judgeWaitingRuns())
     } finally {
@@ -67,7 +67,7 @@ export class RaceSearch {
   }
 
   /** Waits for all blocked executions in parallel and rechecks them. A blocked call may only be sleeping on a real timer. */
-  private async judgeWaitingRuns(): Promise<Failure | undefined> {
+  private async judgeWaitingRuns(): Promise<FailedExecution | undefined> {
     const judged = await Promise.all(
       this.waiting.map(async (execution) =>
         this.toFailure(execution, await this.waitForVerdict(execution, this.plan.patienceMs)),
@@ -77,7 +77,7 @@ export class RaceSearch {
     return failures.toSorted((a, b) => a.program.length - b.program.length)[0]
   }
 
-  private async findAndShrink(): Promise<Failure | undefined> {
+  private async findAndShrink(): Promise<FailedExecution | undefined> {
     const { maxCalls, schedules, patienceMs } = this.plan
     const first = await this.findProgram(maxCalls, patienceMs)
     if (first === undefined) return undefined
@@ -99,12 +99,12 @@ export class RaceSearch {
   }
 
   /** Searches for a failing program of at most `maxLength` calls. If `like` is given, the failure must resemble it. */
-  private async findProgram(maxLength: number, patienceMs: number, like?: Failure) {
+  private async findProgram(maxLength: number, patienceMs: number, like?: FailedExecution) {
     const { drawPrograms, programs, schedules, seed } = this.plan
     // Short programs have few schedules. So when looking for a shorter program, try more programs with one schedule each.
     const [numRuns, each] = like === undefined ? [programs, schedules] : [programs * schedules, 1]
-    let found: Failure | undefined
-    let shrunk: Failure | undefined
+    let found: FailedExecution | undefined
+    let shrunk: FailedExecution | undefined
     let crash: { readonly error: unknown } | undefined
     const passes = async (program: Program): Promise<boolean> => {
       // Stop early: looping programs are slow, and the result can no longer be valid.
@@ -130,7 +130,12 @@ export class RaceSearch {
     return found && shrunk && { found, shrunk }
   }
 
-  private async explore(program: Program, count: number, patienceMs: number, like?: Failure) {
+  private async explore(
+    program: Program,
+    count: number,
+    patienceMs: number,
+    like?: FailedExecution,
+  ) {
     for (const schedule of this.drawSchedules(program, count)) {
       const failure = await this.execute(program, schedule, patienceMs)
       if (failure !== undefined && failure.isDeadlock === (like ?? failure).isDeadlock)
@@ -140,7 +145,10 @@ export class RaceSearch {
   }
 
   /** Tries `count` schedules of a failing program, and returns the failure with the fewest preemptions. */
-  private async findSimplestSchedule(known: Failure, count: number): Promise<Failure> {
+  private async findSimplestSchedule(
+    known: FailedExecution,
+    count: number,
+  ): Promise<FailedExecution> {
     let simplest = known
     for (const schedule of this.drawSchedules(known.program, count)) {
       const failure = await this.execute(known.program, schedule, SHRINK_PATIENCE_MS)
@@ -158,7 +166,7 @@ export class RaceSearch {
 
   private async execute(program: Program, schedule: fc.Scheduler, patienceMs: number) {
     this.executions++
-    const execution = new Execution(this.plan.subject, program, schedule)
+    const execution = new ProgramExecution(this.plan.subject, program, schedule)
     try {
       // If calls are blocked and the model allows that, postpone the wait for real timers. Otherwise wait for them now.
       const isBlocked = (await execution.run(0)) === 'blocked' && execution.hasOpenCalls
@@ -173,15 +181,15 @@ export class RaceSearch {
   }
 
   private toFailure(
-    { program, trace, preemptions }: Execution,
-    judged: Judged & Pick<Failure, 'isDeadlock'>,
-  ): Failure | undefined {
+    { program, trace, preemptions }: ProgramExecution,
+    judged: JudgedHistory & Pick<FailedExecution, 'isDeadlock'>,
+  ): FailedExecution | undefined {
     const failure = { ...judged, program, trace: [...trace], preemptions }
     if (judged.verdict.valid === 'unknown') this.unknown ??= failure
     return judged.verdict.valid === false ? failure : undefined
   }
 
-  private async waitForVerdict(execution: Execution, patienceMs: number) {
+  private async waitForVerdict(execution: ProgramExecution, patienceMs: number) {
     const { judge } = this.plan
     const ending = await execution.run(patienceMs)
     const soFar = { ...judge(execution.events()), isDeadlock: false }
@@ -190,7 +198,7 @@ export class RaceSearch {
       throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
     if (ending === 'endless') {
       const message = `the calls had not returned after ${MAX_STEPS} pauses`
-      return { ...soFar, verdict: recordUnjudged('history', { code: 'undecided', message }) }
+      return { ...soFar, verdict: makeUnjudgedVerdict('history', { code: 'undecided', message }) }
     }
     const { history, verdict } = judge(execution.eventsWithBlockedCalls())
     const anomalies = verdict.anomalies.map((anomaly) => ({ ...anomaly, type: 'deadlock' }))

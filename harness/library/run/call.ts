@@ -10,24 +10,24 @@ import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../errors.ts'
 import { forkHelper, killTree } from '../../platform.ts'
 import type { RunEvent } from './events.ts'
-import type { Ending, FromCall, ToCall } from './main.ts'
+import type { CallEnding, MessageFromChild, MessageToChild } from './main.ts'
 import type { CommonOptions } from './options.ts'
-import type { Call } from './perform.ts'
+import type { RunCall } from './perform.ts'
 import { type Result, RunError } from './result.ts'
 
 /** How long to wait for the child after an abort if no run has started. A user's file may hang while it loads. */
 const LOADING_GRACE_MS = 30_000
 
 /** Runs one `schism/run` function in a child process. @throws UsageError; RunError if it fails; any error from `onEvent` */
-export const call = async (
-  name: Call['name'],
+export const callInChildProcess = async (
+  name: RunCall['name'],
   given: CommonOptions,
   run?: unknown,
 ): Promise<Result> => {
   if (typeof given !== 'object' || given === null || given instanceof URL)
     throw new UsageError(`${name}: expected an object with options, found ${String(given)}`)
   const { signal, onEvent, reject, env, ...options } = given
-  const request = toPlainData(name, { name, run, options }) as Call
+  const request = toPlainData(name, { name, run, options }) as RunCall
   const ending = signal?.aborted ? { failure: INTERRUPTION } : await performInChild(request, given)
   const result = toResult(ending)
   if ('failure' in ending && exitCodeOf([result]) === exitCodes.usage)
@@ -51,7 +51,7 @@ const toPlainData = (name: string, data: object): unknown =>
     }),
   )
 
-const toResult = (ending: Ending): Result => {
+const toResult = (ending: CallEnding): Result => {
   if ('result' in ending) return ending.result
   const { failure } = ending
   return { passed: false, ...conclude([failure]), anomalies: [], runs: [], text: failure.message }
@@ -59,18 +59,18 @@ const toResult = (ending: Ending): Result => {
 
 /** Resolves when the child and the processes of its runs have all exited, because they all hold its stderr open. */
 const performInChild = async (
-  request: Call,
+  request: RunCall,
   { signal, onEvent, env }: CommonOptions,
-): Promise<Ending> => {
+): Promise<CallEnding> => {
   const child = forkHelper(new URL('./main.js', import.meta.url), {
     env: { ...process.env, ...env },
     stdout: 'pipe',
     stderr: 'pipe',
   })
-  const send = (message: ToCall): void => void child.send(message, () => {})
+  const send = (message: MessageToChild): void => void child.send(message, () => {})
   const kill = (): void => killTree(child)
   const thrown: unknown[] = []
-  let ending: Ending | undefined
+  let ending: CallEnding | undefined
   let hasRuns = false
   let killer: NodeJS.Timeout | undefined
   const abort = (): void => {
@@ -86,7 +86,7 @@ const performInChild = async (
       abort()
     }
   }
-  child.on('message', (message: FromCall) => {
+  child.on('message', (message: MessageFromChild) => {
     if ('event' in message) emit(message.event)
     else ending ??= message
   })

@@ -3,7 +3,7 @@
  * awaits it fails on a violation or a missing verdict. docs/guides/library-runs.md is the guide.
  */
 import { UsageError } from '../../errors.ts'
-import { call } from './call.ts'
+import { callInChildProcess } from './call.ts'
 import type { HuntOptions, Path, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 import type { Result } from './result.ts'
 
@@ -34,7 +34,8 @@ export { type Finding, type Result, RunError } from './result.ts'
  * assert.equal(result.outcome, 'valid')
  * ```
  */
-export const runTest = (options: TestOptions): Promise<Result> => call('runTest', options)
+export const runTest = (options: TestOptions): Promise<Result> =>
+  callInChildProcess('runTest', options)
 
 /**
  * Executes many runs with random workloads and faults until one breaks the promise, and minimizes that run, as `schism
@@ -50,7 +51,7 @@ export const runTest = (options: TestOptions): Promise<Result> => call('runTest'
  * assert.equal(result.runs.length, 2)
  * ```
  */
-export const hunt = (options: HuntOptions): Promise<Result> => call('hunt', options)
+export const hunt = (options: HuntOptions): Promise<Result> => callInChildProcess('hunt', options)
 
 /**
  * Removes faults, operations, clients and nodes from a run as long as its anomaly remains, as `schism shrink` does. The
@@ -77,7 +78,7 @@ export const hunt = (options: HuntOptions): Promise<Result> => call('hunt', opti
  * ```
  */
 export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): Promise<Result> =>
-  call('shrink', options, nameRun('shrink', run))
+  callInChildProcess('shrink', options, nameRun('shrink', run))
 
 /**
  * Executes a run, a finding or a known bug again, as `schism replay` does. It passes if the system now keeps its
@@ -104,7 +105,7 @@ export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): P
  * ```
  */
 export const replay = async (run: Result | Path, options: ReplayOptions = {}): Promise<Result> =>
-  call('replay', options, nameRun('replay', run))
+  callInChildProcess('replay', options, nameRun('replay', run))
 
 const nameRun = (name: string, run: Result | Path): Path => {
   const path = typeof run === 'string' || run instanceof URL ? run : (run?.finding ?? run)?.folder

@@ -10,13 +10,13 @@ import { guardOutput } from '../../output-guard.ts'
 import { killOwnTree } from '../../platform.ts'
 import { classifyUncaught } from '../../uncaught.ts'
 import type { RunEvent } from './events.ts'
-import { observeWith } from './observe.ts'
-import { type Call, perform } from './perform.ts'
+import { createEventListeners } from './observe.ts'
+import { performCall, type RunCall } from './perform.ts'
 import type { Result } from './result.ts'
 
-export type ToCall = Call | 'abort'
-export type Ending = { readonly result: Result } | { readonly failure: Reason }
-export type FromCall = { readonly event: RunEvent } | Ending
+export type MessageToChild = RunCall | 'abort'
+export type CallEnding = { readonly result: Result } | { readonly failure: Reason }
+export type MessageFromChild = { readonly event: RunEvent } | CallEnding
 
 guardOutput()
 
@@ -24,16 +24,16 @@ const controller = new AbortController()
 const abort = (): void => controller.abort(new Interrupted())
 
 /** Sends a message to the parent process, with secrets masked. It never rejects, because the parent may have exited. */
-const send = (message: FromCall): Promise<unknown> =>
+const send = (message: MessageFromChild): Promise<unknown> =>
   new Promise((sent) => process.send!(mapStrings(message, cleanText), sent))
 
 /** Ends the process with its children, because a user's file may have opened a socket or started a program. */
-const endWith = (ending: Ending): void => void send(ending).then(killOwnTree)
+const endWith = (ending: CallEnding): void => void send(ending).then(killOwnTree)
 
-process.on('message', (message: ToCall) => {
+process.on('message', (message: MessageToChild) => {
   if (message === 'abort') return abort()
-  const listeners = observeWith((event) => void send({ event }))
-  perform(message, { ...listeners, signal: controller.signal }).then(
+  const listeners = createEventListeners((event) => void send({ event }))
+  performCall(message, { ...listeners, signal: controller.signal }).then(
     (result) => endWith({ result }),
     (error: unknown) => endWith({ failure: classifyError(error) }),
   )

@@ -5,7 +5,7 @@ import { defined } from '../../../results/defined.ts'
 import type { CommandContext } from '../commands/execution.ts'
 import type { RunEvent } from './events.ts'
 
-export const observeWith = (
+export const createEventListeners = (
   emit: (event: RunEvent) => void,
 ): Pick<CommandContext, 'printLine' | 'warn' | 'onMinimize' | 'observer'> => ({
   printLine: (message) => emit({ type: 'progress', message }),

@@ -7,14 +7,14 @@ import {
 } from '../../../checkers/core/options.ts'
 import { defined } from '../../../results/defined.ts'
 import {
-  entryName,
   type ParameterName,
   parameterNames,
   parseParameter,
   type RunParameters,
+  toConfigName,
 } from '../../../results/run-parameters.ts'
 import { entrySystem, parsedAs, parseSettings, plugInOptions } from '../../ci/config.ts'
-import { ranges } from '../commands/ranges.ts'
+import { optionRanges } from '../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
 /** Like `parsedAs`, but the error message quotes the invalid value, because the caller may have computed it. */
@@ -38,14 +38,14 @@ const common = {
   store: text,
   plugIns: z.array(z.string().min(1)).optional(),
   options: plugInOptions.default({}),
-  budget: within(ranges.timeLimit),
-  jobs: within(ranges.jobs),
-  checkTimeout: within(ranges.timeLimit),
-  memory: within(ranges.memory),
+  budget: within(optionRanges.timeLimit),
+  jobs: within(optionRanges.jobs),
+  checkTimeout: within(optionRanges.timeLimit),
+  memory: within(optionRanges.memory),
 }
 export type CommonSettings = z.output<z.ZodObject<typeof common>>
 
-const minimizing = { shrink: within(ranges.timeLimit), keep: text }
+const minimizing = { shrink: within(optionRanges.timeLimit), keep: text }
 const recorded = { ...common, system: entrySystem.optional(), workload: text }
 
 /** Converts a list of fault names to the comma-separated form of `--faults`. An empty list becomes `none`. */
@@ -65,11 +65,13 @@ const parserFor =
     fields: Fields,
   ) =>
   (given: unknown) => {
-    const ofRun = Object.fromEntries(names.map((name) => [entryName(name), parameterField(name)]))
+    const ofRun = Object.fromEntries(
+      names.map((name) => [toConfigName(name), parameterField(name)]),
+    )
     const all: z.ZodRawShape = { ...ofRun, ...fields }
     const parsed = parseSettings(call, z.strictObject(all), given, () => all)
     const { system } = parsed as { readonly system?: z.output<typeof entrySystem> }
-    const values = Object.fromEntries(names.map((name) => [name, parsed[entryName(name)]]))
+    const values = Object.fromEntries(names.map((name) => [name, parsed[toConfigName(name)]]))
     const parameters = { ...defined({ promise: system?.promise }), ...defined(values) }
     return {
       ...(parsed as z.output<z.ZodObject<Fields>>),
@@ -81,7 +83,7 @@ export const parseTestOptions = parserFor<TestOptions>('runTest')(parameterNames
   ...common,
   system: entrySystem,
   plan: text,
-  runs: within(ranges.storedRuns),
+  runs: within(optionRanges.storedRuns),
   stopOnViolation: flag,
   keepCluster: flag,
 })
@@ -91,7 +93,7 @@ export const parseHuntOptions = parserFor<HuntOptions>('hunt')(parameterNames, {
   ...minimizing,
   system: entrySystem,
   plan: text,
-  runs: within(ranges.runs),
+  runs: within(optionRanges.runs),
   seeds: text,
   all: flag,
 })
@@ -103,5 +105,5 @@ export const parseShrinkOptions = parserFor<ShrinkOptions>('shrink')(['cluster',
 
 export const parseReplayOptions = parserFor<ReplayOptions>('replay')(
   ['cluster', 'image', 'systemVersion', 'promise', 'expect'],
-  { ...recorded, runs: within(ranges.storedRuns), seeds: text, control: flag },
+  { ...recorded, runs: within(optionRanges.storedRuns), seeds: text, control: flag },
 )

@@ -12,9 +12,9 @@ import { findRunArgument } from '../../replay/find-run.ts'
 import { loadRecorded, type Recorded, type ReplayOverrides } from '../../replay/recorded.ts'
 import { type Batch, executeBatch } from '../commands/batch.ts'
 import type { CommandContext } from '../commands/execution.ts'
-import { describeHunted, executeHunt } from '../commands/hunt.ts'
+import { describeHuntReport, executeHunt } from '../commands/hunt.ts'
 import { planReplay } from '../commands/replay.ts'
-import { describeShrunk, executeShrink } from '../commands/shrink.ts'
+import { describeShrinkResult, executeShrink } from '../commands/shrink.ts'
 import { planTest } from '../commands/test.ts'
 import {
   type CommonSettings,
@@ -26,7 +26,7 @@ import {
 import type { Result } from './result.ts'
 
 /** A call of a `schism/run` function, as plain data that can be sent to the child process. */
-export interface Call {
+export interface RunCall {
   readonly name: keyof typeof performers
   /** The ID or folder of the recorded run. Only `shrink` and `replay` have one. */
   readonly run?: string
@@ -37,7 +37,7 @@ type Listeners = Omit<CommandContext, 'store' | 'limits' | 'jobs'>
 type Performer = (given: unknown, listeners: Listeners, run: string) => Promise<Result>
 
 /** Executes a call and returns its result. @throws UsageError, StoreError, EnvironmentError before any run starts */
-export const perform = async (call: Call, listeners: Listeners): Promise<Result> => {
+export const performCall = async (call: RunCall, listeners: Listeners): Promise<Result> => {
   // Collect warnings for the result, because they may explain a failure and few callers listen to events.
   const warnings: string[] = []
   const warn = (line: string): void => {
@@ -68,7 +68,7 @@ const hunt: Performer = async (given, listeners) => {
   return {
     ...fromRuns(summary, runs),
     ...(minimized ? fromMinimized(minimized) : fromRun(violation?.result)),
-    text: describeHunted(hunted),
+    text: describeHuntReport(hunted),
   }
 }
 
@@ -88,7 +88,7 @@ const shrink: Performer = async (given, listeners, run) => {
     ...conclusion,
     runs: [],
     ...(minimized ? fromMinimized(minimized) : fromRun(undefined)),
-    text: describeShrunk(shrunk),
+    text: describeShrinkResult(shrunk),
   }
 }
 

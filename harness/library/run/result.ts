@@ -1,6 +1,6 @@
 /** The result of a call, and the error that carries it when the call fails. */
 import type { RunSize } from '../../../results/finding.ts'
-import { errorsOf, type Outcome, type Reason } from '../../../results/outcome.ts'
+import { listErrorReasons, type Outcome, type Reason } from '../../../results/outcome.ts'
 import type { FoundAnomaly } from '../../../results/run.ts'
 import type { KeptNode } from '../../cluster/cluster.ts'
 
@@ -45,7 +45,7 @@ const describeFailure = ({ outcome, reasons, anomalies }: Result): string =>
     violation: [
       'the system broke its promise',
       ...anomalies.slice(0, 1).map(({ type }) => `found ${type}`),
-      ...errorsOf({ reasons })
+      ...listErrorReasons({ reasons })
         .slice(0, 1)
         .map(({ message }) => `also an error: ${message}`),
     ].join('; '),

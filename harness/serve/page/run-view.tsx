@@ -1,7 +1,7 @@
 /** One run: its settings, its verdict or its progress, and its files. */
 
 import { useState } from 'preact/hooks'
-import { errorsOf } from '../../../results/outcome.ts'
+import { listErrorReasons } from '../../../results/outcome.ts'
 import { FactList, LineList } from '../../../results/report/page/elements.tsx'
 import { formatCount } from '../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
@@ -29,7 +29,10 @@ const Details = ({ details, reload }: DetailsProps) => {
   const { row, run, verdict, missing, files, changes } = details
   const folder = `/runs/${encodeURIComponent(row.id)}`
   const isUnfinished = row.outcome === 'unfinished'
-  const problems = [...(verdict ? errorsOf(verdict) : []).map(({ message }) => message), ...missing]
+  const problems = [
+    ...(verdict ? listErrorReasons(verdict) : []).map(({ message }) => message),
+    ...missing,
+  ]
   return (
     <>
       <h1>

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { type CaseRecord, type CiRecord, caseResult } from '../record.ts'
 
-export const caseOf = (given: Partial<CaseRecord> = {}): CaseRecord => ({
+export const makeCase = (given: Partial<CaseRecord> = {}): CaseRecord => ({
   name: 'raft register partition seed 4',
   place: 'runs.0',
   system: 'raft',
@@ -23,7 +23,7 @@ export const caseOf = (given: Partial<CaseRecord> = {}): CaseRecord => ({
   ...given,
 })
 
-export const ended = {
+export const sampleOutcomes = {
   violation: {
     result: 'violation',
     outcome: 'violation',
@@ -50,7 +50,7 @@ export const ended = {
   },
 } satisfies Record<string, Partial<CaseRecord>>
 
-export const recordOf = (
+export const makeRecord = (
   cases: readonly CaseRecord[],
   given: Partial<CiRecord> = {},
 ): CiRecord => ({
@@ -68,10 +68,10 @@ export const recordOf = (
 })
 
 /** Builds a CI record with one case for each possible result. */
-export const oneOfEach = (): CiRecord =>
-  recordOf([
-    caseOf({ name: 'passes' }),
-    ...Object.entries(ended).map(([name, given]) => caseOf({ name, ...given })),
+export const makeRecordWithEachResult = (): CiRecord =>
+  makeRecord([
+    makeCase({ name: 'passes' }),
+    ...Object.entries(sampleOutcomes).map(([name, given]) => makeCase({ name, ...given })),
   ])
 
 const hostile = [
@@ -108,9 +108,9 @@ export const anyRecord: fc.Arbitrary<CiRecord> = fc
     { maxLength: 30 },
   )
   .map((cases) =>
-    recordOf(
+    makeRecord(
       cases.map(({ text, result }, nth) =>
-        caseOf({
+        makeCase({
           name: `${nth} ${text[0]}`,
           system: text[1]!,
           says: text[2]!,

@@ -7,7 +7,7 @@ import {
   listInvalidRuns,
   simulateRun,
 } from '../../../harness/testing/trials.ts'
-import { errorsOf } from '../../../results/outcome.ts'
+import { listErrorReasons } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
 import { executeStatement } from './statements.ts'
 import { type LogRecord, lastValidLsn, reachedByQuorum } from './volume.ts'
@@ -29,7 +29,7 @@ describe('aurora', () => {
     ]
     const run = drawRun(target({}, { nodes: 9, workload: 'set' }), 1)
     const { outcome, simulated } = await simulateRun({ ...run, schedule: { episodes } })
-    expect(errorsOf(simulated.verdict)).toEqual([])
+    expect(listErrorReasons(simulated.verdict)).toEqual([])
     expect(outcome).toBe('valid')
   })
 })
