@@ -1,5 +1,5 @@
 /**
- * Servers with registers or a set behind this REST interface (docs/tutorials/your-system.md). Bodies are JSON:
+ * Servers with registers or a set behind this REST interface (docs/reference/compose.md). Bodies are JSON:
  *
  *   GET  /registers/KEY            200 and the value; 404: never written
  *   PUT  /registers/KEY            body VALUE; any 2xx: written
@@ -126,7 +126,7 @@ const whole = (value: unknown): number => {
 }
 
 export default {
-  summary: 'a small REST interface: GET, PUT and POST of JSON (docs/tutorials/your-system.md)',
+  summary: 'a small REST interface: GET, PUT and POST of JSON (docs/reference/compose.md)',
   argument: { name: '/PREFIX', required: false },
   clients: {
     register: openRegister,
