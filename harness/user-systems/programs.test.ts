@@ -269,3 +269,20 @@ test('every code block in docs/tutorials/maelstrom-programs.md works', {
   expect(steps).toHaveLength(7)
   for (const step of steps) await runGuideStep(step, folder)
 })
+
+test.for([
+  { tool: 'jepsen', count: 4 },
+  { tool: 'maelstrom', count: 2 },
+  { tool: 'porcupine', count: 3 },
+])(
+  'the guide for users of $tool works block by block',
+  { tags: ['slow'], timeout: 300_000 },
+  async ({ tool, count }) => {
+    const folder = join(cwd, `coming-from-${tool}`)
+    mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+    symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
+    const steps = readGuide(`guides/coming-from-${tool}.md`).flatMap((section) => section.steps)
+    expect(steps).toHaveLength(count)
+    for (const step of steps) await runGuideStep(step, folder)
+  },
+)
