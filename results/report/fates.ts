@@ -32,10 +32,11 @@ import { printableLine } from './text.ts'
  * - `removed`: removed by a client
  * - `late`: present in the end, but missing from an earlier read that should have had it
  * - `unknown`: its add has no known outcome and no read had it, or nothing was read after it
- * - `lost`: acknowledged, and in the end missing everywhere or from a replica
+ * - `divergent`: in the end present on some replicas and missing from others
+ * - `lost`: acknowledged, and in the end missing everywhere
  * - `wrong`: read although it was never added, or read twice
  */
-export const FATES = ['kept', 'recovered', 'removed', 'late', 'unknown', 'lost', 'wrong'] as const
+export const FATES = ['kept', 'recovered', 'removed', 'late', 'unknown', 'divergent', 'lost', 'wrong'] as const
 export type Fate = (typeof FATES)[number]
 
 export type FatePlot = NonNullable<ReturnType<typeof fatePlot>>
@@ -121,7 +122,7 @@ const elementsOfPart = ({ key, history, positions }: KeyHistory): readonly Eleme
   )
   const whole = (position: number): number => (position === NEVER ? NEVER : positions[position]!)
   return fates.elements.flatMap((element, at): Element[] => {
-    const fate = divergent.has(at) ? 'lost' : fateInSet(fates, at)
+    const fate = divergent.has(at) ? 'divergent' : fateInSet(fates, at)
     if (fate === undefined) return []
     return [
       {
@@ -211,13 +212,15 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
     for (const element of new Set(value.at(position) as readonly unknown[]))
       draftOf(start, element).lastReads++
   }
-  const lost = lostElements(verdict)
+  const lost = reportedElements(verdict, ['lost'])
+ const divergent = reportedElements(verdict, ['divergence', 'disagreement'])
   return [...drafts.values()].flatMap((draft): Element[] => {
     const { add, acked, firstSeen, lastSeen } = draft
     if (draft.hasFailed && acked === NEVER && firstSeen === NEVER) return []
     const text = show(draft.element)
     const name = draft.key === NONE ? text : `${keys[draft.key]}: ${text}`
-    const fate = lost.has(text) && add !== NEVER ? 'lost' : fateOf(draft, readsOfKey.get(draft.key))
+    const reported = lost.has(text) ? 'lost' : divergent.has(text) ? 'divergent' : undefined
+ const fate = reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
     return [{ name, fate, add, acked, firstSeen, lastSeen }]
   })
 }
@@ -234,11 +237,11 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
   if (outcome === FAIL) draft.hasFailed = true
 }
 
-/** Collects the elements that the anomalies report as lost or divergent, formatted by `show`. */
-const lostElements = ({ anomalies }: VerdictRecord): ReadonlySet<string> =>
+/** Collects the elements that the anomalies of these types name, formatted by `show`. */
+const reportedElements = ({ anomalies }: VerdictRecord, types: readonly string[]): ReadonlySet<string> =>
   new Set(
     anomalies
-      .filter(({ type }) => ['lost', 'divergence', 'disagreement'].includes(type))
+      .filter(({ type }) => types.includes(type))
       .flatMap(({ elements = [] }) => elements.map((element) => show(element))),
   )
 

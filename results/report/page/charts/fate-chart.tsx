@@ -21,7 +21,9 @@ const groups: readonly FateGroup[] = [
   { name: 'ok', fates: ['kept', 'recovered', 'removed'], colour: 'ok', pattern: 'plain' },
   { name: 'late', fates: ['late'], colour: 'info', pattern: 'plain' },
   { name: 'unknown', fates: ['unknown'], colour: 'quiet', pattern: 'dots' },
-  { name: 'lost', fates: ['lost', 'wrong'], colour: 'bad', pattern: 'lines' },
+  { name: 'divergent', fates: ['divergent'], colour: 'info', pattern: 'lines' },
+  { name: 'unexpected', fates: ['wrong'], colour: 'bad', pattern: 'dots' },
+  { name: 'lost', fates: ['lost'], colour: 'bad', pattern: 'lines' },
 ]
 
 interface FateChartProps extends ChartContext {

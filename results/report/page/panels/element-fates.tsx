@@ -44,6 +44,7 @@ const fateTexts: Readonly<Record<Fate, string>> = {
   recovered: 'ok, although not acknowledged',
   removed: 'removed',
   lost: '✕ lost',
+  divergent: '✕ missing from some replicas',
   late: 'late',
   wrong: '✕ never added, or read twice',
   unknown: '? unknown',

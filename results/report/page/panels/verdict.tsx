@@ -81,7 +81,7 @@ type Page = PanelProps['data']['page']
 
 /** Whether elements were lost, in which case the first screen includes the chart of element fates. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
-  outcome === 'violation' && fates !== undefined && fates.totals.lost > 0
+  outcome === 'violation' && fates !== undefined && fates.totals.lost + fates.totals.divergent > 0
 
 /** Shows harness problems, the reasons why checkers could not decide, and advice. */
 const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems }: Page) => {
