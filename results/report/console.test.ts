@@ -31,17 +31,17 @@ describe('the first line', () => {
     [
       'of a valid run',
       report(register),
-      /^VALID {2}etcd register: linearizable over 3,\d+ operations, through 3 faults and 3 leader changes$/,
+      /^VALID {2}etcd was linearizable over 3,\d+ operations, with 3 faults and 3 leader changes$/,
     ],
     [
       'of a valid run without faults',
       report(sampleRun('set', { faults: false })),
-      /^VALID {2}redis-sentinel set: nothing was lost over 4,\d+ operations, through no faults$/,
+      /^VALID {2}redis-sentinel lost nothing over 4,\d+ operations$/,
     ],
     [
       'of an unknown',
       report(register, concludeWith('out-of-time', 'out of time on key 7')),
-      /^UNKNOWN {2}etcd register: out of time on key 7$/,
+      /^UNKNOWN {2}the register test of etcd has no verdict: out of time on key 7$/,
     ],
     [
       'of an infrastructure failure',
@@ -51,7 +51,7 @@ describe('the first line', () => {
     [
       'of an interruption',
       report(register, concludeWith('interrupted', '')),
-      /^INTERRUPTED {2}etcd register: no violation in the [\d,]+ operations until then/,
+      /^INTERRUPTED {2}the register test of etcd found no violation in the [\d,]+ operations until then/,
     ],
     [
       'of a malformed history',
@@ -134,7 +134,7 @@ test('leader changes are unknown if the system does not report its leader', () =
 
 test('the report names the system, workload, seed and installed faults', () => {
   expect(report(set)).toMatch(
-    /\ntested {5}redis-sentinel 7\.0\.15 with set, 3 nodes, seed 45100, begun 2026-01-02 03:04:05 UTC;/,
+    /\ntested {5}redis-sentinel 7\.0\.15 with the set workload, 3 nodes, seed 45100, begun 2026-01-02\s+03:04:05\s+UTC;/,
   )
   expect(report(set)).toMatch(/3 of 3 faults installed \(partition 3\)/)
 })
@@ -190,7 +190,7 @@ test('tolerates open operations, unknown indexes and malformed nemesis events', 
   ] as never)
   const anomaly = { type: 'G1c', summary: 's', ops: [5, 77], checker: 'c' }
   const text = report({ ...set, history }, { anomalies: [anomaly] })
-  expect(text).toMatch(/^VIOLATION {2}redis-sentinel shows G1c: s/)
+  expect(text).toMatch(/^VIOLATION {2}redis-sentinel shows the anomaly G1c /)
   expect(text).toMatch(/add .* info .* never$/m)
 })
 
@@ -225,7 +225,7 @@ describe('an imported history', () => {
 
   test('without nemesis events gets no mention of faults or leaders', () => {
     const valid = told(register.verdict, history)
-    expect(valid).toMatch(/^VALID {2}\S+: linearizable over 1 operation$/m)
+    expect(valid).toMatch(/^VALID {2}\S+ was linearizable over 1 operation$/m)
     const anomaly = { type: 'stale-read', summary: 's', ops: [0], checker: 'linearizable' }
     const outcome = { valid: false, outcome: 'violation', anomalies: [anomaly] } as const
     const violation = told({ ...register.verdict, ...outcome }, history)
@@ -249,7 +249,7 @@ describe('an imported history', () => {
 
   test('with nemesis events gets its faults and leader changes reported', () => {
     const text = told(register.verdict, register.history)
-    expect(text).toMatch(/^VALID .* operations, through 3 faults and 3 leader changes$/m)
+    expect(text).toMatch(/^VALID .* operations, with 3 faults and 3 leader changes$/m)
     expect(text).toMatch(/3 of 3 faults installed/)
   })
 })

@@ -13,7 +13,7 @@ import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { adviceFor } from './advice.ts'
 import { groupErrors } from './errors.ts'
-import { buildReportInput, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
+import { buildReportInput, describeSystem, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
 import { notesOf, summarizeLevels } from './first-screen.ts'
 import { formatPromise, found, headline, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
@@ -138,8 +138,8 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
 }
 
 const describeRun = (run: RunRecord): string => {
-  const { system, systemVersion, workload, faults, nodes, seed, startedAt } = run
-  const what = `${printableLine(system, 60)} ${printableLine(systemVersion, 60)} with ${printableLine(workload, 60)}`
+  const { workload, faults, nodes, seed, startedAt } = run
+  const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`
   const broken =
     faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
   const place = run.cluster === 'vm' ? ' in the deterministic machine' : ''

@@ -43,8 +43,18 @@ export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
 export const knowsFaults = ({ run, events }: ReportInput): boolean =>
   run !== undefined || events.isRecorded
 
-/** `etcd register`, or the name of the history file that was checked. */
+/** `the register test of etcd`, or the name of the history file that was checked. */
 export const subject = ({ run, verdict }: ReportInput): string =>
   run === undefined
     ? printableLine(verdict.input, 120)
-    : `${printableLine(run.system, 60)} ${printableLine(run.workload, 60)}`
+    : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`
+
+/** Systems without a known version record one of these words in its place. */
+const PLACEHOLDER_VERSIONS = ['own', 'custom-image', 'program', 'reference']
+
+/** `etcd 3.4.23`, or only the name if the version is unknown. A compose project records an image's tag, which is not its version. */
+export const describeSystem = ({ system, systemVersion, userSystem }: RunRecord): string => {
+  const isCompose = typeof userSystem === 'object' && 'compose' in userSystem
+  const hasVersion = !isCompose && !PLACEHOLDER_VERSIONS.includes(systemVersion)
+  return printableLine(hasVersion ? `${system} ${systemVersion}` : system, 120)
+}

@@ -104,7 +104,7 @@ test('a failed run does not claim that the system satisfies a consistency level'
 test('a run that proves nothing says so in its headline', () => {
   const { word, sentence } = screen(register, concludeWith('vacuous', 'no ok operation')).headline
   expect(word).toBe('PROVES NOTHING')
-  expect(sentence).toBe('etcd register: the run proves nothing: no ok operation')
+  expect(sentence).toBe('the register test of etcd proves nothing: no ok operation')
 })
 
 describe('the consistency summary', () => {

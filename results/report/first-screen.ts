@@ -69,8 +69,7 @@ const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
   const vacuity = findVacuity(findings)
   if (vacuity !== undefined) {
-    const what = findings.run === undefined ? 'history' : 'run'
-    const sentence = `${subject(findings)}: the ${what} proves nothing: ${printableLine(vacuity.message)}`
+    const sentence = `${subject(findings)} proves nothing: ${printableLine(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // Shorten a long error. The list of problems below the headline has the full text.

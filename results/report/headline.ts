@@ -1,11 +1,11 @@
 /**
  * States the verdict in one sentence: what the system violated and what its vendor promises. Common anomalies have their
- * own sentence. The others get their name from the literature and the checker's summary.
+ * own sentence. The others get their name from the literature; the checker's summary follows below the headline.
  */
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { knowsFaults, neverStarted, type ReportInput, subject } from './findings.ts'
+import { neverStarted, type ReportInput, subject } from './findings.ts'
 import { formatCount, formatList, pluralize, printableLine } from './text.ts'
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
@@ -75,13 +75,13 @@ const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput
 
 const describeUnknown = (findings: ReportInput): string => {
   const messages = findings.verdict.reasons.map(({ message }) => message)
-  return `${subject(findings)}: ${printableLine([...new Set(messages)].join('; '))}`
+  return `${subject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
 }
 
 const describeInterrupted = (findings: ReportInput): string =>
   findings.measures.operations > 0
-    ? `${subject(findings)}: no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
-    : `${subject(findings)}: stopped before the first operation`
+    ? `${subject(findings)} found no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
+    : `${subject(findings)} stopped before the first operation`
 
 /** What the vendor promises, in the vendor's words. */
 export const formatPromise = ({ run }: ReportInput): string =>
@@ -122,7 +122,7 @@ const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
 const describeViolation = (findings: ReportInput): string => {
   const { run, verdict } = findings
   const anomaly = verdict.anomalies[0]
-  if (anomaly === undefined) return `${subject(findings)}: a checker found a violation`
+  if (anomaly === undefined) return `${subject(findings)} found a violation`
   const system =
     run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
   const { strongest, weakestBroken } = verdict.checkers[anomaly.checker]?.stats ?? {}
@@ -137,7 +137,7 @@ const describeViolation = (findings: ReportInput): string => {
     return `${system} ${misbehaviour}: ${printableLine(anomaly.summary)}${more}`
   const describe = findSubject(anomaly) && getOwnValue(anomalySentences, anomaly.type)
   const sentence = describe?.(anomaly, findings)
-  return `${system} ${sentence ?? `shows ${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary)}`}${more}`
+  return `${system} ${sentence ?? `shows the anomaly ${printableLine(anomaly.type, 60)}`}${more}`
 }
 
 /** Anomalies that break no consistency level, and whose summaries name the node and quote its log. */
@@ -216,18 +216,18 @@ const describeValid = (findings: ReportInput): string => {
   const installed = events.faults.filter((fault) => fault.installed).length
   const changes = events.leaderChanges.length
   const through = [
-    ...(knowsFaults(findings) ? [pluralize(installed, 'fault')] : []),
+    ...(installed === 0 ? [] : [pluralize(installed, 'fault')]),
     ...(changes === 0 ? [] : [pluralize(changes, 'leader change')]),
   ]
   const kept = passedCheckers(verdict).map((name) =>
     run !== undefined && ISOLATION_CHECKERS.includes(name)
-      ? `no violation of ${printableLine(run.claim.model, 60)}`
-      : (getOwnValue(meanings, name) ?? `${printableLine(name, 60)} passed`),
+      ? `did not violate ${printableLine(run.claim.model, 60)}`
+      : (getOwnValue(meanings, name) ?? `passed the ${printableLine(name, 60)} checker`),
   )
   return (
-    `${subject(findings)}: ${formatList(kept) || 'no checker judged it'} over ` +
+    `${printableLine(run?.system ?? verdict.input, 120)} ${formatList(kept) || 'was not judged by any checker'} over ` +
     pluralize(measures.operations, 'operation') +
-    (through.length === 0 ? '' : `, through ${formatList(through)}`)
+    (through.length === 0 ? '' : `, with ${formatList(through)}`)
   )
 }
 
@@ -236,11 +236,11 @@ const ISOLATION_CHECKERS = ['list-append', 'rw-register', 'bank', 'predicate']
 
 /** The headline's wording for each checker that passed. */
 const meanings: Readonly<Record<string, string>> = {
-  linearizable: 'linearizable',
-  sequential: 'sequential',
-  causal: 'causal',
+  linearizable: 'was linearizable',
+  sequential: 'was sequentially consistent',
+  causal: 'was causally consistent',
   eventual: 'converged',
-  'linearizable-writes': 'linearizable writes',
-  set: 'nothing was lost',
-  progress: 'making progress',
+  'linearizable-writes': 'had linearizable writes',
+  set: 'lost nothing',
+  progress: 'made progress',
 }

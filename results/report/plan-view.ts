@@ -1,4 +1,5 @@
 /** Describes a run's configuration for the page: its fault schedule, settings and environment. */
+import { describeSystem } from './findings.ts'
 import type { RunRecord } from '../run.ts'
 import type { Trigger } from '../schedule.ts'
 import { formatCount, formatValue, pluralize, printableLine } from './text.ts'
@@ -68,7 +69,7 @@ export const settings = (run: RunRecord | undefined): readonly Fact[] => {
   if (run === undefined) return []
   const options = Object.entries(run.options)
   return printable({
-    system: `${run.system} ${run.systemVersion}`,
+    system: describeSystem(run),
     workload: run.workload,
     options: options.map(([name, value]) => `${name}=${value}`).join(', ') || 'none',
     nodes: run.members.map(({ name, role }) => `${name} (${role})`).join(', '),
