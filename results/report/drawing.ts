@@ -34,13 +34,13 @@ export const drawing = (found: Proof, contradicting?: number) => {
   ]
   const place = axis([...ends, ...moments.filter(isInside)])
   const hasKeys = new Set(operations.map(({ key }) => key)).size > 1
-  const processes = [...new Set(operations.map(({ process }) => process))]
+  const lanes = [...new Set(operations.map(laneOf))]
   return {
-    /** The processes, in the order of their first operations. */
-    lanes: processes.map((process) => `process ${process}`),
+    /** The nodes and their client processes, in the order of their first operations. */
+    lanes,
     bars: operations.map((operation) => {
-      const { index, fromNs, toNs, key, outcome, process } = operation
-      const label = labelOf(operation, found, contradicting)
+      const { index, fromNs, toNs, key, outcome } = operation
+      const label = labelOf(operation)
       return {
         index,
         fromNs,
@@ -48,7 +48,7 @@ export const drawing = (found: Proof, contradicting?: number) => {
         outcome,
         contradicts: index === contradicting,
         /** Index into `lanes`. */
-        lane: processes.indexOf(process),
+        lane: lanes.indexOf(laneOf(operation)),
         from: place(fromNs),
         to: toNs === undefined ? 1 : place(toNs),
         label: hasKeys ? `${key}: ${label}` : label,
@@ -63,7 +63,7 @@ export const drawing = (found: Proof, contradicting?: number) => {
     /** Leader changes. */
     marks: changes.map((change) => ({
       at: place(change.timeNs),
-      name: `→ ${change.to.join(' + ')}`,
+      name: `leader: ${change.to.join(' + ')}`,
       label: describeLeaderChange(change),
     })),
     ticks: [...new Set(ends)]
@@ -91,21 +91,15 @@ export const drawnEdges = (
     }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
 
-/** `add 7`, `read without 7` for the contradiction, `append x 1: fail, 40001: …`. */
-const labelOf = (
-  { index, f, value, outcome, error }: OperationView,
-  { anomaly, operations }: Proof,
-  contradicting: number | undefined,
-): string => {
-  if (
-    index === contradicting &&
-    ['lost', 'stale'].includes(anomaly.type) &&
-    value.startsWith('[')
-  ) {
-    const missing = operations.filter((other) => other.f === 'add').map((add) => add.value)
-    if (missing.length > 0) return `${f} without ${missing.join(', ')}`
-  }
-  return `${f} ${value}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`
+const laneOf = ({ node, process }: OperationView): string => (node === '' ? `process ${process}` : `${node}, process ${process}`)
+
+/** A longer label would run across the drawing. The table of operations has more of the value. */
+const LABEL_MAX = 56
+
+/** `add 7`, `read without 7`, `append x 1: fail, 40001: …`. */
+const labelOf = ({ f, value, outcome, error }: OperationView): string => {
+  const call = value.startsWith(`${f} `) ? value : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`
+  return printableLine(`${call}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`, LABEL_MAX)
 }
 
 /** Returns the transitive reduction of the real-time order, omitting pairs within one process. */

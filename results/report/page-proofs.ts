@@ -7,7 +7,7 @@ import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { drawing } from './drawing.ts'
 import { graph } from './graph.ts'
 import { partialView } from './partial-view.ts'
-import { type Proof, proof } from './proof.ts'
+import { proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { sessionViews } from './session-view.ts'
@@ -30,8 +30,10 @@ export const pageProofs = (
   const partial = witness?.valid === false ? witness.partial : undefined
   const view = (anomaly: FoundAnomaly) =>
     pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
+  const shown = anomalies.slice(0, PROOFS_MAX)
+ const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
   return {
-    proofs: anomalies.slice(0, PROOFS_MAX).map(view),
+    proofs: omitRepeatedContext(shown.map(view)),
     partial: partial && partialView(history, partial),
     /** For a register history: the levels that it satisfies and violates, with proofs for the weakest violated ones. */
     placement: placement && {
@@ -39,11 +41,21 @@ export const pageProofs = (
       weakestBroken: printableLine(placement.weakestBroken),
       undecided: printableLine(placement.undecided ?? ''),
       proofs: placement.anomalies
+.filter(({ ops }) => !shownOperations.has(ops.join()))
         .slice(0, PROOFS_MAX)
         .map((anomaly) => view({ ...anomaly, checker: 'spectrum' })),
     },
   }
 }
+
+/** Lists each fault and leader change only below the first proof that it concerns. The drawings still show all of them. */
+const omitRepeatedContext = (proofs: readonly PageProof[]): readonly PageProof[] =>
+  proofs.map((one, at) => {
+    const earlier = new Set(proofs.slice(0, at).flatMap(({ context }) => context.texts))
+    const texts = one.context.texts.filter((text) => !earlier.has(text))
+    if (texts.length === one.context.texts.length) return one
+    return { ...one, context: { heading: texts.length === 0 ? '' : 'further faults and leader changes', texts } }
+  })
 
 /** @param stuck the `index` of the operation that cannot be linearized, if known */
 const pageProof = (
@@ -55,10 +67,10 @@ const pageProof = (
     replayCommand,
   }: { readonly stuck: number | undefined; readonly replayCommand: string | undefined },
 ) => {
-  const found = proof(history, anomaly, events, { limit: 40, width: 120 })
+  const found = proof(history, anomaly, events, { limit: 40, width: 120, stuck })
   const { operations, digits, total } = found
   const cycle = graph(found)
-  const drawn = drawing(found, contradiction(found, stuck))
+  const drawn = drawing(found, cycle === undefined ? found.wrong : undefined)
   const { edges = [], elements = [], reasoning = [] } = anomaly
   const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
   return {
@@ -73,6 +85,7 @@ const pageProof = (
         : '',
     operations,
     digits,
+    span: found.span,
     graph: cycle,
     /** For a run in the deterministic VM: per operation, the command that replays the run up to its invocation. */
     stopCommands: replayCommand
@@ -103,15 +116,4 @@ const pageProof = (
       ],
     },
   }
-}
-
-/** Anomalies in which the last read contradicts the other operations. */
-const readAnomalies: ReadonlySet<string> = new Set([
-  ...['stale-read', 'lost', 'stale', 'unexpected', 'duplicated', 'phantom', 'thin-air-read'],
-  ...['read-your-writes', 'monotonic-reads', 'resurrected'],
-])
-
-const contradiction = ({ anomaly, operations }: Proof, stuck: number | undefined) => {
-  if (operations.some(({ index }) => index === stuck)) return stuck
-  return readAnomalies.has(anomaly.type) ? operations.at(-1)?.index : undefined
 }

@@ -7,7 +7,7 @@ import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
-import { duration, formatValue, printableLine, seconds } from './text.ts'
+import { duration, formatValue, pluralize, printableLine, seconds } from './text.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = ReturnType<typeof operationView>
@@ -18,19 +18,27 @@ export type Proof = ReturnType<typeof proof>
 const BEFORE_NS = 2e9
 const AFTER_NS = 5e9
 
-/** Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. */
+/**
+ * Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. `stuck` is the
+ * `index` of the operation that cannot be linearized, if known.
+ */
 export const proof = (
   history: History,
   anomaly: FoundAnomaly,
   events: RunEvents,
-  { limit, width }: { readonly limit: number; readonly width: number },
+  { limit, width, stuck }: { readonly limit: number; readonly width: number; readonly stuck?: number | undefined },
 ) => {
   const all = [...new Set(anomaly.ops)]
     .sort((a, b) => a - b)
     .flatMap((index) => operationAt(history, index) ?? [])
-  // The last operation is often the final read.
-  const kept = all.length <= limit ? all : [...all.slice(0, limit - 1), ...all.slice(-1)]
-  const operations = narrowPolls(kept).map((operation) => operationView(operation, width))
+  const wrong = all.find(({ invoke }) => invoke.index === stuck) ?? findWrongRead(all)
+  // The wrong operation and the last one, often the final read, are kept first.
+  const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
+  const operations = narrowPolls(all.filter((one) => chosen.has(one))).map((operation) => {
+    const view = operationView(operation, width)
+    const missing = view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
+    return { ...view, value: missing ?? view.value }
+  })
   // An anomaly such as a crash has a time instead of operations.
   const moment = anomaly.time === undefined ? [] : [anomaly.time]
   const first = Math.min(...moment, ...all.map(({ invoke }) => invoke.time))
@@ -44,8 +52,10 @@ export const proof = (
   const isQuiet = active.length === 0 && all.length + moment.length > 0
   return {
     anomaly,
-    /** In the order of their invocations; if there are too many, the first ones and the last. */
+    /** In the order of their invocations; if there are too many, the first ones, the wrong one and the last. */
     operations,
+    /** The `index` of the operation that contradicts the others, if a single one does. */
+    wrong: wrong?.invoke.index,
     /** The number of decimals needed to tell the operations' start and end times apart. */
     digits: digitsFor(operations),
     /** False if the operations' times are only positions in a guessed order. */
@@ -64,6 +74,24 @@ export const proof = (
         active.some(({ fromNs, toNs }) => fromNs <= timeNs && timeNs <= toNs + AFTER_NS),
     ),
   }
+}
+
+/** Operations that only observe the system's state. */
+const READ = /^(read|get|poll|scan|dequeue|drain|contains|peek)$/
+
+/** Returns the successful read that completed last. A proof is minimal, so that read contradicts the other operations. */
+const findWrongRead = (operations: readonly Operation[]): Operation | undefined =>
+  operations
+    .filter(({ invoke, outcome }) => outcome === 'ok' && READ.test(invoke.f))
+    .toSorted((a, b) => a.completion!.index - b.completion!.index)
+    .at(-1)
+
+/** Describes a read by the affected element that it lacks, because a list of thousands of elements cannot show an absence. */
+const findMissing = ({ completion }: Operation, all: readonly Operation[], { elements = [] }: FoundAnomaly): string | undefined => {
+  const read = completion?.value
+  if (!Array.isArray(read)) return undefined
+  const missing = elements.find((element) => all.some(({ invoke }) => invoke.value === element) && !read.includes(element))
+  return missing === undefined ? undefined : `without ${formatValue(missing, 24)} (${pluralize(read.length, 'item')})`
 }
 
 const digitsFor = (operations: readonly OperationView[]): number => {

@@ -22,7 +22,7 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
         <ProofView key={at} proof={proof} view={view} />
       ))}
       {partial === undefined ? null : <PartialOrder partial={partial} view={view} />}
-      {placement === undefined ? null : (
+      {placement === undefined || placement.proofs.length === 0 ? null : (
         <article class="proof levels">
           <h3>Consistency levels</h3>
           <FactList

@@ -17,7 +17,7 @@ const LANE = 50
 const BOTTOM = 30
 const CHARACTER = 6.7
 const USUAL_WIDTH = 1040
-const LEAST_WIDTH = 420
+const LEAST_WIDTH = 300
 
 interface DrawingProps {
   readonly drawing: Drawing
@@ -35,7 +35,7 @@ interface Layout {
 export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
   const { svg, width } = useWidth()
   const { lanes, bands, marks, before, edges } = drawing
-  const left = Math.max(...lanes.map((name) => name.length)) * CHARACTER + 16
+  const left = Math.max(...lanes.flatMap((name) => name.split(', ').map(({ length }) => length))) * CHARACTER + 16
   const height = TOP + lanes.length * LANE + BOTTOM
   const x = (place: number) => left + place * (width - left - 18)
   const layout = { width, height, x }
@@ -52,13 +52,13 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
       aria-label="The operations of the proof on their processes, in the order of time"
     >
       <ArrowHeads />
-      {bands.map(({ from, to, label }) => (
+      {bands.map(({ from, to, label }, at) => (
         <g key={label}>
           <rect class="band" x={x(from)} y={0} width={x(to) - x(from)} height={height - BOTTOM}>
             <title>{label}</title>
           </rect>
           <text class="band-name" x={x(from) + 6} y={15}>
-            {shorten(label, Math.floor((x(to) - x(from) - 10) / CHARACTER))}
+            {shortenBetween(label, x(from), x(bands[at + 1]?.from ?? 1))}
           </text>
         </g>
       ))}
@@ -67,19 +67,17 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
         return (
           <g key={name}>
             <line class="lane" x1={left} x2={width} y1={y} y2={y} />
-            <text class="lane-name" x={0} y={y + 4}>
-              {name}
-            </text>
+            {name.split(', ').map((part, row, parts) => (<text key={part} class="lane-name" x={0} y={y + 4 + 14 * row - 7 * (parts.length - 1)}>{part}</text>))}
           </g>
         )
       })}
-      {marks.map(({ at, name, label }) => (
+      {marks.map(({ at, name, label }, position) => (
         <g key={label}>
           <line class="leader" x1={x(at)} x2={x(at)} y1={TOP - 6} y2={height - BOTTOM}>
             <title>{label}</title>
           </line>
           <text class="leader-name" x={x(at) + 5} y={TOP - 4}>
-            {name}
+            {shortenBetween(name, x(at), x(marks[position + 1]?.at ?? 1))}
           </text>
         </g>
       ))}
@@ -105,6 +103,9 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
     </svg>
   )
 }
+
+/** Shortens a label so that it ends before the next label starts. The positions are in px. */
+const shortenBetween = (label: string, from: number, next: number): string => shorten(label, Math.floor((next - from - 10) / CHARACTER))
 
 /** Returns an arrow's control point: to the side if it crosses lanes, above or below if it stays in one. */
 const bendBetween = (a: Point, b: Point): Point => {

@@ -172,6 +172,9 @@ const drawNames = (pen: Pen): void => {
     drawNode(pen, node, geometry.nodesTop + at * NODE_ROW)
   })
   canvas.fillStyle = palette.quiet
-  for (const { timeNs, phase } of scene.timeline.phases)
-    writeOutlined(pen, phase, xOf(geometry, timeNs) + 4, geometry.height - 8)
+  const starts = scene.timeline.phases.map(({ timeNs }) => xOf(geometry, timeNs) + 4)
+  scene.timeline.phases.forEach(({ phase }, at) => {
+    const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
+    if (canvas.measureText(phase).width < room) writeOutlined(pen, phase, starts[at]!, geometry.height - 8)
+  })
 }
