@@ -324,7 +324,9 @@ const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promi
     `${some.filter(({ isRight }) => isRight).length} of ${some.length}`
   return {
     held: wrong.length === 0,
-    summary: cutsLinks(grudge) ? `a probe was dropped on ${count(cut)} cut links and passed on ${count(open)} open ones` : `a probe passed on ${count(open)} links`,
+    summary: cutsLinks(grudge)
+      ? `a probe was dropped on ${count(cut)} cut links and passed on ${count(open)} open ones`
+      : `a probe passed on ${count(open)} links`,
     details: { wrong: wrong.map(({ from, to, outcome }) => ({ from, to, outcome })) },
   }
 }

@@ -21,7 +21,7 @@ interface Picture {
 }
 
 const pictures: readonly Picture[] = [
-  { name: 'violation', run: 'redis-sentinel-set', height: 760 },
+  { name: 'violation', run: 'redis-sentinel-set', height: 900 },
   { name: 'timeline', run: 'redis-replica-reads', section: '#timeline' },
   { name: 'charts', run: 'redis-sentinel-set', section: '#charts' },
   { name: 'proof', run: 'redis-replica-reads', section: '#partial' },

@@ -254,7 +254,7 @@ describe('an imported history', () => {
   })
 })
 
-test('log lines printed during a proof are shown only if there are few', () => {
+test('log lines printed during a proof are shown, and a flood of equal lines only once', () => {
   const { history, verdict } = set
   const [first] = verdict.anomalies[0]!.ops
   const at = [...history.operations()].find(({ invoke }) => invoke.index === first)!.invoke.time
@@ -273,5 +273,5 @@ test('log lines printed during a proof are shown only if there are few', () => {
       },
     ])
   expect(printing(1)).toMatch(/^what the nodes printed meanwhile\n {2}[\d.]+ s {2}r1 {2}leads in/m)
-  expect(printing(1000)).not.toContain('meanwhile')
+  expect(printing(1000).match(/leads in term/g)).toHaveLength(1)
 })

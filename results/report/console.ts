@@ -13,7 +13,13 @@ import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { adviceFor } from './advice.ts'
 import { groupErrors } from './errors.ts'
-import { buildReportInput, describeSystem, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
+import {
+  buildReportInput,
+  describeSystem,
+  knowsFaults,
+  neverStarted,
+  type ReportInput,
+} from './findings.ts'
 import { notesOf, summarizeLevels } from './first-screen.ts'
 import { formatPromise, found, headline, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
@@ -21,6 +27,7 @@ import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 import { operationCells, operationHeaders, operationView, type Proof, proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
+import { selectProofLines } from './proof-logs.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
 import { duration, formatCount, indentOf, pluralize, printableLine, seconds } from './text.ts'
@@ -45,8 +52,6 @@ const REASONING_MAX = 40
 const FAULTS_MAX = 4
 const NOTES_MAX = 10
 const ERRORS_MAX = 4
-/** Longer output would bury the rest of the report. The HTML report has the omitted lines. */
-const PRINTED_MAX = 12
 const WHOLE_RUN_MAX = 20
 const QUOTED_MAX = 60
 /** Log lines often end with the cause, so quoted lines may be wider than the report. */
@@ -225,13 +230,9 @@ const wholeRunLines = (
   return ['the whole run, without its final reads', ...rows.flatMap((row) => indented(row, 2))]
 }
 
-/** Lists the log lines printed during the proof, or none if there are too many. */
-const printedLines = ({ span: [from, to] }: Proof, logs: readonly NodeLog[]): readonly string[] => {
-  const printed = logs
-    .flatMap(({ lines }) => lines)
-    .filter(({ at }) => at !== undefined && at >= from && at <= to)
-    .toSorted((a, b) => a.at! - b.at!)
-  if (printed.length === 0 || printed.length > PRINTED_MAX) return []
+const printedLines = ({ span }: Proof, logs: readonly NodeLog[]): readonly string[] => {
+  const printed = selectProofLines(span, logs)
+  if (printed.length === 0) return []
   const rows = printed.map(({ at, node, text }) => `${seconds(at!, 3)} s  ${node}  ${text}`)
   return ['what the nodes printed meanwhile', ...rows.flatMap((row) => indented(row, 2))]
 }

@@ -91,15 +91,21 @@ export const drawnEdges = (
     }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
 
-const laneOf = ({ node, process }: OperationView): string => (node === '' ? `process ${process}` : `${node}, process ${process}`)
+const laneOf = ({ node, process }: OperationView): string =>
+  node === '' ? `process ${process}` : `${node}, process ${process}`
 
 /** A longer label would run across the drawing. The table of operations has more of the value. */
 const LABEL_MAX = 56
 
 /** `add 7`, `read without 7`, `append x 1: fail, 40001: …`. */
 const labelOf = ({ f, value, outcome, error }: OperationView): string => {
-  const call = value.startsWith(`${f} `) ? value : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`
-  return printableLine(`${call}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`, LABEL_MAX)
+  const call = value.startsWith(`${f} `)
+    ? value
+    : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`
+  return printableLine(
+    `${call}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`,
+    LABEL_MAX,
+  )
 }
 
 /** Returns the transitive reduction of the real-time order, omitting pairs within one process. */

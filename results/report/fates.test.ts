@@ -69,13 +69,13 @@ describe('in a set workload', () => {
     ])
   })
 
-  test('an element missing from the final read of one node is lost, even if another node has it', () => {
+  test('an element missing from the final read of one node is divergent if another node has it', () => {
     const history = timed([
       ...call(0, 'add', 1, 'ok', 1, 'n1'),
       ...call(1, 'read', null, 'ok', [], 'n2'),
       ...call(0, 'read', null, 'ok', [1], 'n1'),
     ])
-    expect(fateOf(fatePlot(history, ofSet)!, 1)).toBe('lost')
+    expect(fateOf(fatePlot(history, ofSet)!, 1)).toBe('divergent')
   })
 
   test('elements are listed worst fate first, without failed adds that were never read', () => {

@@ -36,7 +36,16 @@ import { printableLine } from './text.ts'
  * - `lost`: acknowledged, and in the end missing everywhere
  * - `wrong`: read although it was never added, or read twice
  */
-export const FATES = ['kept', 'recovered', 'removed', 'late', 'unknown', 'divergent', 'lost', 'wrong'] as const
+export const FATES = [
+  'kept',
+  'recovered',
+  'removed',
+  'late',
+  'unknown',
+  'divergent',
+  'lost',
+  'wrong',
+] as const
 export type Fate = (typeof FATES)[number]
 
 export type FatePlot = NonNullable<ReturnType<typeof fatePlot>>
@@ -213,14 +222,15 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
       draftOf(start, element).lastReads++
   }
   const lost = reportedElements(verdict, ['lost'])
- const divergent = reportedElements(verdict, ['divergence', 'disagreement'])
+  const divergent = reportedElements(verdict, ['divergence', 'disagreement'])
   return [...drafts.values()].flatMap((draft): Element[] => {
     const { add, acked, firstSeen, lastSeen } = draft
     if (draft.hasFailed && acked === NEVER && firstSeen === NEVER) return []
     const text = show(draft.element)
     const name = draft.key === NONE ? text : `${keys[draft.key]}: ${text}`
     const reported = lost.has(text) ? 'lost' : divergent.has(text) ? 'divergent' : undefined
- const fate = reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
+    const fate =
+      reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
     return [{ name, fate, add, acked, firstSeen, lastSeen }]
   })
 }
@@ -238,7 +248,10 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
 }
 
 /** Collects the elements that the anomalies of these types name, formatted by `show`. */
-const reportedElements = ({ anomalies }: VerdictRecord, types: readonly string[]): ReadonlySet<string> =>
+const reportedElements = (
+  { anomalies }: VerdictRecord,
+  types: readonly string[],
+): ReadonlySet<string> =>
   new Set(
     anomalies
       .filter(({ type }) => types.includes(type))

@@ -17,6 +17,7 @@ import { lastLines } from './node-logs.ts'
 import { clockOffsets, convergence } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
 import { environment, type Fact, planView, settings } from './plan-view.ts'
+import { selectProofLines } from './proof-logs.ts'
 import { duration, formatCount, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
@@ -51,9 +52,13 @@ export const pageData = (input: PageInput) => {
   const { run, verdict, history, logs = [], messages = [], replayCommand, branches } = input
   const findings = buildReportInput(run, verdict, history)
   const hasStarted = !neverStarted(findings)
+  const proofs = pageProofs(history, verdict, findings.events, replayCommand)
+  const [firstProof] = proofs.proofs
   return {
     ...firstScreen(findings, lastLines(logs)),
-    ...pageProofs(history, verdict, findings.events, replayCommand),
+    ...proofs,
+    /** The log lines that most likely explain the first proof. */
+    proofLines: firstProof === undefined ? [] : selectProofLines(firstProof.span, logs),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),

@@ -31,7 +31,7 @@ export const pageProofs = (
   const view = (anomaly: FoundAnomaly) =>
     pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
   const shown = anomalies.slice(0, PROOFS_MAX)
- const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
+  const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
   return {
     proofs: omitRepeatedContext(shown.map(view)),
     partial: partial && partialView(history, partial),
@@ -41,7 +41,7 @@ export const pageProofs = (
       weakestBroken: printableLine(placement.weakestBroken),
       undecided: printableLine(placement.undecided ?? ''),
       proofs: placement.anomalies
-.filter(({ ops }) => !shownOperations.has(ops.join()))
+        .filter(({ ops }) => !shownOperations.has(ops.join()))
         .slice(0, PROOFS_MAX)
         .map((anomaly) => view({ ...anomaly, checker: 'spectrum' })),
     },
@@ -54,7 +54,10 @@ const omitRepeatedContext = (proofs: readonly PageProof[]): readonly PageProof[]
     const earlier = new Set(proofs.slice(0, at).flatMap(({ context }) => context.texts))
     const texts = one.context.texts.filter((text) => !earlier.has(text))
     if (texts.length === one.context.texts.length) return one
-    return { ...one, context: { heading: texts.length === 0 ? '' : 'further faults and leader changes', texts } }
+    return {
+      ...one,
+      context: { heading: texts.length === 0 ? '' : 'further faults and leader changes', texts },
+    }
   })
 
 /** @param stuck the `index` of the operation that cannot be linearized, if known */

@@ -1,7 +1,8 @@
 /** Describes a run's configuration for the page: its fault schedule, settings and environment. */
-import { describeSystem } from './findings.ts'
+
 import type { RunRecord } from '../run.ts'
 import type { Trigger } from '../schedule.ts'
+import { describeSystem } from './findings.ts'
 import { formatCount, formatValue, pluralize, printableLine } from './text.ts'
 
 export interface Fact {

@@ -26,17 +26,22 @@ export const proof = (
   history: History,
   anomaly: FoundAnomaly,
   events: RunEvents,
-  { limit, width, stuck }: { readonly limit: number; readonly width: number; readonly stuck?: number | undefined },
+  {
+    limit,
+    width,
+    stuck,
+  }: { readonly limit: number; readonly width: number; readonly stuck?: number | undefined },
 ) => {
   const all = [...new Set(anomaly.ops)]
     .sort((a, b) => a - b)
     .flatMap((index) => operationAt(history, index) ?? [])
-  const wrong = all.find(({ invoke }) => invoke.index === stuck) ?? findWrongRead(all)
+  const wrong = all.find(({ invoke }) => invoke.index === stuck) ?? findWrongRead(all) ?? (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
   // The wrong operation and the last one, often the final read, are kept first.
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
   const operations = narrowPolls(all.filter((one) => chosen.has(one))).map((operation) => {
     const view = operationView(operation, width)
-    const missing = view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
+    const missing =
+      view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
     return { ...view, value: missing ?? view.value }
   })
   // An anomaly such as a crash has a time instead of operations.
@@ -76,6 +81,9 @@ export const proof = (
   }
 }
 
+/** In these anomalies the last operation is wrong, whatever the workload calls it. */
+const BLAMES_LAST = ['stale-read', 'lost', 'duplicated', 'phantom', 'read-your-writes']
+
 /** Operations that only observe the system's state. */
 const READ = /^(read|get|poll|scan|dequeue|drain|contains|peek)$/
 
@@ -87,11 +95,19 @@ const findWrongRead = (operations: readonly Operation[]): Operation | undefined 
     .at(-1)
 
 /** Describes a read by the affected element that it lacks, because a list of thousands of elements cannot show an absence. */
-const findMissing = ({ completion }: Operation, all: readonly Operation[], { elements = [] }: FoundAnomaly): string | undefined => {
+const findMissing = (
+  { completion }: Operation,
+  all: readonly Operation[],
+  { elements = [] }: FoundAnomaly,
+): string | undefined => {
   const read = completion?.value
   if (!Array.isArray(read)) return undefined
-  const missing = elements.find((element) => all.some(({ invoke }) => invoke.value === element) && !read.includes(element))
-  return missing === undefined ? undefined : `without ${formatValue(missing, 24)} (${pluralize(read.length, 'item')})`
+  const missing = elements.find(
+    (element) => all.some(({ invoke }) => invoke.value === element) && !read.includes(element),
+  )
+  return missing === undefined
+    ? undefined
+    : `without ${formatValue(missing, 24)} (${pluralize(read.length, 'item')})`
 }
 
 const digitsFor = (operations: readonly OperationView[]): number => {

@@ -48,8 +48,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
           <DrawingWithLegend proof={drawn} view={view} />
           <figcaption>
             <p>
-              <strong>{drawn.title}</strong> <bdi>{drawn.summary}</bdi>
+              <strong>{`${drawn.title}:`}</strong> <bdi>{drawn.summary}</bdi>
             </p>
+            <ProofLog {...page} />
             <ProofContext {...drawn.context} />
             {others.length === 0 ? null : (
               <p>
@@ -82,6 +83,18 @@ type Page = PanelProps['data']['page']
 /** Whether elements were lost, in which case the first screen includes the chart of element fates. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
   outcome === 'violation' && fates !== undefined && fates.totals.lost + fates.totals.divergent > 0
+
+const ProofLog = ({ proofLines }: Page) =>
+  proofLines.length === 0 ? null : (
+    <>
+      <h4>From the node logs</h4>
+      <div class="log">
+        {proofLines.map((line) => (
+          <LogRow key={`${line.node} ${line.number}`} {...line} />
+        ))}
+      </div>
+    </>
+  )
 
 /** Shows harness problems, the reasons why checkers could not decide, and advice. */
 const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems }: Page) => {

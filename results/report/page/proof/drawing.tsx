@@ -35,7 +35,9 @@ interface Layout {
 export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
   const { svg, width } = useWidth()
   const { lanes, bands, marks, before, edges } = drawing
-  const left = Math.max(...lanes.flatMap((name) => name.split(', ').map(({ length }) => length))) * CHARACTER + 16
+  const left =
+    Math.max(...lanes.flatMap((name) => name.split(', ').map(({ length }) => length))) * CHARACTER +
+    16
   const height = TOP + lanes.length * LANE + BOTTOM
   const x = (place: number) => left + place * (width - left - 18)
   const layout = { width, height, x }
@@ -67,7 +69,16 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
         return (
           <g key={name}>
             <line class="lane" x1={left} x2={width} y1={y} y2={y} />
-            {name.split(', ').map((part, row, parts) => (<text key={part} class="lane-name" x={0} y={y + 4 + 14 * row - 7 * (parts.length - 1)}>{part}</text>))}
+            {name.split(', ').map((part, row, parts) => (
+              <text
+                key={part}
+                class="lane-name"
+                x={0}
+                y={y + 4 + 14 * row - 7 * (parts.length - 1)}
+              >
+                {part}
+              </text>
+            ))}
           </g>
         )
       })}
@@ -105,7 +116,8 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
 }
 
 /** Shortens a label so that it ends before the next label starts. The positions are in px. */
-const shortenBetween = (label: string, from: number, next: number): string => shorten(label, Math.floor((next - from - 10) / CHARACTER))
+const shortenBetween = (label: string, from: number, next: number): string =>
+  shorten(label, Math.floor((next - from - 10) / CHARACTER))
 
 /** Returns an arrow's control point: to the side if it crosses lanes, above or below if it stays in one. */
 const bendBetween = (a: Point, b: Point): Point => {

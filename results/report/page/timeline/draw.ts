@@ -175,6 +175,7 @@ const drawNames = (pen: Pen): void => {
   const starts = scene.timeline.phases.map(({ timeNs }) => xOf(geometry, timeNs) + 4)
   scene.timeline.phases.forEach(({ phase }, at) => {
     const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
-    if (canvas.measureText(phase).width < room) writeOutlined(pen, phase, starts[at]!, geometry.height - 8)
+    if (canvas.measureText(phase).width < room)
+      writeOutlined(pen, phase, starts[at]!, geometry.height - 8)
   })
 }

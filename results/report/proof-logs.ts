@@ -1,0 +1,36 @@
+/** Selects the log lines that most likely explain a proof, for the first screen and the console. */
+import type { LogLine, NodeLog, Span } from './log-excerpt.ts'
+
+/** Up to this many lines are all shown. */
+const ALL_MAX = 12
+const SELECTED_MAX = 6
+
+const DATA_LOSS = /\b(flushing|truncat|discard|roll(ed|ing)? ?back|overwrit|corrupt|full resync)/i
+const ROLE_CHANGE =
+  /\b((?<!-)leader|elected|promot|switch-master|master mode|term\b|step(ped|ping)? down)/i
+
+const relevance = ({ text, trouble }: LogLine): number =>
+  (DATA_LOSS.test(text) ? 3 : 0) + (ROLE_CHANGE.test(text) ? 2 : 0) + (trouble ? 1 : 0)
+
+/**
+ * Returns the lines printed during the span, in time order. If there are many, it keeps those about discarded data, role
+ * changes and errors, and only the first of lines that differ just in their numbers.
+ */
+export const selectProofLines = (
+  [from, to]: Span,
+  logs: readonly NodeLog[],
+): readonly LogLine[] => {
+  const printed = logs
+    .flatMap(({ lines }) => lines)
+    .filter(({ at }) => at !== undefined && at >= from && at <= to)
+    .toSorted((a, b) => a.at! - b.at!)
+  if (printed.length <= ALL_MAX) return printed
+  const firstByPattern = new Map(
+    printed.toReversed().map((line) => [line.text.replaceAll(/\d+/g, ''), line]),
+  )
+  return [...firstByPattern.values()]
+    .filter((line) => relevance(line) > 0)
+    .toSorted((a, b) => relevance(b) - relevance(a) || a.at! - b.at!)
+    .slice(0, SELECTED_MAX)
+    .toSorted((a, b) => a.at! - b.at!)
+}
