@@ -202,7 +202,7 @@ describe('an inferred model', () => {
       'note model inferred from the operations: multi-register; --model rw-register checks isolation levels',
     )
     const { stdout: other } = await schism('check', path, '--model', 'rw-register')
-    expect(other).toMatch(/^VALID .*rw-register passed/)
+    expect(other).toMatch(/^VALID .*passed\s+the\s+rw-register\s+checker/s)
     expect(other).not.toContain('model inferred')
   })
 })

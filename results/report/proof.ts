@@ -35,7 +35,10 @@ export const proof = (
   const all = [...new Set(anomaly.ops)]
     .sort((a, b) => a - b)
     .flatMap((index) => operationAt(history, index) ?? [])
-  const wrong = all.find(({ invoke }) => invoke.index === stuck) ?? findWrongRead(all) ?? (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
+  const wrong =
+    all.find(({ invoke }) => invoke.index === stuck) ??
+    findWrongRead(all) ??
+    (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
   // The wrong operation and the last one, often the final read, are kept first.
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
   const operations = narrowPolls(all.filter((one) => chosen.has(one))).map((operation) => {
