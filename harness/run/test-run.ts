@@ -178,8 +178,7 @@ export class TestRun {
     try {
       await this.runMainPhase(cluster)
     } catch (error) {
-      // A fault may have failed because the cluster is dead, for example if there is no leader to isolate. Run the final
-      // phase to find out, so that a dead cluster is reported as a violation.
+      // The fault may have failed because the cluster is dead. Run the final phase, which reports that as a violation.
       const mustExamine = error instanceof FaultWithoutEffect || (await this.mayBeDueToExit(error))
       if (mustExamine && !this.signal.aborted) await this.createEnding(cluster).run()
       await this.blameOrThrow(error)
@@ -193,10 +192,7 @@ export class TestRun {
     return (await this.countExits().catch(() => 0)) > 0
   }
 
-  /**
-   * Rethrows the error, unless a node's exit may have caused it. For example, healing fails if a node crashes at every
-   * start. That is the system's failure, and the checkers report it.
-   */
+  /** Rethrows the error unless a node's exit may have caused it, as when a crash loop makes healing fail. Checkers judge exits. */
   private async blameOrThrow(error: unknown): Promise<void> {
     if (!(await this.mayBeDueToExit(error))) throw error
     if (this.hasBlamedExit) return
@@ -302,10 +298,7 @@ export class TestRun {
     })
   }
 
-  /**
-   * Returns an interpreter with a client on every serving node. It creates a new one if the main phase left some nodes
-   * without a client.
-   */
+  /** Returns an interpreter with a client on every serving node. Creates a new one if some nodes have no client yet. */
   private reachEachNode(cluster: RunningCluster): Interpreter<Call> {
     const { placement, concurrency } = this.run
     const serving = listServing(cluster).length
@@ -315,13 +308,11 @@ export class TestRun {
   }
 
   private recordMisbehaviour(observation: Observation): void {
-    // Ignore exits after contact with Docker is lost. Docker stops the nodes when it shuts down, which is not the system's
-    // fault.
+    // Ignore exits after contact is lost: Docker stops the nodes when it shuts down, and the system is not to blame.
     if (this.contact.lost.aborted) return
     this.recorder.recordObservation(observation)
     if (observation.kind === 'exit') this.exits++
-    // This failure is already a violation, so the run ends. A restarted program would have lost its state, and would add
-    // misleading anomalies.
+    // This is already a violation, so end the run. A restarted program would lack its state and add misleading anomalies.
     if (observation.kind !== 'exit' || observation.isNeverIntended) this.nodeFailure.abort()
   }
 
