@@ -24,8 +24,8 @@ const READY_MS = 60_000
 const { systems } = await loadCatalog()
 
 /**
- * The reference systems share their container runtime and each takes half a minute, so only these are tested. The options
- * prevent spurious elections on a busy machine.
+ * The reference systems to test, with their options. One is enough, because all of them use the same container runtime. The
+ * long election timeout prevents spurious elections on a busy machine.
  */
 const examples: Readonly<Record<string, OptionValues>> = { raft: { 'election-ms': 1000 } }
 /** Longer timeouts, so that a busy machine does not make a system give up or fail over by itself. */
@@ -34,7 +34,7 @@ const patient: Readonly<Record<string, OptionValues>> = {
 }
 /** Options that make acknowledged writes readable on every node, for systems whose defaults do not. */
 const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync-wait': 15 } }
-/** Systems whose primary stays the same, even when it is killed. */
+/** Systems that do not elect a new primary when the primary is killed. */
 const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
 const tested = [...systems].filter(
   ([name, { program }]) => program === undefined || name in examples,
@@ -81,7 +81,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
     await cluster.awaitReady(system.readyMs ?? READY_MS, never)
     primary = serving()[0]!.name
-    // A new machine builds the images first.
+    // The timeout is long because the first run on a machine has to build the images.
   }, 900_000)
   afterAll(() => cluster?.down())
 
@@ -210,7 +210,7 @@ describe.each(tested)('%s', (systemName, system) => {
       const acquire: Call = { f: 'acquire', key: 'a', value: { ttlMs: 60_000 } }
       const release: Call = { f: 'release', key: 'a', value: null }
       await using('lock', serving()[0]!, async (one) => {
-        // Where a majority must answer within a fraction of the lease, a busy machine may need a second try.
+        // Retry the acquire. Redlock gives its servers very little time to answer, so an attempt may fail on a busy machine.
         await expect.poll(() => one(acquire).catch(() => null)).toMatchObject({ ttlMs: 60_000 })
         await using('lock', serving().at(-1)!, async (other) => {
           expect(await failureOf(other(acquire))).toBeInstanceOf(DefiniteError)
@@ -275,11 +275,11 @@ describe.each(tested)('%s', (systemName, system) => {
     expect([1, 2]).toContain(value)
   })
 
-  // Leaderless systems skip this test. The next one, which kills all nodes, covers their recovery.
+  // Leaderless systems skip the next test. The test that kills all nodes covers their recovery.
   const alone = system.sizes.default === 1 || withoutFailover.has(systemName)
-  const replaced = alone ? 'takes' : 'has another primary when its primary is killed, and takes'
+  const replaced = alone ? 'restarts' : 'fails over, restarts'
   if (!isEqual)
-    it(`${replaced} back a primary that was killed`, async ({ signal }) => {
+    it(`${replaced} the killed primary, and then serves on every node without showing a failed write`, async ({ signal }) => {
       const failed: unknown[] = []
       let last = 0
       let acknowledged = 0
@@ -295,7 +295,7 @@ describe.each(tested)('%s', (systemName, system) => {
             })
         })
       }
-      // On a busy machine, a write may time out or the primary may change before the kill.
+      // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
       const writing = (async () => {
         do await write().catch(() => cluster.sleep(100, never))
         while (acknowledged <= 20 && !signal.aborted)

@@ -1,4 +1,7 @@
-/** Tests the built-in systems as parts. The test of docs/guides/extending.md runs one in containers. */
+/**
+ * Tests `withParts`, which adds built-in systems to a user's system. The test of docs/guides/extending.md does so in
+ * containers.
+ */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { withParts } from '../harness/index.ts'
@@ -6,12 +9,12 @@ import { etcd, nats, postgres, redisSentinel } from './index.ts'
 
 const own = (await postgres()).system
 
-test('the entry imports systems and clients only on demand', () => {
+test('systems/index.ts has no static import of a system or a client', () => {
   const text = readFileSync(new URL('./index.ts', import.meta.url), 'utf8')
   expect(text.match(/^\S.* from '.*'/gm)).toEqual(["} from '../harness/index.ts'"])
 })
 
-test('a part keeps its own configuration, version and options, and serves no clients', async () => {
+test('a system added by withParts keeps its configuration, version and options, and serves no test clients', async () => {
   const part = await redisSentinel({ version: '8.0', options: { 'down-after-ms': 777 } })
   const system = withParts(own, { redis: part })
   const peers = system.members(1).map((member) => ({ ...member, address: member.name }))

@@ -1,6 +1,6 @@
 /**
- * `schism/systems`: the systems and clients that come with schism, as parts of a user's system. Each function loads its
- * driver when it is called, so this file loads none, and a bundle contains only those that it uses.
+ * The entry point `schism/systems`. It exports the built-in systems and clients, so that users can combine them with their
+ * own system. Each function imports its driver on demand, so a bundle contains only the drivers that it uses.
  */
 import {
   type ClientSettings,
@@ -11,7 +11,7 @@ import {
 } from '../harness/index.ts'
 
 /**
- * Consul, as a part for `withParts`. Its servers are `c1` and so on.
+ * Consul, to run next to your own system (see `withParts`). Its servers are named `c1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -27,7 +27,7 @@ export const consul = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * etcd, as a part for `withParts`. Its servers are `n1` and so on.
+ * etcd, to run next to your own system (see `withParts`). Its servers are named `n1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -43,7 +43,7 @@ export const etcd = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * MariaDB with Galera, as a part for `withParts`. Its servers are `g1` and so on.
+ * MariaDB with Galera, to run next to your own system (see `withParts`). Its servers are named `g1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -59,7 +59,7 @@ export const galera = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * MariaDB, as a part for `withParts`. Its servers are `m1` and so on.
+ * MariaDB, to run next to your own system (see `withParts`). Its servers are named `m1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -75,7 +75,7 @@ export const mariadb = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * NATS with JetStream, as a part for `withParts`. Its servers are `n1` and so on.
+ * NATS with JetStream, to run next to your own system (see `withParts`). Its servers are named `n1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -91,7 +91,7 @@ export const nats = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * PostgreSQL, as a part for `withParts`. Its servers are `p1` and so on.
+ * PostgreSQL, to run next to your own system (see `withParts`). Its servers are named `p1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -107,7 +107,7 @@ export const postgres = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * PostgreSQL with replicas, as a part for `withParts`. Its servers are `p1` and so on.
+ * PostgreSQL with replicas, to run next to your own system (see `withParts`). Its servers are named `p1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -123,7 +123,7 @@ export const postgresReplicated = async (settings: PartSettings = {}): Promise<P
 })
 
 /**
- * RabbitMQ, as a part for `withParts`. Its servers are `n1` and so on.
+ * RabbitMQ, to run next to your own system (see `withParts`). Its servers are named `n1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -139,7 +139,7 @@ export const rabbitmq = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * Redis Cluster, as a part for `withParts`. Its servers are `r1` and so on.
+ * Redis Cluster, to run next to your own system (see `withParts`). Its servers are named `r1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -155,7 +155,8 @@ export const redisCluster = async (settings: PartSettings = {}): Promise<Part> =
 })
 
 /**
- * Redis with three Sentinels (`s1`, `s2`, `s3`, port 26379, name `primary`), as a part for `withParts`. Its servers are `r1` and so on.
+ * Redis with Sentinel, to run next to your own system (see `withParts`). Its servers are named `r1` and so on.
+ * The Sentinels `s1`, `s2` and `s3` listen on port 26379, and monitor the primary under the name `primary`.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -171,7 +172,7 @@ export const redisSentinel = async (settings: PartSettings = {}): Promise<Part> 
 })
 
 /**
- * Tarantool, as a part for `withParts`. Its servers are `t1` and so on.
+ * Tarantool, to run next to your own system (see `withParts`). Its servers are named `t1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -187,7 +188,7 @@ export const tarantool = async (settings: PartSettings = {}): Promise<Part> => (
 })
 
 /**
- * Valkey with three Sentinels, as `redisSentinel`, as a part for `withParts`. Its servers are `r1` and so on.
+ * Valkey with three Sentinels, to run next to your own system (see `withParts`). Its servers are named `r1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -203,7 +204,7 @@ export const valkey = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * Valkey Cluster, as a part for `withParts`. Its servers are `r1` and so on.
+ * Valkey Cluster, to run next to your own system (see `withParts`). Its servers are named `r1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -219,7 +220,7 @@ export const valkeyCluster = async (settings: PartSettings = {}): Promise<Part> 
 })
 
 /**
- * ZooKeeper, as a part for `withParts`. Its servers are `z1` and so on.
+ * ZooKeeper, to run next to your own system (see `withParts`). Its servers are named `z1` and so on.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -235,7 +236,7 @@ export const zookeeper = async (settings: PartSettings = {}): Promise<Part> => (
 })
 
 /**
- * The clients of `--client etcd`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client etcd`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -250,7 +251,7 @@ export const etcdClients = async (settings: ClientSettings): Promise<ProtocolCli
   protocolClients((await import('./protocols/etcd.ts')).default, settings)
 
 /**
- * The clients of `--client http`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client http`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -265,7 +266,7 @@ export const httpClients = async (settings: ClientSettings): Promise<ProtocolCli
   protocolClients((await import('./protocols/http.ts')).default, settings)
 
 /**
- * The clients of `--client mysql`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client mysql`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -280,7 +281,7 @@ export const mysqlClients = async (settings: ClientSettings): Promise<ProtocolCl
   protocolClients((await import('./protocols/mysql.ts')).default, settings)
 
 /**
- * The clients of `--client postgres`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client postgres`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -295,7 +296,7 @@ export const postgresClients = async (settings: ClientSettings): Promise<Protoco
   protocolClients((await import('./protocols/postgres.ts')).default, settings)
 
 /**
- * The clients of `--client redis`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client redis`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -310,7 +311,7 @@ export const redisClients = async (settings: ClientSettings): Promise<ProtocolCl
   protocolClients((await import('./protocols/redis.ts')).default, settings)
 
 /**
- * The clients of `--client stdio`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * Returns the clients of `--client stdio`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
  * @example
  * ```ts
  * import assert from 'node:assert'

@@ -15,7 +15,7 @@ export interface Entry {
   readonly ModifyIndex: number
   /** How many times the key's lock has been acquired. */
   readonly LockIndex: number
-  /** The session that holds its lock. */
+  /** The session that holds the key's lock. */
   readonly Session?: string
 }
 
@@ -23,7 +23,7 @@ export interface Entry {
 export interface Operation {
   readonly Verb: 'set' | 'lock' | 'check-index' | 'check-not-exists'
   readonly Key: string
-  /** In base64. */
+  /** Encoded in base64. */
   readonly Value?: string
   readonly Index?: number
   readonly Session?: string
@@ -46,14 +46,14 @@ export class Api extends HttpConnection {
     this.mode = reads === 'default' ? '' : `&${reads}`
   }
 
-  /** @throws ConsulError when Consul refuses; whatever the connection throws */
+  /** Sends a PUT request and parses the response. @throws ConsulError for an error status, or the connection's error */
   async put<Reply>(path: string, content: unknown, signal: AbortSignal): Promise<Reply> {
     const { status, body } = await this.request('PUT', path, content, signal)
     if (status !== 200) throw new ConsulError(body.trim())
     return parseJson(body) as Reply
   }
 
-  /** Sends a GET request, for example for the server's status. @throws as `put` */
+  /** Sends a GET request and parses the response. @throws ConsulError for an error status, or the connection's error */
   async ask<Reply>(path: string, signal: AbortSignal): Promise<Reply> {
     const { status, body } = await this.request('GET', path, undefined, signal)
     if (status !== 200) throw new ConsulError(body.trim())
@@ -63,7 +63,7 @@ export class Api extends HttpConnection {
   /**
    * Applies the operations atomically.
    * @returns the entries of those operations that return one
-   * @throws DefiniteError when the transaction is rolled back; otherwise as `put`
+   * @throws DefiniteError when the transaction is rolled back; ConsulError for any other error status
    */
   async transact(operations: readonly Operation[], signal: AbortSignal): Promise<readonly Entry[]> {
     const content = operations.map((KV) => ({ KV }))
@@ -81,7 +81,7 @@ export class Api extends HttpConnection {
    * Reads entries, or only their keys.
    * @param query `NAME?`, `PREFIX?recurse` or `PREFIX?keys`
    * @returns the matches, and the index of the last change
-   * @throws as `put`
+   * @throws ConsulError for an error status
    */
   async read<Found = Entry>(
     query: string,

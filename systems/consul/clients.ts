@@ -1,6 +1,6 @@
 /**
- * The data types of Consul. A register is a key. Its compare-and-set reads the key, and writes if the key has not changed since
- * (`cas`). A set has one key for each element.
+ * Register and set clients for Consul. A register is one key. Compare-and-set reads the key, and then writes it only if it
+ * has not changed (Consul's `cas` parameter). A set has one key per element.
  */
 import {
   type Client,

@@ -12,14 +12,14 @@ describe("Consul's errors", () => {
     'No cluster leader',
     'rpc error making call: node is not the leader',
     'rpc error getting client: failed to get conn: dial tcp 198.18.0.11:0->198.18.0.12:8300: connect: connection refused',
-  ])('are definite: %s', (message) => {
+  ])('are definite if the request never reached the log: %s', (message) => {
     expect(classifyError(new ConsulError(message))).toBeInstanceOf(DefiniteError)
   })
 
   it.each([
     'rpc error making call: leadership lost while committing log',
     'rpc error making call: EOF',
-  ])('are indefinite: %s', (message) => {
+  ])('are indefinite if the request may be in the log: %s', (message) => {
     expect(classifyError(new ConsulError(message))).not.toBeInstanceOf(DefiniteError)
   })
 })
@@ -59,7 +59,7 @@ describe('a server of Consul', () => {
     [consul, '2', undefined],
     [{ ...consul, leader_addr: '' }, '2', 'knows no leader'],
     [consul, '1', 'knows 1 of 2 other servers'],
-  ])('is ready when it knows the leader and all others', (consul, num_peers, reason) => {
+  ])('is ready only if it knows the leader and all other servers (case %#)', (consul, num_peers, reason) => {
     expect(unready({ consul, raft: { num_peers } }, 3)).toBe(reason)
   })
 })

@@ -46,7 +46,7 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(API_PORT), '/v1/agent/self', signal)
 
-/** Why a server is not ready; undefined if it is. */
+/** Returns the reason why a server is not ready, or undefined if it is ready. */
 export const unready = ({ consul, raft }: Self['Stats'], expected: number): string | undefined => {
   if (consul.leader_addr === '') return 'knows no leader'
   const others = Number(raft.num_peers)

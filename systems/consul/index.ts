@@ -1,6 +1,6 @@
 /**
- * Consul's key-value store from Debian 11, the last release with Consul. All servers serve clients. A client talks only to its own
- * server, and so shares its partitions.
+ * Consul's key-value store from Debian 11, the last Debian release that packages it. Each client talks to one server only,
+ * so partitioning that server also cuts off its clients.
  */
 
 import { type Claim, defineSystem } from '../../harness/index.ts'
@@ -44,7 +44,7 @@ export default defineSystem({
   spec,
   hasAllInDataFolder: true,
   ready,
-  // After a partition, servers try to reconnect only every 30 seconds, and a server that was removed meanwhile must rejoin.
+  // The readiness timeout is long because servers try to reconnect only every 30 seconds after a partition.
   readyMs: 120_000,
   primaries,
   wallTime,

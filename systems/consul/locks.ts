@@ -14,7 +14,7 @@ import { classifyError } from './errors.ts'
 
 export const openLock = async ({ node, options }: ClientContext): Promise<Client<LockCall>> => {
   const api = new Api(node, options)
-  /** Key → the session that holds its lock. */
+  /** Maps each locked key to the session that holds the lock. */
   const held = new Map<unknown, string>()
   const perform = async (call: LockCall, signal: AbortSignal): Promise<LockCall['value']> => {
     const key = `lock/${call.key}`
@@ -34,7 +34,7 @@ export const openLock = async ({ node, options }: ClientContext): Promise<Client
   return clientOn(api, perform, classifyError)
 }
 
-/** @throws DefiniteError when the client certainly did not get the lock */
+/** Creates a session and takes the lock with it. @throws DefiniteError if the client certainly did not get the lock */
 const acquire = async (
   api: Api,
   key: string,

@@ -23,7 +23,7 @@ export const spec = (
       retry_join: peers.filter(({ name }) => name !== node.name).map(({ address }) => address),
       retry_interval: '1s',
       performance: { raft_multiplier: raftMultiplier },
-      // Locks have leases of a few seconds. Consul only allows 10 s and more by default.
+      // Allow leases of a few seconds, which the lock workloads use. Consul's default minimum is 10 s.
       session_ttl_min: '1s',
       disable_update_check: true,
     }),

@@ -74,7 +74,7 @@ describe("etcd's client", () => {
   })
 })
 
-describe('a command of a plan', () => {
+describe("a raw etcd request from a plan file", () => {
   it('has keys and values as plain text, and can be sent several times', async () => {
     const { context, requests } = await serve(
       answer({ kvs: [{ key: encode('a'), value: encode('1'), lease: '7' }] }),

@@ -1,6 +1,6 @@
 /**
- * The data types of etcd. A register is a key. Its compare-and-set is a transaction that reads the key if the comparison
- * fails. A set has one key for each element, and one range request reads all of them.
+ * Register and set clients for etcd. A register is one key. Compare-and-set is a transaction that reads the key if the
+ * comparison fails. A set has one key per element, and one range request reads all of them.
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
 import { clientOn, integerOrNull, onRegisters, onSet, parseInteger } from '../shared/clients.ts'
@@ -36,7 +36,7 @@ export const openSet = async (context: ClientContext): Promise<Client<SetCall>> 
   return clientOn(session, elements, classifyError)
 }
 
-/** A client's connection to its own member. */
+/** A client's connection to the etcd member that it is assigned to. */
 export class Session extends Gateway {
   private readonly serializable: boolean
 

@@ -1,6 +1,6 @@
 /**
- * Requests that are written out in a plan: `{"to": "kv/put", "body": {"key": "a", "value": "1"}}`. They have the form of
- * etcd's JSON API (api_reference_v3), but keys and values are plain text.
+ * A client that sends raw requests from a plan file, such as `{"to": "kv/put", "body": {"key": "a", "value": "1"}}`.
+ * Requests follow etcd's JSON API (api_reference_v3), except that keys and values are plain text.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { CommandCall, OpenClient } from '../../harness/index.ts'

@@ -33,7 +33,7 @@ describe('an etcd error is indefinite', () => {
     new EtcdError('etcdserver: server stopped'),
     new EtcdError('etcdserver: leader changed'),
     new EtcdError('etcdserver: no leader'),
-    // The applier applies the write and then adds this error.
+    // etcd applies the write and only then returns this error.
     new EtcdError('etcdserver: mvcc: database space exceeded'),
     new EtcdError('etcdserver: corrupt cluster'),
     new EtcdError('HTTP 503'),
@@ -44,7 +44,7 @@ describe('an etcd error is indefinite', () => {
     Object.assign(new Error('other side closed'), { code: 'UND_ERR_SOCKET' }),
     new DOMException('This operation was aborted', 'AbortError'),
     new SyntaxError('Unexpected end of JSON input'),
-    // The same message proves nothing unless it comes from etcd.
+    // This has the message of a definite error, but it is not an EtcdError, so it is indefinite.
     new Error('raft proposal dropped'),
   ])('when it may have been proposed: $message', (error) => {
     expect(classifyError(error)).toBe(error)
@@ -55,14 +55,14 @@ describe('an etcd error is indefinite', () => {
   })
 })
 
-describe("the gateway's error body", () => {
+describe('errorMessage', () => {
   it.each([
     [503, '{"error":"etcdserver: request timed out","code":14}', 'etcdserver: request timed out'],
     [404, '404 page not found', 'HTTP 404'],
     [500, '{"error":7}', 'HTTP 500'],
     [500, 'null', 'HTTP 500'],
     [502, '', 'HTTP 502'],
-  ])('%i %s is %s', (statusCode, text, message) => {
+  ])('turns status %i with body %j into %j', (statusCode, text, message) => {
     expect(errorMessage(statusCode, text)).toBe(message)
   })
 })

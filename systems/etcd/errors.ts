@@ -27,7 +27,7 @@ const notProposed: ReadonlySet<string> = new Set([
   'etcdserver: rpc not supported for learner',
 ])
 
-/** A DefiniteError when the request certainly was not applied, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown =>
   (error instanceof EtcdError && notProposed.has(error.message)) || neverConnected(error)
     ? new DefiniteError((error as Error).message)

@@ -36,7 +36,7 @@ describe("etcd's members", () => {
     expect(argv).toContain(`--data-dir=${dataFolder}/etcd`)
   })
 
-  it('get the flags that etcd 3.3 does not know only when they are needed', () => {
+  it('get the compaction and backend flags only if those options differ from their defaults', () => {
     const argvWith = (more: Record<string, number>): string =>
       system.spec(peers[0]!, peers, { ...options, ...more }).argv.join(' ')
     expect(argvWith({})).not.toMatch(/compaction|backend/)
@@ -52,7 +52,7 @@ describe("etcd's first start", () => {
       .members(3)
       .map((member, index) => ({ ...member, address: `198.18.0.${index + 9}` }))
     const scriptOf = (index: number): string => system.spec(peers[index]!, peers, options).argv[2]!
-    // As text, …10 comes before …9.
+    // Addresses are sorted as strings, so the member at 198.18.0.10 comes before the member at 198.18.0.9.
     expect(scriptOf(1)).toMatch(/fi; exec "\$@"$/)
     for (const index of [0, 2]) {
       expect(scriptOf(index)).toContain('/dev/tcp/198.18.0.10/2380')
@@ -94,7 +94,7 @@ describe("etcd's membership", () => {
   })
 })
 
-describe("etcd's answers", () => {
+describe("etcd's range responses", () => {
   it('without a key mean a register that was never written', () => {
     expect(registerValue({})).toBeNull()
   })
@@ -124,7 +124,7 @@ describe('an etcd member', () => {
   it('is the leader when it reports its own ID as the leader', () => {
     expect(claimsLeadership({ header, leader: '1' })).toBe(true)
     expect(claimsLeadership({ header, leader: '2' })).toBe(false)
-    // Fields that are zero are absent: a member without a leader must not match a missing id.
+    // etcd omits fields that are zero. A missing leader and a missing member ID must not count as equal.
     expect(claimsLeadership({ header: {} })).toBe(false)
   })
 
@@ -132,7 +132,7 @@ describe('an etcd member', () => {
     expect(unready({ header, leader: '2' }, { members: three }, 3)).toBeUndefined()
   })
 
-  it('is not ready without a leader, with an alarm, or while a member is unpublished', () => {
+  it('is not ready without a leader, with an alarm, or while another member has no client URL yet', () => {
     expect(unready({ header }, { members: three }, 3)).toBe('knows no leader')
     expect(unready({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3)).toBe(
       'NOSPACE',

@@ -27,7 +27,7 @@ export interface StatusReply {
 export interface MembersReply {
   readonly members: readonly EtcdMember[]
 }
-/** A member has no name until it has started. */
+/** An entry of etcd's member list. It has no name until the member has started. */
 export interface EtcdMember {
   readonly ID: string
   readonly name?: string
@@ -45,7 +45,7 @@ export class Gateway extends HttpConnection {
     super(node.endpoint(CLIENT_PORT))
   }
 
-  /** @throws EtcdError when etcd refuses; whatever the connection throws */
+  /** Sends one request and parses the response. @throws EtcdError for an error status, or the connection's error */
   async call<Reply>(path: string, request: object, signal: AbortSignal): Promise<Reply> {
     const isBeta = this.node.version?.startsWith('3.3.') === true
     const place = isBeta ? path.replace(/^\/v3\//, '/v3beta/') : path
@@ -61,7 +61,7 @@ export const errorMessage = (statusCode: number, text: string): string => {
     const { error } = JSON.parse(text) as { readonly error?: unknown }
     if (typeof error === 'string') return error
   } catch {
-    // Not JSON.
+    // The body is not JSON, so fall back to the status.
   }
   return `HTTP ${statusCode}`
 }

@@ -30,7 +30,7 @@ export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
 export const claimsLeadership = ({ leader, header }: StatusReply): boolean =>
   leader !== undefined && leader === header.member_id
 
-/** Why a member is not ready; undefined if it is. */
+/** Returns the reason why a member is not ready, or undefined if it is ready. */
 export const unready = (
   { leader, errors = [] }: StatusReply,
   { members }: MembersReply,
@@ -38,7 +38,7 @@ export const unready = (
 ): string | undefined => {
   if (leader === undefined || leader === '0') return 'knows no leader'
   if (errors.length > 0) return errors.join(', ')
-  // Publishing its client addresses is the last thing that a starting member does.
+  // A member publishes its client URLs as the last step of its startup, so count the members that have them.
   const published = members.filter(({ clientURLs = [] }) => clientURLs.length > 0).length
   return published === expected ? undefined : `knows ${published} of ${expected} members`
 }
@@ -57,7 +57,7 @@ const checkMember = (node: ClusterNode, expected: number, signal: AbortSignal): 
 const status = (gateway: Gateway, limit: AbortSignal): Promise<StatusReply> =>
   gateway.call('/v3/maintenance/status', {}, limit)
 
-/** Asks one member on a new connection. @throws errors that begin with the member's name */
+/** Queries one member on a new connection. Errors are prefixed with the member's name. */
 export const ask = <T>(
   node: ClusterNode,
   limits: Limits,

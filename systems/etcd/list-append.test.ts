@@ -17,7 +17,7 @@ const append: ListAppendCall = {
   ],
 }
 
-/** List 1 is [3 4] since revision 7, list 2 does not exist. */
+/** The fake server's data: list 1 is [3, 4], last changed at revision 7. List 2 does not exist. */
 const kvs = [{ key: encode('list/1'), value: encode('3,4'), mod_revision: '7' }]
 const lists = { responses: [{ response_range: { kvs } }, { response_range: {} }] }
 

@@ -58,7 +58,7 @@ interface Version {
   readonly revision: string
 }
 
-/** Reads all lists at one revision. @throws DefiniteError, because nothing was written */
+/** Reads all lists at one revision. @throws DefiniteError on any failure, because nothing has been written yet */
 const readAll = async (
   session: Session,
   lists: readonly number[],

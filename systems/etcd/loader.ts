@@ -18,7 +18,7 @@ export class Loader {
         'content-type': 'application/grpc',
         te: 'trailers',
       })
-      // Only the cause shows whether the connection was ever established.
+      // Reject with the underlying cause, because only the cause shows whether the connection was ever established.
       stream.on('error', (error) => reject(error.cause ?? error))
       stream.on('close', resolve)
       stream.resume()
@@ -34,7 +34,7 @@ export class Loader {
     if (this.session === undefined || this.session.destroyed) {
       const { host, port } = this.endpoint
       this.session = connect(`http://${host}:${port}`)
-      // Each pending request reports the error itself.
+      // Ignore session errors here, because each pending request receives the error too.
       this.session.on('error', () => {})
     }
     return this.session

@@ -60,7 +60,7 @@ export const openLockedSet = async (
         renewing.abort()
         await renewed
       }
-      // The element is in the set, even if the lock cannot be released.
+      // The write has succeeded, so ignore a failure to release the lock.
       await release(gateway, lock, signal).catch(() => {})
       return call.value
     },
@@ -97,7 +97,7 @@ const isHeld = ({ key, token }: HeldLock) => ({
 const WAIT_MS = 1000
 
 interface HeldLock {
-  /** In base64. */
+  /** Encoded in base64. */
   readonly key: string
   readonly lease: string
   /** The fencing token: the revision at which the key was created. */
@@ -125,7 +125,8 @@ export const openLock = async (context: ClientContext): Promise<Client<LockCall>
 }
 
 /**
- * Waits for a lock. @throws DefiniteError when the client certainly did not get it; another error when that is unknown
+ * Waits for a lock. @throws DefiniteError if the client certainly did not get the lock, or another error if the outcome is
+ * unknown
  */
 const acquire = async (
   gateway: Gateway,

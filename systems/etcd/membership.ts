@@ -38,7 +38,7 @@ const listed = (via: ClusterNode, signal: AbortSignal): Promise<readonly EtcdMem
     return reply.members
   })
 
-/** Compares addresses, because a name may pass to another node together with the data. */
+/** Whether a member runs on a node. It compares addresses, because a fault may copy a member's data and name to another node. */
 const isAt = ({ peerURLs = [] }: EtcdMember, node: Pick<ClusterNode, 'address'>): boolean =>
   peerURLs.includes(peerUrl(node))
 

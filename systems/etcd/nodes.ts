@@ -29,7 +29,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: EtcdOptions): 
   dataFolder: DATA_FOLDER,
 })
 
-/** Only flags that differ from etcd's defaults, because etcd 3.3 does not know them. */
+/** Returns the flags for options that differ from etcd's defaults. They are otherwise omitted, because etcd 3.3 rejects them. */
 const extraFlags = ({
   'compaction-batch': compactionBatch,
   'commit-ms': commitMs,
@@ -38,7 +38,7 @@ const extraFlags = ({
   ...(commitMs === 100 ? [] : [`--backend-batch-interval=${commitMs}ms`]),
 ]
 
-/** If a flag is repeated, etcd uses the last one. */
+/** Shell code that makes an added member join the existing cluster. Its flags override earlier flags of the same name. */
 const joinIfAdded =
   `if [ -f ${JOINING} ]; then exec "$@" --initial-cluster-state=existing ` +
   `"--initial-cluster=$(cat ${JOINING})"; fi`

@@ -89,7 +89,7 @@ describe('a watch of etcd', () => {
     await client.close()
   })
 
-  it('returns what it received before the connection broke, and then fails', async () => {
+  it('returns the events that arrived before the connection broke, and then fails', async () => {
     const { client, answers } = await serve(
       { ...header(1), created: true },
       { ...header(2), events: [event(2, 'a', 1)] },
@@ -100,7 +100,7 @@ describe('a watch of etcd', () => {
     await client.close()
   })
 
-  it('cannot be continued by a client that has not opened one', async () => {
+  it('fails if the client polls it before opening it', async () => {
     const { client } = await serve()
     expect(String(await failureOf(client, follow))).toContain('no watch is open')
     await client.close()

@@ -23,7 +23,7 @@ interface Written extends Header {
     readonly response_delete_range?: { readonly deleted?: string }
   }[]
 }
-/** One message of a watch. */
+/** One message in the response stream of a watch. */
 interface Message extends Header {
   readonly created?: boolean
   readonly canceled?: boolean
@@ -84,7 +84,7 @@ const write = async (
     : { changes: made, revision: parseInteger(header.revision) }
 }
 
-/** Returns when the server has created the watch. */
+/** Opens a watch, and waits until the server confirms that it has created the watch. */
 const startWatch = async (
   { node }: ClientContext,
   { from, progress }: { readonly from: number | null; readonly progress: boolean },

@@ -98,13 +98,13 @@ const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
 interface Message {
-  /** Subject, headers and body. */
+  /** The message's subject, headers and body, as one string. */
   readonly text: string
-  /** Where the answer goes. */
+  /** The subject on which the client expects the response. */
   readonly inbox: string
 }
 
-/** Uses subscription 1, the driver's inbox for responses, unless the inbox has its own subscription. */
+/** Encodes a MSG frame for an inbox. It uses the inbox's subscription ID if there is one, or else the driver's default, 1. */
 const delivery = (inbox: string, body: string): string =>
   `MSG ${inbox} ${subscriptions.get(inbox) ?? 1} ${body.length}\r\n${body}\r\n`
 

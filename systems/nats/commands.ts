@@ -1,4 +1,7 @@
-/** Messages that are written out in a plan: `{"to": SUBJECT, "body": TEXT or JSON, "id": …}`. Completes with the answer. */
+/**
+ * A client that sends raw messages from a plan file, such as `{"to": SUBJECT, "body": TEXT or JSON}`, and returns the
+ * responses.
+ */
 import { headers } from 'nats'
 import type { CommandCall, OpenClient } from '../../harness/index.ts'
 import { openCommandsOn } from '../shared/commands.ts'

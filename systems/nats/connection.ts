@@ -1,21 +1,21 @@
 /**
- * One connection to a NATS server that never retries: the driver does not reconnect, and its JetStream client, which
- * publishes again when there is no answer, is not used.
+ * A connection to one NATS server that never retries. Reconnection is off, and the driver's JetStream client is not used,
+ * because it republishes unacknowledged messages.
  */
 import { connect, createInbox, type Msg, type MsgHdrs, type NatsConnection } from 'nats'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
-/** Shorter than the time limit of operations, so that a failure to connect is recognized as one. */
+/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
 const CONNECT_LIMIT_MS = 500
 
-/** Longer than the time limit of operations: the caller closes the connection when it gives up. */
+/** The driver's request timeout. It is set so high that it never fires: the operation timeout closes the connection first. */
 const ANSWER_LIMIT_MS = 600_000
 
 export class Connection {
   private constructor(private readonly nats: NatsConnection) {}
 
-  /** Connects to one server and never to another. @throws what the driver throws; nothing was sent then */
+  /** Connects to one server, and never fails over to another. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode): Promise<Connection> {
     const { host, port } = node.endpoint(CLIENT_PORT)
     const nats = await connect({

@@ -20,7 +20,7 @@ describe('a NATS error is definite', () => {
     )
   })
 
-  it('when it is already a Refused, which is returned unchanged', () => {
+  it('when it is a Refused (a failed compare-and-set), which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -39,7 +39,8 @@ describe('a NATS error is indefinite', () => {
     new JetStreamError(10008, 'JetStream system temporarily unavailable'),
     new JetStreamError(0, 'raft: not leader'),
     new SyntaxError('Unexpected end of JSON input'),
-    // The same code proves nothing unless it comes from NATS.
+    // These have the codes of definite errors, but they are plain Errors and not responses from NATS, so they are
+    // indefinite.
     Object.assign(new Error('wrong last sequence: 5'), { code: 10071 }),
     Object.assign(new Error('503'), { code: '503' }),
   ])('when the message may be stored: $message', (error) => {

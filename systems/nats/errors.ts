@@ -14,11 +14,11 @@ const notStored: ReadonlySet<number> = new Set([
   10060, 10054, 10109,
 ])
 
-/** A DefiniteError when the message certainly was not stored, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the message certainly was not stored. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown => {
   if (error instanceof JetStreamError)
     return notStored.has(error.code) ? new DefiniteError(error.message) : error
-  // No server listens to this subject, for example while the stream has no leader.
+  // "No responders" is definite, because no server received the message. This happens while the stream has no leader.
   return error instanceof NatsError && error.code === ErrorCode.NoResponders
     ? new DefiniteError('no responders')
     : error

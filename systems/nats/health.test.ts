@@ -28,7 +28,7 @@ describe('a NATS cluster', () => {
     expect(clusterUnready(['n1', 'n2', 'n3'].map((name) => said(name, 'n3')))).toBeUndefined()
   })
 
-  it('is ready whatever size it reports, once it has the stream', () => {
+  it('is ready even if it reports a wrong size, once the stream exists', () => {
     expect(clusterUnready(['n1', 'n2'].map((name) => said(name, 'n1', {})))).toBeUndefined()
   })
 

@@ -21,7 +21,8 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
   const states = await Promise.all(
     nodes.map(async (node) => {
-      // Skip consumers: in 2.9, a consumer may stay unhealthy forever after a partition.
+      // Exclude consumers from the health check, because in NATS 2.9 a consumer may stay unhealthy forever after a
+      // partition.
       await fetched(node, '/healthz?js-server-only=true', limit)
       return { name: node.name, state: await stateOf(node, limit) }
     }),
@@ -44,7 +45,7 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
   )
 }
 
-/** The part of a server's answer to /jsz that is needed here. */
+/** The fields of a server's /jsz response that the health checks use. */
 export interface ServerState {
   readonly meta_cluster?: { readonly leader?: string; readonly cluster_size?: number }
   readonly account_details?: readonly { readonly stream_detail?: readonly StreamState[] }[]
@@ -68,10 +69,10 @@ export interface ServerReport {
   readonly state: ServerState
 }
 
-/** Why the cluster is not ready; undefined if it is. */
+/** Returns the reason why the cluster is not ready, or undefined if it is ready. */
 export const clusterUnready = (states: readonly ServerReport[]): string | undefined => {
   const [first] = states
-  // The size matters only for placing a new stream. After a full restart, 2.9 may report a wrong size forever.
+  // Check the cluster size only before the stream exists. After a full restart, NATS 2.9 may report a wrong size forever.
   const isNew = states.every(({ state }) => streamOf(state) === undefined)
   for (const { name, state } of states) {
     const { leader, cluster_size: size } = state.meta_cluster ?? {}
@@ -83,7 +84,7 @@ export const clusterUnready = (states: readonly ServerReport[]): string | undefi
   return undefined
 }
 
-/** Why the stream is not ready; undefined if it is. */
+/** Returns the reason why the stream is not ready, or undefined if it is ready. */
 export const streamUnready = (states: readonly ServerReport[]): string | undefined => {
   const views = states.flatMap(({ name, state }) => {
     const stream = streamOf(state)
@@ -114,7 +115,7 @@ export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal)
 const stateOf = async (node: ClusterNode, limit: AbortSignal): Promise<ServerState> =>
   JSON.parse(await fetched(node, '/jsz?accounts=true&streams=true', limit)) as ServerState
 
-/** Asks one server over HTTP. @throws with the server's name in the message */
+/** Fetches a path from a server's monitoring port. Errors are prefixed with the server's name. */
 const fetched = (node: ClusterNode, path: string, limit: AbortSignal): Promise<string> => {
   const { host, port } = node.endpoint(MONITOR_PORT)
   const answer = async (): Promise<string> => {

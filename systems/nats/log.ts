@@ -21,7 +21,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
   const connection = await Connection.open(node)
   /** The consumer of each partition. */
   let consumers: readonly (readonly [partition: number, name: string])[] = []
-  /** By partition: the subject that acknowledges the last polled message. */
+  /** Maps each partition to the reply subject of its last polled message. A commit sends its acknowledgement there. */
   const replies = new Map<number, string>()
   const poll = async (): Promise<NonNullable<LogPoll[1]>> => {
     const polled = consumers.map(async ([partition, name]) => {

@@ -71,7 +71,7 @@ describe('a cluster of NATS servers', () => {
       }),
     )
     for (const client of clients) {
-      // The consumer may be created on a replica that lags briefly.
+      // Retry the read, because its consumer may be created on a replica that lags briefly.
       const read = async (): Promise<number[]> => {
         const all = await client.invoke({ f: 'read', value: null }, soon())
         return (all as number[]).toSorted((a, b) => a - b)
@@ -81,7 +81,8 @@ describe('a cluster of NATS servers', () => {
     }
   })
 
-  // github.com/nats-io/nats-server/issues/4320, fixed in 2.9.21: the leader compares before it proposes.
+  // In this version, the leader checks the expected sequence number before it proposes the write, so concurrent writes can
+  // all pass. Fixed in 2.9.21: github.com/nats-io/nats-server/issues/4320.
   it('lets several concurrent compare-and-sets win, as this version is known to', async () => {
     const clients = await Promise.all(cluster.nodes.map((node) => open(node)))
     let broken = 0

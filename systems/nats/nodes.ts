@@ -6,7 +6,7 @@ import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
 
 export const CLIENT_PORT = 4222
-/** Serves the state of a server by HTTP. */
+/** The HTTP port on which a server reports its state. */
 export const MONITOR_PORT = 8222
 const ROUTE_PORT = 6222
 

@@ -1,6 +1,6 @@
 /**
- * The part of JetStream's API that is needed here: requests with JSON answers (NATS 2.9, ADR-1 and ADR-31). All data is in
- * one stream on three servers.
+ * The JetStream API calls that the clients use (NATS 2.9, ADR-1 and ADR-31). Each is a request with a JSON response. All
+ * data is in one stream, which is replicated on three servers.
  */
 import { headers, type Msg } from 'nats'
 import type { Connection } from './connection.ts'
@@ -10,10 +10,10 @@ export const REPLICAS = 3
 export const SET_SUBJECT = 'set'
 export const REGISTER_SUBJECT = 'register'
 export const WATCH_SUBJECT = 'watch'
-/** Each partition has a subject below this one. */
+/** The subject prefix of log partitions: `log.0`, `log.1` and so on. */
 export const LOG_SUBJECT = 'log'
 export const QUEUE_SUBJECT = 'queue'
-/** For background load, which is never read. */
+/** The subject for background load. Its messages are never read. */
 export const LOAD_SUBJECT = 'load'
 
 /** The consumer that all clients of the queue share. */
@@ -28,7 +28,7 @@ const BATCH = 100
 /** How long the server keeps an unused consumer. */
 const CONSUMER_IDLE_NS = 5_000_000_000
 
-/** Must exceed the longest gap between a client's polls. */
+/** How long the server keeps an unused log consumer. This must exceed the longest gap between a client's polls. */
 const LOG_CONSUMER_IDLE_NS = 60_000_000_000
 
 const HEARTBEAT_NS = 500_000_000
@@ -44,7 +44,7 @@ export class JetStreamError extends Error {
   }
 }
 
-/** No message on the subject. */
+/** JetStream's error code for a subject that has no messages. */
 const NO_MESSAGE = 10037
 
 /** Creates the stream. Does nothing if it exists. */
@@ -173,7 +173,10 @@ export const createConsumer = async (
   return name
 }
 
-/** Creates a durable consumer, whose acknowledgement of a message covers all earlier ones. Does nothing if it exists. */
+/**
+ * Creates the durable consumer of a consumer group, unless it exists. Acknowledging a message also acknowledges all earlier
+ * ones.
+ */
 export const createGroup = async (
   connection: Connection,
   name: string,
@@ -185,7 +188,7 @@ export const createGroup = async (
       durable_name: name,
       deliver_policy: 'all',
       ack_policy: 'all',
-      // A day: a redelivery would put old messages between new ones.
+      // Wait a day before redelivering, because a redelivery would put old messages between new ones.
       ack_wait: 86_400e9,
       max_ack_pending: -1,
       filter_subject: subject,
@@ -196,7 +199,7 @@ export const createGroup = async (
 interface Delivery {
   readonly number: number
   readonly text: string
-  /** The subject for its acknowledgement. */
+  /** The subject to which the message's acknowledgement is sent. */
   readonly reply: string
 }
 
@@ -210,7 +213,7 @@ export const nextMessages = async (
   const request = JSON.stringify({ batch: BATCH, no_wait: true })
   for await (const message of connection.requestMany(subject, request)) {
     const { code = 0, description = '' } = message.headers ?? {}
-    // No messages, or no more of them.
+    // Status 404 means that there are no messages, and 408 that the batch ended early.
     if (code === 404 || code === 408) break
     if (code !== 0) throw new Error(`${code} ${description}`)
     messages.push({ number: numberOf(message), text: message.string(), reply: message.reply! })
@@ -296,7 +299,7 @@ export const pushFrom = (
 const ask = async <Reply>(connection: Connection, subject: string, body: object): Promise<Reply> =>
   answerOf<Reply>(await connection.request(subject, JSON.stringify(body)))
 
-/** @throws JetStreamError when the answer is an error */
+/** Parses a JSON response. @throws JetStreamError if the response is an error */
 const answerOf = <Reply>(message: Msg): Reply => {
   const reply = message.json<
     Reply & { readonly error?: { readonly err_code?: number; readonly description?: string } }

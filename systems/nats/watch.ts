@@ -35,7 +35,8 @@ const startWatch = async (connection: Connection, from: number): Promise<Watch> 
     silence.refresh()
     const { revision, number } = numbersOf(message)
     const expected = revision === undefined ? received : received + 1
-    // A consumer that lost its state begins again with 1.
+    // End the watch if the sequence number is unexpected: a message was lost, or the consumer lost its state and restarted
+    // at 1.
     if (number !== expected) close(`the consumer is at message ${number}, not ${expected}`)
     else if (revision !== undefined) {
       received = number

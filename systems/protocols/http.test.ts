@@ -137,7 +137,7 @@ describe('the REST client', () => {
     ['a cut header', 'HTTP/1.1 200 OK\r\ncontent-le', false],
     ['text without a length', 'HTTP/1.0 200 OK\r\n\r\nrubbish', true],
     ['something other than HTTP', 'rubbish\r\n', true],
-  ])('%s: %j is malformed: %s', async (_, bytes, isMalformed) => {
+  ])('reports only complete, invalid responses as malformed: %s', async (_, bytes, isMalformed) => {
     const client = await http.clients.set(await targetOf(({ socket }) => void socket.end(bytes)))
     const error = await failure(client, { f: 'read', value: null })
     expect(error).toBeInstanceOf(Error)

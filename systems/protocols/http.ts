@@ -1,15 +1,15 @@
 /**
- * Servers with registers or a set behind this REST interface (docs/reference/compose.md). Bodies are JSON:
+ * The clients of `--client http`, for servers with this REST API (docs/reference/compose.md). Bodies are JSON:
  *
  *   GET  /registers/KEY            200 and the value; 404: never written
  *   PUT  /registers/KEY            body VALUE; any 2xx: written
- *   POST /registers/KEY            body {"from": A, "to": B}; 2xx: swapped; 409 and what it holds: not
+ *   POST /registers/KEY            body {"from": A, "to": B}; 2xx: swapped; 409 and the current value: not swapped
  *   GET  /set                      200 and a list of elements
  *   PUT  /set/ELEMENT              any 2xx: added
  *   GET  /leader                   200 and true, if this server leads; only with --ask-leader
  *
  * A status of 4xx, except 408 (time-out), means that the operation did not happen. After all other errors it may have
- * happened. A prefix for the paths follows the colon: `http:/api/v1`.
+ * happened. To prefix all paths, write the prefix after a colon: `http:/api/v1`.
  */
 import {
   BrokenClient,
@@ -83,7 +83,7 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
 const classifyError = (error: unknown): unknown => {
   if (neverConnected(error)) return new DefiniteError(messageOf(error))
   const { name, data } = Object(error) as { readonly name?: string; readonly data?: string }
-  // The parser has no data to show if the connection ended in the middle of an answer.
+  // A parser error with data means a malformed response. Without data, the connection merely closed in mid-response.
   return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error
 }
 
@@ -96,7 +96,10 @@ const refused = (from: number, to: number, body: string): DefiniteError => {
   }
 }
 
-/** @throws DefiniteError when the server refused; another error when the outcome is unknown */
+/**
+ * Checks for a 2xx status. @throws DefiniteError if the server rejected the request, or another error if the outcome is
+ * unknown
+ */
 const done = ({ status, body }: Answer): void => {
   if (status >= 200 && status < 300) return
   const message = `HTTP ${status}: ${body.slice(0, QUOTED)}`
@@ -107,7 +110,7 @@ const done = ({ status, body }: Answer): void => {
 /** Matches a truncated prefix of a valid response (a number, null, or a list of numbers). */
 const UNFINISHED = /^\s*(\[[-\d\s,]*|-|n|nu|nul)?$/
 
-/** @throws as `done`; MalformedAnswer */
+/** Checks the status and parses the body. @throws MalformedAnswer if the body is complete but is not JSON */
 const jsonOf = (answer: Answer): unknown => {
   done(answer)
   const { body, headers } = answer

@@ -1,5 +1,6 @@
 /**
- * MariaDB, MySQL and compatible servers; each client uses one. User, password and database come from the variables of the
+ * The clients of `--client mysql`, for MariaDB, MySQL and compatible servers. Each client talks to one server.
+ * User, password and database come from the environment variables of the
  * official images (MYSQL_USER or MARIADB_USER, …). The defaults are root and a database that schism creates.
  */
 import type { Protocol, Target } from '../../harness/index.ts'

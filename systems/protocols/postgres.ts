@@ -1,13 +1,14 @@
 /**
- * PostgreSQL and compatible servers; each client uses one. User, password and database come from the environment variables of
- * the official image (POSTGRES_USER, POSTGRES_PASSWORD, POSTGRES_DB), of Bitnami's image, or of psql.
+ * The clients of `--client postgres`, for PostgreSQL and compatible servers. Each client talks to one server. User, password
+ * and database come from the environment variables of the official image (POSTGRES_USER, POSTGRES_PASSWORD, POSTGRES_DB), of
+ * Bitnami's image, or of psql.
  */
 import { BrokenClient, type Protocol, type Target } from '../../harness/index.ts'
 import { Connection } from '../sql/postgres/connection.ts'
 import { dialect } from '../sql/postgres/dialect.ts'
 import { prepare, sqlProtocol } from './sql.ts'
 
-/** The first of several variables that is set. */
+/** Returns the value of the first of these environment variables that is set. */
 const oneOf = (
   environment: Target['environment'],
   ...names: readonly string[]
@@ -24,7 +25,7 @@ const open = (
   const login = { user, database, ...(password === undefined ? {} : { password }) }
   return prepare(Connection.open(node, { login, isolation, schema }), async (connection) => {
     if (schema === undefined) return
-    // A connection pool may drop the setting. Clients would then write to the user's own tables.
+    // Verify search_path, because a connection pooler may drop it. Clients would then write to the user's own tables.
     const [[path] = []] = await connection.run({ name: 'path', text: 'SHOW search_path' })
     if (path !== schema)
       throw new BrokenClient(`${node.name} has the search_path ${path}: expected ${schema}`)

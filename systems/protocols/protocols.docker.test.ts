@@ -1,4 +1,4 @@
-/** Each ready-made client against a real server that speaks its protocol, all in one cluster. */
+/** Tests each protocol client against a real server. All servers run in one cluster. */
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -78,7 +78,7 @@ const target = (cluster: Pick<RunningCluster, 'nodes'>, name: Name): Target => (
   argument: '',
 })
 
-describe('a ready-made client', () => {
+describe('the protocol client', () => {
   let cluster: RunningCluster
   beforeAll(async () => {
     cluster = await dockerCluster.up({
@@ -94,7 +94,7 @@ describe('a ready-made client', () => {
   })
   afterAll(() => cluster?.down())
 
-  test.each(names)('of %s supports registers, sets, and leader and clock queries', async (name) => {
+  test.each(names)('for %s supports registers, sets, and leader and clock queries', async (name) => {
     const { protocol } = servers[name]
     const at = target(cluster, name)
     const register = await protocol.clients.register(at)
@@ -119,7 +119,7 @@ describe('a ready-made client', () => {
   })
 
   test.each(names)(
-    'of %s keeps the lists of each namespace apart, and removes them',
+    'for %s keeps the lists of each namespace apart, and removes them',
     async (name) => {
       const { protocol } = servers[name]
       const append = async (namespace: string, element: number) => {
@@ -149,7 +149,7 @@ describe('a ready-made client', () => {
     ['postgres', 5432],
     ['mysql', 3306],
   ] as const)(
-    'of %s runs at the chosen isolation level, and is checked against the promised one',
+    'for %s passes a serializability check at serializable, and fails it at read committed',
     async (name, port) => {
       const { host, port: open } = target(cluster, name).node.endpoint(port)
       const judge = async (isolation: string): Promise<string> => {
@@ -167,7 +167,7 @@ describe('a ready-made client', () => {
     },
   )
 
-  test('of mysql does not write to a read-only server, even with the privilege to do so', async () => {
+  test('for mysql does not write to a read-only server, even with the privilege to do so', async () => {
     const root = (statement: string) => cluster.exec('mysql', ['mariadb', '-e', statement])
     await root("GRANT READ_ONLY ADMIN ON *.* TO schism@'%'")
     await root('SET GLOBAL read_only = ON')

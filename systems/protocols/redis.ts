@@ -1,7 +1,9 @@
 /**
- * Redis and compatible servers. Registers are strings, sets are sets, and compare-and-set is a script. A client talks to
- * its own node only, even to a replica that refuses writes; in a Redis Cluster, to the nodes that have its keys. The password
- * comes from `--client redis:PASSWORD`, or from the container: from REDIS_PASSWORD, its command, or its configuration file.
+ * The clients of `--client redis`, for Redis and compatible servers. A register is a string, a set is a Redis set, and
+ * compare-and-set is a script. A client talks only to its own node, even if that node is a read-only replica. In a Redis
+ * Cluster, it talks to the nodes that own its keys.
+ *
+ * The password comes from `--client redis:PASSWORD`, or from the container's REDIS_PASSWORD, command or configuration file.
  */
 import type { Redis } from 'ioredis'
 import type {

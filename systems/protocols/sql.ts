@@ -1,4 +1,4 @@
-/** The common part of the protocols of SQL databases. Creates missing tables. */
+/** Code shared by `--client postgres` and `--client mysql`. The readiness check creates any missing tables. */
 import type {
   ConsistencyModel,
   OpenTarget,
@@ -12,12 +12,16 @@ import type { Connection } from '../sql/connection.ts'
 import { type Dialect, tables } from '../sql/dialect.ts'
 
 const ASK_MS = 1000
-/** Distributed databases take seconds to create and drop tables. */
+/** The timeout for setup and cleanup. It is long because distributed databases take seconds to create and drop tables. */
 const SET_UP_MS = 20_000
 
 interface SqlProtocol {
   readonly dialect: Dialect
-  /** @param level the isolation level, as SQL writes it; absent for single statements, which a standby must accept too */
+  /**
+   * Opens a connection.
+   * @param level the isolation level in SQL syntax. It is omitted for single statements, because a standby rejects some
+   * levels.
+   */
   readonly open: (target: Target, level?: string) => Promise<Connection>
   /** Opens a connection on which tables can be created. */
   readonly openFirst: (target: Target) => Promise<Connection>
@@ -89,7 +93,7 @@ export const sqlProtocol = (parts: SqlProtocol) => {
                 name: `make-${n}`,
                 text: table.replace('CREATE TABLE', 'CREATE TABLE IF NOT EXISTS'),
               })
-          // A standby has the tables once it has caught up.
+          // A standby cannot create tables, so check that replication has delivered them.
           else await connection.run({ name: 'standby', text: 'SELECT value FROM elements LIMIT 1' })
         },
       ),
@@ -107,7 +111,7 @@ export const sqlProtocol = (parts: SqlProtocol) => {
   }
 }
 
-/** Prepares a new connection, and closes it if that fails. */
+/** Runs setup statements on a new connection, and closes the connection if they fail. */
 export const prepare = async (
   opening: Promise<Connection>,
   work: (connection: Connection) => Promise<unknown>,

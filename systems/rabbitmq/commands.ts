@@ -1,5 +1,5 @@
 /**
- * Commands that are written out in a plan:
+ * A client that runs raw commands from a plan file:
  * - `{"call": METHOD, "with": [ARGUMENTS]}`: a method of the driver's channel, such as `assertQueue`. Completes with its answer.
  * - `{"publish": [[EXCHANGE, ROUTING KEY, TEXT], …], "times": n, "forMs": n}`: publishes all, in this order, and n times. Completes
  *   with the number of messages that the broker confirmed in time.

@@ -4,7 +4,7 @@ import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { withTimeout } from '../shared/health.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
-/** Shorter than the time limit of operations, so that a failure to connect is recognized as one. */
+/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
 const OPEN_LIMIT_MS = 1500
 
 export class Connection {
@@ -13,7 +13,7 @@ export class Connection {
     private readonly socket: AbortController,
   ) {}
 
-  /** @throws what the driver throws; nothing was published or taken then */
+  /** Connects to a node and opens a confirm channel. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode): Promise<Connection> {
     const socket = new AbortController()
     try {
@@ -63,6 +63,6 @@ export class Connection {
   }
 }
 
-/** Pending operations report the error. An event without a listener would end the process. */
+/** Ignores error events, which would crash Node without a listener. Pending operations still receive the error. */
 const withoutEvents = <T extends ChannelModel | ConfirmChannel>(emitter: T): T =>
   emitter.on('error', () => {}) as T

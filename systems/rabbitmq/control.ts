@@ -10,7 +10,7 @@ export const QUEUE = 'queue'
 
 const CONTROL_PORT = 5600
 
-/** What a node reports. */
+/** A node's view of the cluster and of its own role in each queue. */
 export interface NodeState {
   /** How many nodes of the cluster this one is connected to, itself included. */
   readonly connected: number
@@ -33,7 +33,7 @@ interface Answers {
   readonly features: boolean
 }
 
-/** @throws when the node does not answer */
+/** Sends a query to a node's control module and parses the response. @throws if the node does not answer */
 export const ask = async <Question extends keyof Answers>(
   node: ClusterNode,
   question: Question,
@@ -46,7 +46,7 @@ export const ask = async <Question extends keyof Answers>(
   return JSON.parse(answer) as Answers[Question]
 }
 
-/** The Erlang module. Each node reports its own view of its roles. Classic queues have mirrors only before version 4. */
+/** The source of the Erlang module that answers these queries on each node. Classic queues have mirrors only before version 4. */
 export const CONTROL_MODULE = `-module(schism).
 -export([start/0]).
 

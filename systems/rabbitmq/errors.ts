@@ -1,10 +1,10 @@
 /**
- * The errors that prove that a message was not published: the driver refuses to send on a closed channel, and the broker
- * returns a message that it cannot route. A negative confirm proves nothing, because the queue may have the message.
+ * Classifies RabbitMQ's errors. A publish definitely failed if the driver refused to send on a closed channel, or if the
+ * broker returned the message as unroutable. A negative confirm is indefinite, because the queue may still have the message.
  */
 import { IllegalOperationError } from 'amqplib'
 import { DefiniteError } from '../../harness/index.ts'
 
-/** A DefiniteError when the message certainly was not published, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the message certainly was not published. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown =>
   error instanceof IllegalOperationError ? new DefiniteError(error.message) : error

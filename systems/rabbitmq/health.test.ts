@@ -8,8 +8,8 @@ const state = (name: string, role: string, connected = 3) => ({
 })
 const followers = [state('n2', 'follower'), state('n3', 'follower')]
 
-describe('RabbitMQ is ready', () => {
-  it('with one leader and all replicas, or before the queue exists', () => {
+describe('RabbitMQ', () => {
+  it('is ready with one leader and all replicas, or before the queue exists', () => {
     expect(unready([state('n1', 'leader'), ...followers])).toBeUndefined()
     expect(unready([{ name: 'n1', connected: 1, queues: [] }])).toBeUndefined()
   })
@@ -18,11 +18,11 @@ describe('RabbitMQ is ready', () => {
     [state('n1', 'follower'), 'leaders of queue: none, expected one'],
     [state('n1', 'leader', 2), 'n1 is connected to 1 of 2 other nodes'],
     [state('n1', 'recover'), 'n1 is recover in queue'],
-  ])('not if a node says %j', (first, reason) => {
+  ])('is not ready if a node reports %j', (first, reason) => {
     expect(unready([first, ...followers])).toBe(reason)
   })
 
-  it('not with two leaders', () => {
+  it('is not ready with two leaders', () => {
     const reason = 'leaders of queue: n1, n2, expected one'
     expect(unready([state('n1', 'leader'), state('n2', 'leader'), followers[1]!])).toBe(reason)
   })

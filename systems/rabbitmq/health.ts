@@ -1,6 +1,6 @@
 /**
- * When RabbitMQ is ready, and which node leads the queue. It is ready when all nodes accept clients and know each other, and
- * when each queue has one leader and all its replicas. If there is no queue, it is created.
+ * Readiness and leader checks for RabbitMQ. It is ready when all nodes accept clients and know each other, and each queue
+ * has one leader and all its replicas. The check creates the queue if it does not exist.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, withConnection, withName } from '../shared/health.ts'
@@ -10,7 +10,7 @@ import { QUEUE_TYPE_FILE } from './nodes.ts'
 
 const READY_LIMIT_MS = 3000
 const LEADER_LIMIT_MS = 500
-/** Long, because enabling some feature flags migrates data. */
+/** The timeout for enabling feature flags. It is long because some flags migrate data. */
 const FEATURES_LIMIT_MS = 60_000
 
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
@@ -57,7 +57,7 @@ export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal)
   withinMs: 1,
 })
 
-/** Why the cluster is not ready; undefined if it is. */
+/** Returns the reason why the cluster is not ready, or undefined if it is ready. */
 export const unready = (
   states: readonly (NodeState & { readonly name: string })[],
 ): string | undefined => {

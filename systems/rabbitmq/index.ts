@@ -51,7 +51,7 @@ export default defineSystem({
   members: servers('n'),
   spec,
   ready,
-  // Three nodes need 25 s of processor time to start, which is minutes on a busy machine.
+  // The readiness timeout is long because three nodes need 25 s of CPU time to start, which takes minutes on a busy machine.
   readyMs: 300_000,
   primaries,
   wallTime,

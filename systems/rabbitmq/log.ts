@@ -18,7 +18,7 @@ import { classifyError } from './errors.ts'
 /** How long a poll waits for a first message. */
 const PATIENCE_MS = 100
 
-/** How many messages the broker sends ahead. */
+/** The maximum number of unacknowledged messages that the broker sends to a consumer. */
 const PREFETCH = 200
 
 export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>> => {
@@ -70,7 +70,7 @@ const beforehand = async <T>(work: Promise<T>): Promise<T> => {
   }
 }
 
-/** The messages that the broker has sent for one assignment. */
+/** Buffers the messages from the assigned partitions until the client polls them. */
 class Consumer {
   private received: (readonly [partition: number, message: ConsumeMessage])[] = []
   private readonly tags: string[] = []
@@ -94,7 +94,7 @@ class Consumer {
     for (const tag of this.tags) await this.channel.cancel(tag)
   }
 
-  /** Waits briefly if no messages have arrived. An empty result does not mean that the end of a stream was reached. */
+  /** Returns the buffered messages, after a short wait if there are none. An empty result does not imply the end of a stream. */
   async poll(): Promise<NonNullable<LogPoll[1]>> {
     if (this.received.length === 0 && !this.isCancelled) {
       const arrival = new Promise<void>((resolve) => {

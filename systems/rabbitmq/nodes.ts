@@ -17,7 +17,7 @@ const HOME = `${DATA_FOLDER}/rabbitmq`
 const CONFIGURATION = '/etc/schism/rabbitmq.conf'
 const MODULE_FILE = '/etc/schism/schism.erl'
 
-/** Debian and conda-forge have wrappers in the usual folders, which change the user and the environment. */
+/** Puts RabbitMQ's real scripts first. The wrappers that Debian and conda-forge install would change the user and environment. */
 const PATH =
   '/usr/lib/rabbitmq/bin:/opt/conda/lib/rabbitmq/sbin:/opt/conda/lib/erlang/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
@@ -32,9 +32,9 @@ export const spec = (node: Peer, peers: readonly Peer[], options: RabbitOptions)
     RABBITMQ_LOGS: '-',
     RABBITMQ_MNESIA_BASE: `${HOME}/mnesia`,
     RABBITMQ_NODENAME: erlangName(node),
-    // Runs the server without a shell around it.
+    // This variable makes the start script exec the server instead of running it as a child of the shell.
     RUNNING_UNDER_SYSTEMD: 'true',
-    // All nodes share the machine's processors, so idle schedulers sleep at once (rabbitmq.com, Runtime Tuning).
+    // Turn off busy waiting in the Erlang schedulers, because all nodes share the CPUs (rabbitmq.com, Runtime Tuning).
     RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${options['net-ticktime']}`,
   },
   files: {

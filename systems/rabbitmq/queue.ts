@@ -49,7 +49,7 @@ const subscribe: Receive = async (channel) => {
     channel.consume(QUEUE, receive, { consumerTag: CONSUMER_TAG }).catch(resolve)
   })
   await Promise.race([arrival, pause(PATIENCE_MS)])
-  // Until the broker confirms this, it may still deliver a message.
+  // Wait for the cancellation before looking at `received`, because the broker may deliver a message until then.
   await channel.cancel(CONSUMER_TAG)
   return received ?? get(channel)
 }

@@ -42,7 +42,7 @@ describe('a cluster of RabbitMQ nodes', () => {
     const careless = await Connection.open(cluster.nodes[1]!)
     expect(await careless.channel.get(QUEUE)).toMatchObject({ content: Buffer.from('1') })
     expect(await subscriber!.invoke(dequeue, never)).toBe(2)
-    // The queue is not empty: a client has a message.
+    // The dequeue must not report an empty queue, because another client holds an unacknowledged message.
     await expect(reader!.invoke(dequeue, never)).rejects.toThrow('not acknowledged: 1')
     careless.close()
     await expect.poll(() => reader!.invoke(dequeue, never).catch(() => 0)).toBe(1)

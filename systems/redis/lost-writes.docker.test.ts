@@ -44,7 +44,7 @@ describe.each([
     const [primary] = await cluster.primaries()
     const plain = await open(primary!)
     const careful = await open(primary!, { wait: 1 })
-    // A replica that has just synchronized rewrites its log, which is slow on a busy disk.
+    // Retry the write. A replica that has just synchronized rewrites its append-only file, which is slow on a busy disk.
     const replicated = (): Promise<unknown> =>
       careful.invoke({ f: 'add', value: REPLICATED }, never).catch((error: unknown) => error)
     await expect.poll(replicated, { timeout: 30_000 }).toBe(REPLICATED)

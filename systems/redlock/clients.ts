@@ -24,11 +24,11 @@ import {
 } from '../../harness/index.ts'
 import { connect, SERVER_PORT, strictOptions } from '../shared/redis.ts'
 
-/** How long a server may take to answer, ms: short, so that a dead server uses up little of a lease. */
+/** The timeout of a request to one server, ms. It is short so that waiting for a dead server uses up little of the lease. */
 const ANSWER_LIMIT_MS = 50
 const CONNECT_LIMIT_MS = 200
 
-/** @throws the driver's error when the server is unreachable */
+/** Connects to one Redis server. @throws the driver's error if the server is unreachable */
 export const openServer = async (node: ClusterNode): Promise<Redis> => {
   const redis = new Redis({
     ...strictOptions,
@@ -52,7 +52,7 @@ return 0`
 
 export const openLock = async ({ cluster }: ClientContext): Promise<Client<LockCall>> => {
   const servers = cluster.nodes.map((node) => new Server(node))
-  /** Lock → the random value with which this client got it. */
+  /** Maps each lock that this client holds to the random value that the client stored in it. */
   const own = new Map<string, string>()
   return {
     invoke: async (call) => {
@@ -73,7 +73,7 @@ export const openLock = async ({ cluster }: ClientContext): Promise<Client<LockC
   }
 }
 
-/** @throws DefiniteError when this client does not hold the lock */
+/** Tries to take the lock on a majority of the servers. @throws DefiniteError if the client does not get the lock */
 const acquire = async (
   servers: readonly Server[],
   name: string,
@@ -99,7 +99,7 @@ const release = async (
   await askAll(servers, (redis) => redis.eval(RELEASE, 1, name, value))
 }
 
-/** The answers of the servers; undefined for those that did not answer. */
+/** Sends a request to all servers in parallel. The result has undefined for each server that did not answer. */
 const askAll = (
   servers: readonly Server[],
   question: (redis: Redis) => Promise<unknown>,

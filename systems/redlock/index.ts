@@ -11,9 +11,9 @@ import { openLock, openServer } from './clients.ts'
 const spec = (): NodeSpec => ({
   argv: [
     'redis-server',
-    ...['--port', String(SERVER_PORT)],
-    ...['--bind', '0.0.0.0', '--protected-mode', 'no'],
-    ...['--dir', DATA_FOLDER],
+    '--port', String(SERVER_PORT),
+    '--bind', '0.0.0.0', '--protected-mode', 'no',
+    '--dir', DATA_FOLDER,
   ],
   dataFolder: DATA_FOLDER,
 })

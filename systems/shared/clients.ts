@@ -12,7 +12,7 @@ import {
   type SetCall,
 } from '../../harness/index.ts'
 
-/** Performs one call. Throws what the system and its driver throw. */
+/** Executes one operation against the system. Driver errors are thrown as they are, without classification. */
 export type Perform<C extends Call> = (call: C, signal: AbortSignal) => Promise<C['value']>
 
 /**
@@ -47,10 +47,11 @@ export interface Registers {
   /** Returns null for a register that was never written. */
   read(key: string, signal: AbortSignal): Promise<number | null>
   write(key: string, value: number, signal: AbortSignal): Promise<unknown>
-  /** Writes `to` if the register holds `from`. @returns what it held */
+  /** Writes `to` if the register holds `from`. @returns the register's previous value */
   compareAndSet(key: string, from: number, to: number, signal: AbortSignal): Promise<number | null>
 }
 
+/** Adapts a system's read, write and compare-and-set to the calls of the register workload. */
 export const onRegisters =
   (registers: Registers): Perform<RegisterCall> =>
   (call, signal) => {
@@ -76,6 +77,7 @@ export interface Elements {
   add(element: number, signal: AbortSignal): Promise<unknown>
 }
 
+/** Adapts a system's read and add to the calls of the set workload. */
 export const onSet =
   (elements: Elements): Perform<SetCall> =>
   (call, signal) =>
@@ -92,13 +94,13 @@ export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
   }
 }
 
-/** The number in a register; null when there is none. @throws as `parseInteger` */
+/** Parses a register's value; returns null if it has none. @throws MalformedAnswer if the value is not an integer */
 export const integerOrNull = (found: unknown): number | null =>
   found === undefined || found === null ? null : parseInteger(found)
 
 /** Parses an integer that a system returned, possibly as text. @throws MalformedAnswer for any other value */
 export const parseInteger = (found: unknown): number => {
-  // `Number` would also accept blanks and "0x1f". A numeric column of SQL may add zeros.
+  // Use a regex, because `Number` also accepts blanks and "0x1f". Allow "1.00", which an SQL NUMERIC column may return.
   const value = typeof found === 'string' && /^-?\d+(\.0+)?$/.test(found) ? Number(found) : found
   if (!Number.isSafeInteger(value)) throw new MalformedAnswer(found, 'an integer')
   return value as number

@@ -1,4 +1,4 @@
-/** Clients of the data type `commands`: they send a command as it is written in a plan. */
+/** Helpers for the `commands` data type, whose clients send raw commands from a plan file to the system. */
 import {
   type Client,
   type ClientContext,
@@ -12,7 +12,10 @@ import { clientOn } from './clients.ts'
 /** The responses that a plan has saved under a name (`as`). All clients of a cluster share them. */
 const answersOf = new WeakMap<Cluster, Map<string, Json>>()
 
-/** @param send returns the response as JSON. Its errors are indefinite (`info`), unless it throws a DefiniteError. */
+/**
+ * Creates a client that fills in the placeholders of each command and sends it.
+ * @param send returns the response as JSON. Its errors are indefinite (`info`), unless it throws a DefiniteError.
+ */
 export const openCommandsOn = (
   { cluster }: Pick<ClientContext, 'cluster'>,
   connection: { close(): unknown },

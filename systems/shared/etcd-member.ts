@@ -1,4 +1,4 @@
-/** How etcd members start, in the system etcd and in replicated PostgreSQL. */
+/** The command-line flags of an etcd member. Both the etcd system and replicated PostgreSQL (for Patroni) use them. */
 import type { Peer } from '../../harness/index.ts'
 
 export const CLIENT_PORT = 2379

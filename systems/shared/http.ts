@@ -4,9 +4,9 @@ import type { ClusterNode, WallTime } from '../../harness/index.ts'
 
 type Endpoint = ReturnType<ClusterNode['endpoint']>
 
-/** Shorter than the time limit of operations, so that a failure to connect is recognized as one. */
+/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
 const CONNECT_LIMIT_MS = 500
-/** Long, so that the connection stays open between operations. */
+/** The keep-alive timeout. It is long so that the connection stays open between operations. */
 const KEEP_ALIVE_MS = 600_000
 
 export class HttpConnection {
@@ -17,10 +17,10 @@ export class HttpConnection {
       pipelining: 1,
       connect: { timeout: CONNECT_LIMIT_MS },
       keepAliveTimeout: KEEP_ALIVE_MS,
-      // The caller's signal limits the time.
+      // Disable the driver's timeouts, because the caller's abort signal enforces the operation timeout.
       headersTimeout: 0,
       bodyTimeout: 0,
-      // A faulty server may send an endless response.
+      // Limit the size, because a faulty server may send an endless response.
       maxResponseSize: 256 * 2 ** 20,
     })
   }
@@ -71,7 +71,7 @@ export const neverConnected = (error: unknown): boolean => {
   return syscall === 'connect' || code === 'UND_ERR_CONNECT_TIMEOUT'
 }
 
-/** The server's time according to the header `Date`, which has whole seconds. */
+/** Reads the server's clock from the HTTP `Date` header, which has a resolution of one second. */
 export const readHttpDate = async (
   { host, port }: Endpoint,
   path: string,

@@ -1,7 +1,7 @@
 /** What the nodes of most systems have in common. */
 import type { Member, Peer } from '../../harness/index.ts'
 
-/** The data of nodes is in subfolders, because the root of a mounted file system may contain lost+found. */
+/** The mount point of a node's data. Most systems use a subfolder, because the mount point may contain lost+found. */
 export const DATA_FOLDER = '/data'
 
 /** Creates members that all serve clients: `n1`, `n2`, … for the prefix `n`. */
@@ -14,6 +14,6 @@ export const servers =
       serves: true,
     }))
 
-/** A node's number among its peers, from 1. */
+/** Returns a node's position in the list of peers, counting from 1. */
 export const numberOf = (node: Peer, peers: readonly Peer[]): number =>
   peers.findIndex(({ name }) => name === node.name) + 1

@@ -1,4 +1,4 @@
-/** What the clients of all queues share. */
+/** Helpers for queue clients. A system supplies enqueue, receive and count, and these helpers build a dequeue from them. */
 import { type Cluster, monotonicMs, type QueueCall } from '../../harness/index.ts'
 import { type Perform, parseInteger } from './clients.ts'
 
@@ -11,6 +11,7 @@ export interface Queue {
   count(signal: AbortSignal): Promise<number>
 }
 
+/** Adapts a system's queue operations to the calls of the queue workload. */
 export const onQueue =
   (cluster: Cluster, queue: Queue): Perform<QueueCall> =>
   async (call, signal) => {
@@ -36,7 +37,10 @@ const HELD_LIMIT_MS = 45_000
 /** When a dequeue first found only unacknowledged messages. Reset when a client receives a message or the queue is empty. */
 const heldSince = new WeakMap<Cluster, number>()
 
-/** Returns null if the queue is empty. @throws if clients may still have messages */
+/**
+ * Returns null if the queue is empty, or if its messages have been held past `HELD_LIMIT_MS`.
+ * @throws if unacknowledged messages may still be redelivered
+ */
 const confirmEmpty = (cluster: Cluster, count: number): null => {
   if (count === 0) {
     heldSince.delete(cluster)

@@ -22,7 +22,7 @@ export const strictOptions = {
   disableClientInfo: true,
 } as const satisfies RedisOptions
 
-/** Connects. @throws the underlying error, which ioredis reports only as an event */
+/** Connects to the server. @throws the underlying error, which ioredis itself reports only as an event */
 export const connect = async (redis: Redis): Promise<void> => {
   let reason: unknown
   // The listener is never removed, because ioredis prints errors if there is none.

@@ -23,7 +23,7 @@ export class Watch {
   private next: number
 
   constructor(
-    /** The first revision. */
+    /** The first revision that the watch covers. */
     private readonly start: number,
     readonly close: () => void,
   ) {
@@ -35,7 +35,7 @@ export class Watch {
     this.notices.push(changes === undefined ? [revision] : [revision, changes])
   }
 
-  /** The server ended the watch because it has compacted the history before this revision. */
+  /** Records that the server ended the watch, because it compacted the history before revision `compacted`. */
   endCompacted(compacted: number): void {
     this.end ??= { compacted }
     this.wake()
@@ -61,18 +61,18 @@ export class Watch {
   }
 }
 
-/** The operations that a system offers. */
+/** The operations that a system must supply for the watch workload. */
 export interface WatchedKeys {
   write(
     changes: readonly WatchedChange[],
     signal: AbortSignal,
   ): Promise<(WatchCall & { readonly f: 'write' })['value']>
-  /** The latest revision. */
+  /** Returns the latest revision. */
   read(signal: AbortSignal): Promise<number>
-  /** Opens a watch. @param from null: from now on */
+  /** Opens a watch. @param from the first revision to report, or null to report only future changes */
   open(from: number | null, progress: boolean, signal: AbortSignal): Promise<Watch>
   compact?(revision: number, signal: AbortSignal): Promise<unknown>
-  /** Writes once to a key that no watch reports. */
+  /** Generates background load: performs one write to a key that is not watched. */
   load(signal: AbortSignal): Promise<unknown>
 }
 
@@ -87,6 +87,7 @@ const load = async (keys: WatchedKeys, forMs: number, signal: AbortSignal): Prom
   await Promise.all(Array.from({ length: PARALLEL }, writeOn))
 }
 
+/** Adapts a system's watch operations to the calls of the watch workload. */
 export const onWatchedKeys = (keys: WatchedKeys): Perform<WatchCall> => {
   let watch: Watch | undefined
   return async (call, signal) => {

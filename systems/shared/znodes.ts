@@ -1,7 +1,7 @@
 /**
- * Recipes on ZooKeeper's interface, for the real ZooKeeper and for the reference system. A register is a znode, and
- * compare-and-set uses its version. The elements of a set are the children of one znode. The locks are those of Hunt and others,
- * "ZooKeeper", 2010, section 2.4.
+ * Register, set and lock clients on top of ZooKeeper's API. Both the real ZooKeeper and the reference system use them. A
+ * register is a znode, and compare-and-set uses its version. The elements of a set are the children of one znode. The locks
+ * follow Hunt et al., "ZooKeeper", 2010, section 2.4.
  */
 import {
   type Call,
@@ -37,11 +37,11 @@ export interface ZnodeSession {
   onChange(path: string, zxid: number): void
   /** Creates the session. It lasts for at least `timeoutMs` after its last request. */
   start(timeoutMs: number): Promise<unknown>
-  /** Returns the path; undefined if the znode exists. */
+  /** Creates a znode and returns its path. Returns undefined if the znode already exists. */
   create(path: string, text: string, mode?: CreateMode): Promise<string | undefined>
-  /** Returns false if there is no such znode. @throws if it has another version */
+  /** Writes a znode. Returns false if it does not exist. @throws if `version` is given and does not match */
   setData(path: string, text: string, version?: number): Promise<boolean>
-  /** @param watch sets a one-time watch, if the znode exists */
+  /** Reads a znode. @param watch whether to set a one-time watch, which works only if the znode exists */
   getData(
     path: string,
     watch?: boolean,
@@ -56,7 +56,7 @@ export interface ZnodeSession {
 }
 
 export interface ZnodeDriver<S extends ZnodeSession = ZnodeSession> {
-  /** @param signal returns the abort signal of the current operation */
+  /** Creates a session that has not started yet. @param signal returns the abort signal of the current operation */
   createSession(context: ClientContext, signal: () => AbortSignal): S
   classifyError(error: unknown): unknown
 }
@@ -93,7 +93,7 @@ const start = (session: ZnodeSession, timeoutMs: number): Promise<unknown> =>
     throw new DefiniteError(messageOf(error))
   })
 
-/** Opens clients with one session each. */
+/** Returns a function that opens a client. Each client runs `recipe` on its own session, which starts at the first operation. */
 export const recipeClient =
   <S extends ZnodeSession, C extends Call>(
     driver: ZnodeDriver<S>,
@@ -113,7 +113,7 @@ export const recipeClient =
     return clientOn(session, invoke, driver.classifyError)
   }
 
-/** Writes a register, and creates it if needed. A step that fails changes nothing. */
+/** Writes a register, and creates its znode if needed. Retrying is safe, because a rejected setData or create has no effect. */
 const write = async (session: ZnodeSession, key: unknown, value: number): Promise<number> => {
   const [path, text] = [`${REGISTERS}/${key}`, String(value)]
   while (!(await session.setData(path, text)) && !(await session.create(path, text)));
@@ -150,7 +150,7 @@ const elements = (session: ZnodeSession, { options }: ClientContext) =>
     add: (element) => session.create(`${SET}/${element}`, ''),
   })
 
-/** Reads without `sync`. Creating a session is a write, so a client's next session sees everything that its last one saw. */
+/** Registers whose reads skip `sync`. Creating a session is a write, so a new session sees all that the previous session saw. */
 const plainRegisters =
   (session: ZnodeSession): Perform<ReadWriteCall> =>
   async ({ f, key, value }) =>
@@ -165,7 +165,7 @@ const watchedRegisters = (session: ZnodeSession): Perform<WatchedRegisterCall> =
     if (f === 'write') return write(session, key, value)
     const path = `${REGISTERS}/${key}`
     const znode = await session.getData(path, true)
-    // No watch is set on a znode that does not exist.
+    // Fail the read if the znode does not exist, because ZooKeeper then sets no watch.
     if (znode === undefined) throw new Refused(null)
     return {
       value: parseInteger(znode.text),
@@ -175,7 +175,7 @@ const watchedRegisters = (session: ZnodeSession): Perform<WatchedRegisterCall> =
   }
 }
 
-/** Each acquisition has a session of its own, whose timeout is the lease. */
+/** Opens lock clients. Each acquire starts a new session, and the session timeout serves as the lock's lease. */
 const lockClient =
   (driver: ZnodeDriver) =>
   async (context: ClientContext): Promise<Client<LockCall>> => {

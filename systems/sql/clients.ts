@@ -1,4 +1,4 @@
-/** The clients of all SQL databases, by data type. They use the database's dialect and its connections. */
+/** Builds the clients of every data type for an SQL database, given its dialect and a way to connect. */
 import type {
   Call,
   Claim,
@@ -17,7 +17,10 @@ import { predicate } from './types/predicate.ts'
 import { register, set } from './types/register.ts'
 import { listsAsRows, listsAsText, rwRegister } from './types/transactions.ts'
 
-/** @param open opens the connections of a client: one, or one for writing and one for reading */
+/**
+ * Returns a client factory for each data type.
+ * @param open opens a client's connection, or separate connections for writing and reading
+ */
 export const clientsOf = <O extends Options = Options>(
   dialectOf: (options: OptionValues) => Dialect,
   open: (context: ClientContext<O>) => Promise<Connection | Session>,
@@ -31,7 +34,7 @@ export const clientsOf = <O extends Options = Options>(
         session.writes.close()
         session.reads.close()
       }
-      // Operations classify their errors, because only they know whether a commit was sent.
+      // Pass errors through. Each operation classifies its own errors, because only it knows whether COMMIT was sent.
       return clientOn({ close }, operationOf(context.options)(session), (error) => error)
     }
   return {
@@ -46,7 +49,7 @@ export const clientsOf = <O extends Options = Options>(
   }
 }
 
-/** The option of all SQL databases that says how lists are stored. */
+/** The `lists` option, which selects how an SQL database stores the lists of list-append. */
 export const lists = {
   type: 'choice',
   summary: 'storage of a list: one row of text, or one row for each element',
@@ -54,7 +57,7 @@ export const lists = {
   default: 'text',
 } as const satisfies Option
 
-/** The claims of a database by data type: those of single statements, and those of transactions. */
+/** Maps each data type to its consistency claim. All transactional data types share the claim `transactions`. */
 export const claimsOf = ({
   register,
   set,

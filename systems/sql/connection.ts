@@ -7,8 +7,8 @@ import { type Call, DefiniteError } from '../../harness/index.ts'
 import { messageOf, type Perform } from '../shared/clients.ts'
 
 /**
- * How long opening a connection may take, ms: less than the time limit of operations, so that a failure to connect is
- * recognized as one. A much lower limit would overload servers on slow machines, because clients would try again and again.
+ * The connect timeout, ms. It is shorter than the operation timeout, so that a failed connect is reported as `fail`. A much
+ * shorter timeout would overload servers on slow machines with repeated attempts.
  */
 export const CONNECT_LIMIT_MS = 1500
 
@@ -18,14 +18,14 @@ export interface Statement {
   readonly text: string
 }
 
-/** Values as the driver returns them; 64-bit numbers may be text. */
+/** A result row as the driver returns it. 64-bit numbers may be strings. */
 export type Row = readonly unknown[]
 
 export interface Connection {
   /** Executes a statement in the open transaction, or on its own. @throws what the driver throws */
   run(statement: Statement, values?: readonly (string | number)[]): Promise<readonly Row[]>
   begin(): Promise<void>
-  /** @throws what the driver throws; DefiniteError when the server rolled back instead */
+  /** Commits the transaction. @throws DefiniteError if the server rolled it back instead, or the driver's error */
   commit(): Promise<void>
   /** Turns an error into a DefiniteError if it proves that a statement or a commit changed nothing. */
   classifyError(error: unknown): unknown
@@ -39,7 +39,7 @@ export interface Session {
   readonly reads: Connection
 }
 
-/** Performs the calls of a data type. */
+/** Implements one data type in SQL: given a client's connections, it returns the function that executes calls. */
 export type Operation<C extends Call> = (session: Session) => Perform<C>
 
 /** Executes a single statement without a transaction. @throws DefiniteError when it certainly changed nothing */

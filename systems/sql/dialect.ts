@@ -3,17 +3,17 @@ import type { Connection, Statement } from './connection.ts'
 
 export interface Dialect {
   /**
-   * A statement that updates one column of a row, or inserts the row. Its parameters are the ID and the new value.
+   * Returns SQL that updates one column of a row, or inserts the row. Its parameters are the ID and the new value.
    * @param change builds the SQL expression for the update from the old and new values; defaults to the new value
    */
   upsert(table: string, column: string, change?: (old: string, value: string) => string): string
-  /** A statement that changes a column of an existing row. Its values are the new value and the id. */
+  /** Returns SQL that updates one column of an existing row. Its parameters are the new value and the ID. */
   update(table: string, column: string): string
   /** A suffix that makes an INSERT do nothing if the primary key exists. */
   readonly orNothing: string
   /** Whether a server accepts writes. */
   isWritable(connection: Connection): Promise<boolean>
-  /** Returns the server's time, ms since 1970. */
+  /** A query for the server's time, in ms since 1970. */
   readonly clock: Statement
 }
 

@@ -4,7 +4,7 @@ import { findPrimaries, type Limits, withConnection, withName } from '../shared/
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 
-/** Generous, because a slow server still counts as ready. */
+/** The timeout of a readiness query. It is generous so that a slow server still counts as ready. */
 export const READY_LIMIT_MS = 1500
 const PRIMARY_LIMIT_MS = 300
 
@@ -21,10 +21,10 @@ export const healthOf = (
       node,
       withConnection(() => open(node, limits.limitMs), limits, work),
     )
-  /** The first row of the answer. @throws errors that begin with the node's name */
+  /** Runs a query on a new connection and returns the first row. Errors are prefixed with the node's name. */
   const ask = async (node: ClusterNode, question: Statement, limits: Limits): Promise<Row> =>
     (await on(node, limits, (connection) => connection.run(question)))[0] ?? []
-  /** Whether a server accepts writes. @throws as `ask` */
+  /** Whether a server accepts writes. @throws if the server does not answer */
   const isPrimary = (node: ClusterNode, limits: Limits) => on(node, limits, isWritable)
   const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
     const [ms] = await ask(node, clock, { limitMs: PRIMARY_LIMIT_MS, signal })

@@ -1,4 +1,4 @@
-/** The data types of Tarantool. Each call is one transaction, which a function on the server performs. */
+/** The clients for Tarantool. Each operation is one transaction, which a Lua function on the server executes. */
 import type {
   Call,
   Client,

@@ -27,7 +27,7 @@ export class Connection {
     return connection
   }
 
-  /** Performs a transaction. @returns what each operation saw. @throws errors of the driver, which have only a message */
+  /** Runs a transaction and returns the result of each operation. @throws the driver's error, which has a message but no code */
   async transact(
     isConfirmed: boolean,
     operations: readonly Operation[],
@@ -56,11 +56,11 @@ const rolledBack: readonly RegExp[] = [
   /attempt to call global 'transact'/,
   /^Execute access to universe '' is denied/,
   /^Instance bootstrap hasn't finished yet/,
-  // Errors of the driver.
+  // The driver was not connected, so it sent nothing.
   /^Connection not established yet!/,
 ]
 
-/** A DefiniteError when the transaction certainly has no effect, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the transaction certainly had no effect. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown =>
   error instanceof Error && rolledBack.some((text) => text.test(error.message))
     ? new DefiniteError(error.message)

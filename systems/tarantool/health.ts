@@ -6,7 +6,7 @@ import { Connection } from './connection.ts'
 const READY_LIMIT_MS = 1000
 const STATUS_LIMIT_MS = 300
 
-/** How many other instances this one follows. */
+/** A Lua expression that counts the instances from which this instance is replicating. */
 const FOLLOWED = `(function()
   local followed = 0
   for _, one in pairs(box.info.replication) do

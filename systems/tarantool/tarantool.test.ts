@@ -9,7 +9,7 @@ test.each([
   ["Can't modify data because this instance is in read-only mode.", true],
   ['Connection is closed.', false],
   ['Failed to write to disk', false],
-])('the error "%s" proves that nothing happened: %s', (message, isDefinite) => {
+])('classifies the error "%s" as definite: %s', (message, isDefinite) => {
   expect(classifyError(new Error(message)) instanceof DefiniteError).toBe(isDefinite)
 })
 

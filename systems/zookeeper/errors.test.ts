@@ -15,7 +15,7 @@ describe('a ZooKeeper error is definite', () => {
     expect(classifyError(new ZooKeeperError(code))).toEqual(new DefiniteError(message))
   })
 
-  it('when it is already a Refused, which is returned unchanged', () => {
+  it('when it is a Refused (a failed compare-and-set), which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -28,12 +28,12 @@ describe('a ZooKeeper error is indefinite', () => {
     // Connection loss and timeout, in case a server ever sends these codes.
     new ZooKeeperError(-4),
     new ZooKeeperError(-7),
-    // A code of a later version.
+    // An unknown code, as a later version might send.
     new ZooKeeperError(-200),
     new Error('the connection closed'),
     new Error('read ECONNRESET'),
     new RangeError('the message is too short'),
-    // The same code proves nothing unless it comes from ZooKeeper.
+    // This has the code of a definite error, but it is not a ZooKeeperError, so it is indefinite.
     Object.assign(new Error('bad version'), { code: -103 }),
   ])('when the change may have been made: $message', (error) => {
     expect(classifyError(error)).toBe(error)

@@ -1,12 +1,15 @@
 /**
- * The errors of ZooKeeper that prove that a request changed nothing and never will. The leader decides them in one place
- * (PrepRequestProcessor.java of 3.8) and logs the refusal instead of the change. Expired and moved sessions are among them:
- * a server answers so only if it did not execute the request.
+ * Classifies ZooKeeper's errors. An error is definite if the leader rejects the request while preparing it
+ * (PrepRequestProcessor.java of 3.8), because the leader then logs the error instead of the change. "Session expired" and
+ * "session moved" are definite too: a server returns them only for requests that it did not execute.
  */
 import { DefiniteError } from '../../harness/index.ts'
 import { ZooKeeperError } from './session.ts'
 
-/** System errors, inconsistencies and timeouts (-1 to -5, -7) are omitted, because the change may have happened. */
+/**
+ * The definite error codes. System errors, inconsistencies and timeouts (-1 to -5, -7) are omitted, because they are
+ * indefinite.
+ */
 const refusals: ReadonlyMap<number, string> = new Map([
   [-8, 'bad arguments'],
   [-6, 'unimplemented'],
@@ -24,7 +27,7 @@ const refusals: ReadonlyMap<number, string> = new Map([
   [-127, 'throttled'],
 ])
 
-/** A DefiniteError when the request certainly changed nothing, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the request certainly changed nothing. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown => {
   const refusal = error instanceof ZooKeeperError ? refusals.get(error.code) : undefined
   return refusal === undefined ? error : new DefiniteError(refusal)

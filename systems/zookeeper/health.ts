@@ -54,7 +54,7 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
   return findPrimaries(nodes, async (node) => (await modeOf(node, limit)) === 'leader')
 }
 
-/** Why the ensemble is not ready; undefined if it is. `mode` is undefined for a server that does not serve. */
+/** Returns the reason why the ensemble is not ready, or undefined if it is ready. A server that is not serving has no `mode`. */
 export const unready = (
   said: readonly { readonly name: string; readonly mode: string | undefined }[],
 ): string | undefined => {

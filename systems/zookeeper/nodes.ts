@@ -55,7 +55,7 @@ const configuration = (
     'syncLimit=5',
     `dataDir=${OWN_FOLDER}`,
     `clientPort=${CLIENT_PORT}`,
-    // No limit, because all clients have the same address.
+    // Do not limit the connections per address, because all clients share one address.
     'maxClientCnxns=0',
     'admin.enableServer=false',
     ...peers.map(

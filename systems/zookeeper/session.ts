@@ -1,14 +1,14 @@
 /**
- * A session with one ZooKeeper server. The official clients move a session to another server when the connection breaks;
- * here the session ends, so that no request is sent twice and a client shares the partitions of its server. The driver for
- * Node that needs no compiler supports neither this nor `sync`, so the protocol is implemented here.
+ * A session with one ZooKeeper server. The official clients move a session to another server when the connection breaks.
+ * This session ends instead, so no request is sent twice and a client stays on its server's side of a partition. The pure
+ * JavaScript driver supports neither this behaviour nor `sync`, so this file implements the protocol itself.
  */
 import { connect, type Socket } from 'node:net'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { CLIENT_PORT } from './nodes.ts'
 import { Frames, operations, PING_XID, Reader, WATCH_XID, Writer } from './protocol.ts'
 
-/** Long, because opening a session is a write and needs a majority. */
+/** The timeout for opening a session. It is long because creating a session is a write, which needs a majority. */
 const OPEN_LIMIT_MS = 1000
 
 /** How long the ensemble keeps a session without hearing from the client. */
@@ -31,7 +31,7 @@ interface Pending {
 
 export class Session {
   private readonly frames = new Frames()
-  /** Ordered as sent; ZooKeeper answers in this order. */
+  /** The unanswered requests, oldest first. ZooKeeper answers them in this order. */
   private readonly pending: Pending[] = []
   private xid = 0
   /** Called with the path of each watch notification, before the responses to later requests. */
@@ -51,7 +51,7 @@ export class Session {
     socket.on('close', () => this.fail(new Error(reason)))
   }
 
-  /** Opens a session with one server. @throws when that fails; no request was sent then */
+  /** Opens a session with one server. @throws if the server grants no session in time */
   static async open(node: ClusterNode, sessionMs = SESSION_MS): Promise<Session> {
     const session = new Session(connect(node.endpoint(CLIENT_PORT)))
     const late = new Error(`no session in ${OPEN_LIMIT_MS} ms`)

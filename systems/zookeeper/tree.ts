@@ -6,7 +6,7 @@ import { type Session, ZooKeeperError } from './session.ts'
 export const NO_NODE = -101
 export const NODE_EXISTS = -110
 
-/** All permissions, which every znode here gives to `world:anyone`. */
+/** The ACL bits for all permissions. Every znode here grants them to `world:anyone`. */
 const ALL = 31
 
 /** Creates a znode. @returns its path */
@@ -108,7 +108,7 @@ export const getChildren = async (session: Session, path: string): Promise<reado
 export const sync = (session: Session, path: string): Promise<unknown> =>
   session.call(operations.sync, (request) => request.text(path))
 
-/** Returns the response, or undefined if ZooKeeper fails with this error code. */
+/** Awaits a request. Returns undefined instead of throwing if the request fails with the error `code`. */
 export const unless = async <T>(code: number, answer: Promise<T>): Promise<T | undefined> => {
   try {
     return await answer

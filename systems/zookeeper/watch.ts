@@ -55,7 +55,7 @@ const startWatch = async (session: Session, isMixed: boolean): Promise<Watch> =>
   const fail = (error: Error): unknown => begun.then(({ watch }) => watch.fail(error))
   session.onClose = fail
   session.onChange = (path) => {
-    // A one-time watch reports the parent.
+    // Ignore notifications for the parent znode. They come from the extra one-time watch of `watches=mixed`.
     if (path === WATCHED) return
     getZxids(session, path).then(async ({ created }) => {
       const { watch, from } = await begun

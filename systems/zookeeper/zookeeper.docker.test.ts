@@ -62,7 +62,7 @@ describe('an ensemble of ZooKeeper', () => {
     const synced = await open(follower)
     const read: RegisterCall = { f: 'read', key: 'stale', value: null }
     await synced.invoke({ f: 'write', key: 'stale', value: 1 }, never)
-    // Opens its session, which needs a majority.
+    // Read once before the partition, because the first operation opens the session and that needs a majority.
     await plain.invoke(read, never)
 
     const rest = cluster.nodes.filter((node) => node !== follower).map(({ name }) => name)

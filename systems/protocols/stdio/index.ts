@@ -26,7 +26,7 @@ import { EndedProgram, type Message, Program, quoted } from './program.ts'
 
 /** The protocol version. */
 const VERSION = 1
-/** The time limit of operations outside a run, ms. */
+/** The operation timeout if the caller sets none, ms. */
 const USUAL_MS = 3000
 /** The pause between readiness checks, ms. Each check starts a program. */
 const PAUSE_MS = 300
@@ -107,7 +107,7 @@ const opened =
 const keyOf = ({ key }: Call): { readonly key?: string | number } =>
   key === undefined ? {} : { key: typeof key === 'number' ? key : String(key) }
 
-/** The value of a successful operation. @throws the error in the answer */
+/** Returns the value of an `ok` response. For any other response, throws the matching error. */
 const completed = (call: Call, answer: Message, read: Read, program: Program): unknown => {
   const { type, value, error } = answer
   const said = typeof error === 'string' ? error : `${String(type)} without an error`
@@ -124,7 +124,8 @@ const completed = (call: Call, answer: Message, read: Read, program: Program): u
           throw new Refused([...(call.value as readonly number[]), saw])
         throw program.break(`saw ${quoted(JSON.stringify(saw))}: expected a whole number or null`)
       }
-      // A contended lock is a normal outcome, so the program keeps running.
+      // A failed acquire without an error message means that another client holds the lock. Refused keeps the program
+      // running.
       if (call.f === 'acquire' && error === undefined) throw new Refused(call.value)
       throw new DefiniteError(said)
     case 'malformed':
@@ -144,19 +145,19 @@ const hasUnconvertedNumber = (value: unknown): boolean =>
     ? value.some(hasUnconvertedNumber)
     : typeof value === 'string' && /^-?\d+$/.test(value)
 
-/** Passes the system's value through. The run validates it, as it does for every client. */
+/** Returns the value unchanged, or undefined if it contains a number sent as a string. The harness validates the value later. */
 const passOn = (value: unknown): unknown => (hasUnconvertedNumber(value) ? undefined : value)
 
-/** Only the operation named `reading` returns the response's value. All others complete with their invocation's value. */
+/** Creates a parser that returns the response's value for the operation `reading`, and the invocation's value for all others. */
 const readFrom =
   (reading: string): Read =>
   ({ f, value: asked }, value) =>
     f === reading ? passOn(value) : asked
 
-/** Rejects null as a bug in the client program: Go serializes an empty (nil) list as null. */
+/** Parses a set response. A read of null is a bug in the client program, typically an empty (nil) list in Go. */
 const readSet: Read = (call, value) => readFrom('read')(call, value ?? undefined)
 
-/** The response must repeat the transaction's micro-operations, with the value of each read filled in. */
+/** Parses a transaction response. It must repeat the micro-operations, with the value of each read filled in. */
 const readTransaction: Read = (call, value) => {
   const asked = call.value as readonly (readonly unknown[])[]
   if (!Array.isArray(value) || value.length !== asked.length) return undefined
@@ -169,7 +170,7 @@ const readTransaction: Read = (call, value) => {
   return isRight ? asked.map((step, nth) => (step[0] === 'r' ? value[nth] : step)) : undefined
 }
 
-/** `acquire` may answer with a fencing token. */
+/** Parses a lock response. The response to `acquire` may contain a fencing token. */
 const readLock: Read = ({ f, value: asked }, token = null) => {
   if (f !== 'acquire' || token === null) return asked
   return Number.isSafeInteger(token) ? { ...(asked as object), token } : undefined

@@ -1,7 +1,7 @@
 /**
- * A client program in any language. Each client is a process that reads requests from its standard input and writes answers to
- * its standard output, one JSON object per line (docs/guides/stdio-client.md). If it breaks these rules, the error contains what it
- * printed to standard error.
+ * Runs a user's client program, which may be written in any language. Each client is a process that reads requests from
+ * stdin and writes responses to stdout, one JSON object per line (docs/guides/stdio-client.md). If the program violates this
+ * protocol, the error message includes the end of its stderr.
  */
 import { execa } from 'execa'
 import {
@@ -18,7 +18,7 @@ const INIT_MS = 10_000
 const END_MS = 1000
 /** The longest allowed line, in characters. */
 const LONGEST_LINE = 16 * 2 ** 20
-/** How much of the output is quoted. */
+/** How many lines of stderr an error message quotes. */
 const QUOTED_LINES = 10
 const QUOTED_LENGTH = 200
 /** How much of standard error is kept, in characters. */
@@ -26,7 +26,7 @@ const KEPT_ERRORS = 8192
 
 export type Message = Readonly<Record<string, unknown>>
 
-/** The program exited. While the system is starting, this may only mean that it could not connect. */
+/** Thrown when the program exits. While the system is starting, an exit may only mean that the program could not connect. */
 export class EndedProgram extends BrokenClient {}
 
 export class Program {
@@ -53,7 +53,7 @@ export class Program {
       stdin: 'pipe',
       cleanup: false,
     })
-    // Writing fails after the program has ended, which `ended` reports.
+    // Ignore write errors. They occur after the program has exited, and the exit is reported separately.
     this.child.stdin.on('error', () => {})
     this.child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text))
     this.child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -62,12 +62,12 @@ export class Program {
     void this.child.then(({ exitCode, signal }) => this.ended(exitCode, signal))
   }
 
-  /** Whether the shell could not start it at all. */
+  /** Whether the shell could not start the program at all. */
   get isMissing(): boolean {
     return isNotStarted(this.child.exitCode, this.errors)
   }
 
-  /** Tells the program where to connect. @throws its error; BrokenClient */
+  /** Tells the program where to connect. @throws the program's `init_error`, or BrokenClient if it violates the protocol */
   async init(message: Readonly<Record<string, Json>>): Promise<void> {
     const how = `did not answer init within ${INIT_MS / 1000} s`
     const patience = setTimeout(() => this.break(how), INIT_MS)

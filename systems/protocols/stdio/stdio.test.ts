@@ -78,7 +78,7 @@ describe('a client program', () => {
     ['set', 'read', null, [7], null],
     ['lock', 'acquire', { ttlMs: 5 }, 7, 'seven'],
   ] as const)(
-    'answers %s, and is broken if the answer does not fit',
+    'for %s has its valid response accepted, and is reported as broken after an invalid one',
     async (type, f, value, right, wrong) => {
       const invoke = async (answer: unknown) => {
         const client = await stdio.clients[type](
@@ -91,7 +91,7 @@ describe('a client program', () => {
     },
   )
 
-  test('passes on what the system returned, and can report a malformed answer itself', async () => {
+  test('can return any value that it read, or report the value as malformed', async () => {
     const read = async (answer: object) => {
       const client = await stdio.clients.register(targetOf(answering(says({ id: 1, ...answer }))))
       return client.invoke({ f: 'read', value: null }, never).finally(() => client.close())
@@ -100,7 +100,7 @@ describe('a client program', () => {
     await expect(read({ type: 'malformed', value: 'x' })).rejects.toThrow(MalformedAnswer)
   })
 
-  test.each([true, false])('reports whether its node leads: %s', async (value) => {
+  test.each([true, false])('can answer a leader query with %s', async (value) => {
     expect(await stdio.isPrimary(targetOf(answering(says({ id: 1, type: 'ok', value }))))).toBe(
       value,
     )
@@ -150,25 +150,25 @@ describe('a client program', () => {
 
   test.each([
     ['prints garbage', 'echo Traceback: boom', /printed "Traceback: boom": expected one JSON/],
-    ['answers another request', says({ id: 99, type: 'ok' }), /expected id 1/],
+    ['answers with the wrong request ID', says({ id: 99, type: 'ok' }), /expected id 1/],
     [
-      'knows no outcome',
+      'answers with an unknown type',
       says({ id: 1, type: 'done' }),
       /expected type ok, fail, info or malformed/,
     ],
-    ['reads no number', says({ id: 1, type: 'ok', value: '7' }), /answered read with/],
+    ['returns a number as a string', says({ id: 1, type: 'ok', value: '7' }), /answered read with/],
     [
-      'ends, with its last words',
+      'prints to stderr and exits',
       'echo out of cheese >&2; exit 3',
       /ended with exit code 3\n {2}out of cheese/,
     ],
     ['dies of a signal', 'kill -SEGV $$', /ended with (SIGSEGV|exit code 139)\n/],
     [
-      'talks unasked',
+      'sends a response without a request',
       `${says({ id: 1, type: 'ok', value: 1 })}; ${says({ id: 1 })}`,
       /when nothing was asked|expected id 2/,
     ],
-  ])('that %s is broken', async (_, answer, message) => {
+  ])('that %s is reported as broken', async (_, answer, message) => {
     const client = await stdio.clients.register(targetOf(answering(answer)))
     const first = await client.invoke(read, never).catch((error: unknown) => error)
     const error =
@@ -179,14 +179,14 @@ describe('a client program', () => {
     expect((error as Error).message).toMatch(message)
   })
 
-  test('that answers init incorrectly is broken', async () => {
+  test('that answers init incorrectly is reported as broken', async () => {
     const command = answering(':', says({ type: 'hello' }))
     const error = await stdio.clients.register(targetOf(command)).catch((error) => error)
     expect(error).toBeInstanceOf(BrokenClient)
     expect(error.message).toMatch(/expected init_ok/)
   })
 
-  test('that hangs is broken, and one that is merely late is not', async () => {
+  test('is reported as broken if it hangs, but not if it is merely late', async () => {
     const late = answering(`sleep 0.1; ${says({ id: 1, type: 'ok' })}`)
     expect(await ended(late, write, 20)).toBe(5)
     const hung = await ended(answering(':'), write, 20)

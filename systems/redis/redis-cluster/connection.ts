@@ -1,7 +1,7 @@
 /**
- * A cluster client: ioredis finds the server that owns a key and follows redirects (MOVED and ASK). It retries only commands
- * that a server rejected. It reports an unsent command with the same error as a lost response, so this file distinguishes the
- * two.
+ * A Redis Cluster client. ioredis finds the server that owns a key, follows redirects (MOVED and ASK), and retries only
+ * commands that a server rejected. ioredis reports an unsent command (`fail`) with the same error as a lost response
+ * (`info`), so this file tracks which commands were sent.
  */
 import type { Socket } from 'node:net'
 import { Cluster, type Command, type RedisOptions } from 'ioredis'
@@ -9,15 +9,15 @@ import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
 import { withTimeout } from '../../shared/health.ts'
 import { SERVER_PORT, strictOptions } from '../../shared/redis.ts'
 
-/** Long enough to ask a second server if the first one does not answer. */
+/** The timeout for connecting to the cluster. It leaves time to try a second server if the first does not answer. */
 const OPEN_LIMIT_MS = 1500
 const CONNECT_LIMIT_MS = 400
 
-/** The error of ioredis for all commands that wait for an answer, or for a connection, when the connection closes. */
+/** The message with which ioredis fails all pending commands, sent or not, when a connection closes. */
 const CLOSED = 'Connection is closed.'
 
 class StrictCluster extends Cluster {
-  /** Where the last command was sent. */
+  /** The socket on which the last command was sent. */
   private socket: Socket | undefined
 
   override sendCommand(command: Command, ...place: never[]): unknown {
@@ -29,7 +29,8 @@ class StrictCluster extends Cluster {
       return write(socket)
     }
     command.reject = (error) => {
-      // If the last socket that carried the command is still open, that server redirected it, and the new server never got it.
+      // The command was not executed if it was never written, or if its last socket is still open. In the second case, that
+      // server redirected the command and the new server never received it.
       const isUnsent = error.message === CLOSED && sentTo?.destroyed !== true
       reject(isUnsent ? new DefiniteError('no connection to the server that has the key') : error)
     }
@@ -80,7 +81,7 @@ export const openCluster = async (
         // A server that is still loading its data refuses commands.
         enableReadyCheck: false,
       },
-      // Servers know only the addresses inside the cluster.
+      // Servers announce cluster-internal addresses, so translate those into endpoints that the client can reach.
       natMap: endpointOf,
     },
   )

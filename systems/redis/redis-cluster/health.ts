@@ -1,6 +1,6 @@
 /**
- * When Redis Cluster is ready: all servers agree on the primary of every slot, reach each other, and all replicas follow their
- * primary.
+ * Readiness and primary checks for Redis Cluster. It is ready when all servers reach each other and agree on the primary of
+ * every slot, and all replicas are connected to their primaries.
  */
 import type { Redis } from 'ioredis'
 import type { Cluster, System } from '../../../harness/index.ts'
@@ -22,7 +22,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
         const role = parseRole((await redis.call('ROLE')) as unknown[])
         if (role.role === 'slave' && role.link !== 'connected')
           throw new Error(`its link to the primary: ${role.link}`)
-        // Refused while the server loads its data, or considers the cluster down.
+        // This read fails while the server is loading its data or considers the cluster down.
         await redis.get('ready').catch((error: Error) => {
           if (!error.message.startsWith('MOVED')) throw error
         })
@@ -55,7 +55,7 @@ interface Known {
   readonly id: string
   readonly flags: readonly string[]
   readonly link: string
-  /** Numbers or ranges, such as `0-5460`. */
+  /** The hash slots that the node owns, as numbers or ranges such as `0-5460`. */
   readonly slots: readonly string[]
 }
 
@@ -68,7 +68,7 @@ export const parseList = (text: string): readonly Known[] =>
       return { id, flags: flags.split(','), link, slots }
     })
 
-/** Why a server is not ready, judged by its list of nodes; undefined if it is. */
+/** Checks a server's CLUSTER NODES output. Returns the reason why the server is not ready, or undefined if it is ready. */
 export const unready = (list: readonly Known[], expected: number): string | undefined => {
   if (list.length !== expected) return `knows ${list.length} of ${expected} servers`
   const lost = list.filter(

@@ -33,7 +33,7 @@ export default defineSystem({
   members: servers('r'),
   spec,
   hasAllInDataFolder: true,
-  // A server that has lost its nodes.conf is a new node, which an operator would have to add to the cluster.
+  // The cluster tolerates no disk loss: a server without its nodes.conf is a new node, which an operator has to add by hand.
   spareDisks: 0,
   ready,
   primaries,

@@ -43,10 +43,11 @@ const serverConfiguration = ({
   'cluster-enabled yes',
   `cluster-config-file ${OWN_LIST}`,
   `cluster-node-timeout ${nodeTimeoutMs}`,
-  // By default Redis only takes snapshots, and a kill loses minutes of writes. With the log, only fail-overs lose writes.
+  // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes survive a
+  // kill.
   `appendonly ${appendonly}`,
   `appendfsync ${appendfsync}`,
-  // By default a primary waits five seconds for more replicas before it sends a snapshot.
+  // Send the snapshot to a new replica at once. By default, a primary first waits five seconds for more replicas.
   'repl-diskless-sync-delay 0',
 ]
 
@@ -60,8 +61,8 @@ export const clusterList = (node: Peer, peers: readonly Peer[]): string => {
       `${peer.address}:${SERVER_PORT}@${BUS_PORT}`,
       [...(peer.name === node.name ? ['myself'] : []), isPrimary ? 'master' : 'slave'].join(),
       isPrimary ? '-' : idOf(peers[shard]!),
-      // The times of the last ping and pong: none yet.
-      ...[0, 0],
+      // The times of the last ping and the last pong. Zero means never.
+      0, 0,
       // The epoch of the shard's configuration.
       shard + 1,
       'connected',

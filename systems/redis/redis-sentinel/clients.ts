@@ -1,6 +1,7 @@
 /**
- * The data types of Redis. Registers are strings and sets are sets. Compare-and-set is a script, which Redis executes
- * atomically. It is declared as writing, so that a replica refuses it instead of comparing with a stale value.
+ * Register and set clients for Redis. A register is a string, and a set is a Redis set. Compare-and-set is a Lua script,
+ * which Redis executes atomically. The script is declared as a write, so a replica rejects it instead of comparing stale
+ * data.
  */
 
 import type { Cluster, Redis } from 'ioredis'
@@ -36,7 +37,7 @@ if saw == ARGV[1] then
 end
 return {0, saw}`
 
-/** A client of registers that uses the connections of a session. */
+/** Creates a register client on a session's connections. */
 export const registerOf = (session: Session): Client<RegisterCall> => {
   const keyOf = (key: string): string => `register:${key}`
   const registers = onRegisters({
@@ -55,7 +56,7 @@ export const registerOf = (session: Session): Client<RegisterCall> => {
   return session.client(registers)
 }
 
-/** A client of a set that uses the connections of a session. @param keys the elements are spread across these keys */
+/** Creates a set client on a session's connections. @param keys the Redis keys across which the elements are spread */
 export const setOf = (session: Session, keys: readonly string[] = ['set']): Client<SetCall> => {
   const membersOf = (key: string): Promise<readonly number[]> =>
     reply(session.reader.smembers(key), (members) => members.map(parseInteger))
@@ -69,7 +70,7 @@ export const setOf = (session: Session, keys: readonly string[] = ['set']): Clie
   return session.client(elements)
 }
 
-/** Reads the reply of a command. @throws DefiniteError when the command certainly was not executed */
+/** Awaits a command and passes its reply to `read`. @throws DefiniteError if the command certainly was not executed */
 export const reply = <R, T>(command: Promise<R>, read: (reply: R) => T | Promise<T>): Promise<T> =>
   command.then(read, (error: unknown) => {
     throw classifyError(error)
@@ -89,7 +90,7 @@ export const open = async ({ cluster, node, options }: ServerContext): Promise<S
 /** How long to wait for the acknowledgements of replicas, ms. */
 const WAIT_LIMIT_MS = 500
 
-/** A connection to one server, or to all of a cluster. */
+/** A connection to a single Redis server or to a Redis Cluster. */
 export type Connection = Redis | Cluster
 
 /** A client's connections for writing and for reading. */
@@ -103,12 +104,12 @@ export class Session {
     private readonly wait: number,
   ) {}
 
-  /** Where to write. @throws DefiniteError when it is not connected */
+  /** The connection for writes. @throws DefiniteError if it is not connected */
   get primary(): Connection {
     return connected(this.writes)
   }
 
-  /** Where to read. @throws DefiniteError when it is not connected */
+  /** The connection for reads. @throws DefiniteError if it is not connected */
   get reader(): Connection {
     return connected(this.reads)
   }

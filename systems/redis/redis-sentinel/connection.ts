@@ -5,7 +5,7 @@ import { type Limits, withName, withTimeout } from '../../shared/health.ts'
 import { connect, SERVER_PORT, strictOptions } from '../../shared/redis.ts'
 import { PRIMARY_NAME, SENTINEL_PORT } from './nodes.ts'
 
-/** Long enough to find the primary, connect to it and check its role, even if the first Sentinels do not answer. */
+/** The timeout for finding the primary, connecting and checking its role. It leaves time to skip Sentinels that do not answer. */
 const OPEN_LIMIT_MS = 1500
 const CONNECT_LIMIT_MS = 400
 
@@ -26,7 +26,7 @@ export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis>
     role: 'master',
     updateSentinels: false,
     sentinelCommandTimeout: CONNECT_LIMIT_MS,
-    // Sentinels know only the addresses inside the cluster.
+    // Sentinels announce cluster-internal addresses, so translate those into endpoints that the client can reach.
     natMap: Object.fromEntries(
       servers.map((server) => [`${server.address}:${SERVER_PORT}`, server.endpoint(SERVER_PORT)]),
     ),
@@ -39,7 +39,7 @@ export const openServer = (
   login: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'>,
 ): Promise<Redis> => opened({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
 
-/** Connects to a replica: the client's own node if it is one, otherwise the next node that is. */
+/** Connects to the first server that is a replica, starting with the client's own node. */
 export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const own = servers.findIndex(({ name }) => name === node.name)
@@ -49,13 +49,13 @@ export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<
         if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
       })
     } catch {
-      // Unreachable, or the primary.
+      // This server is unreachable or is the primary, so try the next one.
     }
   }
   throw new Error('no server says that it is a replica')
 }
 
-/** Asks one node on a new connection, even while it is loading its data. */
+/** Queries one node on a new connection. This works even while the node is loading its data. */
 export const ask = async <T>(
   node: ClusterNode,
   port: number,
@@ -71,7 +71,7 @@ export const ask = async <T>(
   return withName(node, answer.finally(close))
 }
 
-/** Opens a connection and checks it. */
+/** Opens a connection and runs `check` on it. Closes the connection if either step fails. */
 const opened = async (
   // ioredis derives the types of replies from this option.
   options: RedisOptions & { readonly replyMapping: 'legacy' },

@@ -24,7 +24,7 @@ describe('a Redis error is definite', () => {
     expect((result as Error).message).toBe(error.message)
   })
 
-  it('when it is already a Refused, which is returned unchanged', () => {
+  it('when it is a Refused (a failed compare-and-set), which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -39,7 +39,7 @@ describe('a Redis error is indefinite', () => {
     reply('UNBLOCKED force unblock from blocking operation, instance state changed'),
     reply('ERR something else'),
     reply('READONLYISH'),
-    // The same message proves nothing unless it comes from Redis.
+    // This has the message of a definite error, but it is not a reply from Redis, so it is indefinite.
     new Error('READONLY'),
   ])('when it may have been executed: $message', (error) => {
     expect(classifyError(error)).toBe(error)

@@ -1,6 +1,6 @@
 /**
- * The errors that prove that a command was not executed and never will be: refusals before the execution, and commands that
- * were never sent. "Connection is closed." is not among them, because it also ends commands that were sent.
+ * Classifies Redis errors. An error is definite if the server rejected the command before executing it, or if the command
+ * was never sent. "Connection is closed." is indefinite, because ioredis also reports it for commands in flight.
  */
 import { ReplyError } from 'ioredis'
 import { DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
@@ -22,7 +22,7 @@ const refusals: ReadonlySet<string> = new Set([
   'TRYAGAIN',
   'NOAUTH',
   'NOPERM',
-  // The memory limit is reached; also refuses scripts that may write.
+  // The server has reached its memory limit. It then also rejects scripts that may write.
   'OOM',
   // A command of a MULTI was refused, so none was executed.
   'EXECABORT',
@@ -33,7 +33,7 @@ const refusals: ReadonlySet<string> = new Set([
 /** The error of ioredis for a command that it did not send. */
 const neverWritten = "Stream isn't writeable and enableOfflineQueue options is false"
 
-/** A DefiniteError when the command certainly was not executed, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the command certainly was not executed. Other errors stay indefinite (`info`). */
 export const classifyError = (error: unknown): unknown => {
   if (!(error instanceof Error)) return error
   if (error.name === 'ParserError') return new MalformedAnswer(error.message, "Redis's protocol")

@@ -31,7 +31,7 @@ export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readon
   )
 }
 
-/** Undefined for Sentinels, which do not report their time. */
+/** Reads a server's clock. Returns undefined for Sentinels, which do not report their time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) =>
   node.role === 'server'
     ? ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
@@ -45,19 +45,19 @@ export interface SentinelView {
   readonly otherSentinels: number
 }
 
-/** What a server says about itself. */
+/** A server's replication state, parsed from its reply to ROLE. */
 export type ServerRole =
   | { readonly role: 'master'; readonly replicas: number }
   | { readonly role: 'slave'; readonly primary: string; readonly link: string }
 
-/** A node and its answer. */
+/** A node's name and address, with its reply to a health query. */
 export interface NodeReport<T> {
   readonly name: string
   readonly address: string
   readonly said: T
 }
 
-/** Why the cluster is not ready; undefined if it is. */
+/** Returns the reason why the cluster is not ready, or undefined if it is ready. */
 export const unready = (
   views: readonly NodeReport<SentinelView>[],
   roles: readonly NodeReport<ServerRole>[],
@@ -110,7 +110,7 @@ const sentinelView = async (redis: Redis): Promise<SentinelView> =>
 const role = async (redis: Redis): Promise<ServerRole> =>
   parseRole((await redis.call('ROLE')) as unknown[])
 
-/** @throws while the server is loading its data, because it then refuses PING */
+/** Returns a server's role. @throws while the server is loading its data, because it then rejects PING */
 const servingRole = async (redis: Redis): Promise<ServerRole> => {
   await redis.ping()
   return role(redis)

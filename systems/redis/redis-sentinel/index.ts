@@ -1,7 +1,7 @@
 /**
  * Redis with Sentinel as Debian packages it: one primary, replicas that follow it asynchronously, and
- * three Sentinels that promote a replica when they agree that the primary is down. Stock settings apart
- * from what `nodes.ts` names. Clients find the primary through Sentinel, as applications do.
+ * three Sentinels that promote a replica when they agree that the primary is down. Settings are the defaults, apart
+ * from those in `nodes.ts`. Clients find the primary through Sentinel, as applications do.
  */
 
 import { type Claim, defineSystem } from '../../../harness/index.ts'

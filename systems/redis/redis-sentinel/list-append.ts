@@ -16,7 +16,7 @@ import type { ServerContext } from './options.ts'
 export const openListAppend = async (context: ServerContext): Promise<Client<ListAppendCall>> =>
   listAppendOf(await open(context), context)
 
-/** A client of lists that uses the connections of a session. */
+/** Creates a list-append client on a session's connections. */
 export const listAppendOf = (
   session: Session,
   { options }: ClientContext,

@@ -5,7 +5,7 @@ import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
 import type { ServerContext } from './options.ts'
 
-/** Assumed to exceed the number of entries that a stream receives in one millisecond. */
+/** How many offsets are reserved per millisecond. A stream must receive fewer entries than this in one millisecond. */
 const IDS_PER_MS = 4096
 
 /** The maximum number of entries that a poll returns per stream. */
@@ -22,9 +22,9 @@ export const idOf = (offset: number): string =>
 export const openLog = async (context: ServerContext): Promise<Client<LogCall>> =>
   logOf(await open(context))
 
-/** A client of a log that uses the connections of a session. */
+/** Creates a log client on a session's connections. */
 export const logOf = (session: Session): Client<LogCall> => {
-  /** By partition: the offset from which the next poll reads. */
+  /** Maps each partition to the offset at which the next poll starts. */
   let positions = new Map<number, number>()
   return session.client<LogCall>(async (call) => {
     switch (call.f) {
@@ -41,7 +41,7 @@ export const logOf = (session: Session): Client<LogCall> => {
           await session.primary
             .xgroup('SETID', keyOf(partition), GROUP, idOf(next - 1))
             .catch((error: unknown) => {
-              // No error is definite: other partitions may be committed.
+              // Report every error as indefinite, because the offsets of earlier partitions may already be committed.
               throw new Error(`XGROUP: ${error}`)
             })
         return session.replicated(call.value)

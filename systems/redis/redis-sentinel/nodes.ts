@@ -11,7 +11,7 @@ import type { SentinelOptions } from './options.ts'
 
 export const SENTINEL_PORT = 26379
 
-/** The Sentinels' name for the primary. */
+/** The name under which the Sentinels monitor the primary. */
 export const PRIMARY_NAME = 'primary'
 
 const SENTINELS = 3
@@ -37,10 +37,11 @@ const serverConf = (
     'bind 0.0.0.0',
     'protected-mode no',
     `dir ${DATA_FOLDER}`,
-    // By default Redis only takes snapshots, and a kill loses minutes of writes. With the log, only fail-overs lose writes.
+    // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes survive a
+    // kill.
     `appendonly ${options.appendonly}`,
     `appendfsync ${options.appendfsync}`,
-    // By default a primary waits five seconds for more replicas before it sends a snapshot.
+    // Send the snapshot to a new replica at once. By default, a primary first waits five seconds for more replicas.
     'repl-diskless-sync-delay 0',
     ...(node.name === first!.name ? [] : [`replicaof ${first!.address} ${SERVER_PORT}`]),
   ]
@@ -83,7 +84,7 @@ const started = (program: string, conf: readonly string[]): NodeSpec => {
   const initial = `/etc/schism/${program}.conf`
   const own = `${DATA_FOLDER}/${program}.conf`
   return {
-    // The move is atomic, so a kill leaves no incomplete configuration.
+    // Copy the configuration under a temporary name and then rename it, so that a kill cannot leave a partial file.
     argv: [
       'sh',
       '-c',

@@ -1,7 +1,7 @@
 /** The options of Redis with Sentinel. */
 import type { ClientContext, Options, OptionValues } from '../../../harness/index.ts'
 
-/** The options that do not depend on how a primary is replaced. Redis Cluster has them too. */
+/** The options that Redis with Sentinel and Redis Cluster have in common. */
 export const serverOptions = {
   reads: {
     type: 'choice',

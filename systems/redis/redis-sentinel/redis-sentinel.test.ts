@@ -93,7 +93,7 @@ describe("Redis' answers", () => {
   })
 })
 
-describe('Redis with Sentinel is ready', () => {
+describe('Redis with Sentinel', () => {
   const said = <T>(name: string, value: T): NodeReport<T> => ({
     name,
     address: named(name).address,
@@ -106,7 +106,7 @@ describe('Redis with Sentinel is ready', () => {
     said(name, { role: 'slave', primary: '198.18.0.10', link: 'connected' })
   const roles = [primary, follower('r2'), follower('r3')]
 
-  it('when all Sentinels and servers agree', () => {
+  it('is ready when all Sentinels and servers agree', () => {
     expect(unready(views, roles)).toBeUndefined()
   })
 
@@ -115,7 +115,7 @@ describe('Redis with Sentinel is ready', () => {
     [{ flags: 'master,s_down' }, 's2 says of the primary: master,s_down'],
     [{ replicas: 1 }, 's2 knows 1 of 2 replicas'],
     [{ otherSentinels: 0 }, 's2 knows 0 of 2 other Sentinels'],
-  ])('not when a Sentinel says %j', (change, reason) => {
+  ])('is not ready when a Sentinel reports %j', (change, reason) => {
     expect(unready([views[0]!, said('s2', { ...view, ...change }), views[2]!], roles)).toBe(reason)
   })
 
@@ -129,7 +129,7 @@ describe('Redis with Sentinel is ready', () => {
       { role: 'slave', primary: '198.18.0.10', link: 'connect' },
       "r2's link to the primary: connect",
     ],
-  ])('not when a replica says %j', (role, reason) => {
+  ])('is not ready when a replica reports %j', (role, reason) => {
     expect(unready(views, [primary, said('r2', role), follower('r3')])).toBe(reason)
   })
 
@@ -139,7 +139,7 @@ describe('Redis with Sentinel is ready', () => {
       { role: 'slave', primary: '198.18.0.11', link: 'connected' },
       'r1 should be the primary and is a replica',
     ],
-  ])('not when the primary says %j', (role, reason) => {
+  ])('is not ready when the primary reports %j', (role, reason) => {
     expect(unready(views, [said('r1', role), follower('r2'), follower('r3')])).toBe(reason)
   })
 })

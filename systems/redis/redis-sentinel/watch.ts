@@ -14,7 +14,7 @@ const REVISION = 'revision'
 const WATCHED = 'watch:'
 const CHANNEL = `__keyspace@0__:${WATCHED}`
 
-/** The TTL of these keys, ms. */
+/** The TTL of the keys that transactions create, ms. */
 const KEEP_MS = 10_000
 
 const WRITE = `#!lua
@@ -49,7 +49,7 @@ export const openWatch = async (context: ServerContext): Promise<Client<WatchCal
   }
 }
 
-/** Changes that come between reading the revision and subscribing are lost, which Redis allows. */
+/** Reads the current revision and subscribes. Changes between those two steps are missed, which Redis's guarantees allow. */
 const startWatch = async ({ cluster, node, options }: ServerContext): Promise<Watch> => {
   const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
   try {

@@ -29,7 +29,7 @@ export const listenScripted = async (
   return { port: await loopback.listen(server), commands }
 }
 
-/** The command names in a run of RESP arrays: the first bulk string of each. */
+/** Extracts the command names from RESP text. Each command is an array whose first string is the name. */
 const namesIn = (text: string): string[] =>
   text
     .split(/(?:^|\r\n)\*\d+\r\n/)

@@ -18,7 +18,8 @@ describe('Galera', () => {
     const isThere = (value: number) => () =>
       expect.poll(() => balance(witness, 'x'), { timeout: 30_000, interval: 10 }).toBe(value)
     await isThere(1)()
-    // The write is visible a moment before its applier has ended, and until then it still conflicts.
+    // Wait a little after the write becomes visible. Until Galera has finished applying it, it still conflicts with local
+    // writes.
     const isApplied = () => isThere(2)().then(() => setTimeout(500))
     expect(await lostUpdate(first, second, isApplied)).toBe('both')
     await isThere(3)()

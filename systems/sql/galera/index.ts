@@ -26,7 +26,7 @@ const picture: Statement = {
     FROM information_schema.global_status WHERE variable_name LIKE 'wsrep_%'`,
 }
 
-/** Ready: all nodes are synchronized and in one primary component. */
+/** Checks that all nodes are synced and belong to one primary component. @throws otherwise */
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   await Promise.all(
     nodes.map(async (node) => {
@@ -64,7 +64,7 @@ export default defineSystem({
   members: servers('g'),
   spec,
   ready,
-  // Nodes copy the data one after the other, which is slow on a busy machine.
+  // The readiness timeout is long because nodes copy the data one at a time, which is slow on a busy machine.
   readyMs: 180_000,
   wallTime,
   membership,

@@ -1,7 +1,7 @@
 /**
- * How Galera adds and removes members. A node joins when it starts, and leaves when it stops. Galera's table of members contains
- * a node before it has all data, so a second table lists the joining nodes, which delete their names when they are ready. Only
- * a primary component knows the members.
+ * How Galera adds and removes members. A node joins when it starts, and leaves when it stops. Galera lists a node as a
+ * member before the node has all the data. So schism tracks joining nodes in the table `joiners`, and each node deletes its
+ * row once it is ready. Only nodes in the primary component can report the members.
  */
 import type { ClusterNode, MemberList, MembershipProtocol } from '../../../harness/index.ts'
 import type { Limits } from '../../shared/health.ts'

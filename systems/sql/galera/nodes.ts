@@ -37,7 +37,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
     '--innodb-autoinc-lock-mode=2',
     '--wsrep-on=ON',
     '--wsrep-provider=/usr/lib/galera/libgalera_smm.so',
-    // The cache and its first page; the defaults are 128 MB each.
+    // Shrink the write-set cache and its overflow pages from their default of 128 MB each.
     '--wsrep-provider-options=gcache.size=32M;gcache.page_size=32M',
     '--wsrep-cluster-name=schism',
     `--wsrep-cluster-address=gcomm://${peers.map(({ address }) => address).join()}`,

@@ -27,11 +27,11 @@ export class Connection implements SqlConnection {
     private readonly connection: mysql.Connection,
     private readonly socket: Socket,
   ) {
-    // Without a listener, a connection that breaks between two statements would end the process.
+    // Ignore error events. Without a listener, Node would crash if the connection broke between two statements.
     connection.on('error', () => {})
   }
 
-  /** Connects to a server. @throws what the driver throws; no statement was sent then */
+  /** Connects to a server. @throws the driver's error if it cannot connect */
   static async open(
     node: ClusterNode,
     limitMs = CONNECT_LIMIT_MS,

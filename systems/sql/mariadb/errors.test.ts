@@ -28,7 +28,7 @@ testErrorClassification({
     said(1317, '70100'),
     said(1927, '70100'),
     said(1105),
-    // The same number proves nothing unless it comes from the server.
+    // This has the number of a definite error, but no SQLSTATE. It did not come from the server, so it is indefinite.
     Object.assign(new Error('somebody else'), { errno: 1213 }),
   ],
   code: 1213,

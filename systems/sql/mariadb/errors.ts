@@ -1,11 +1,9 @@
-/**
- * The MariaDB errors that prove that a single statement or a COMMIT changed nothing and never will. An error number counts
- * only if it came from the server.
- */
+/** Classifies MariaDB's errors. An error is definite if it proves that a single statement or a COMMIT had no effect. */
 import { DefiniteError } from '../../../harness/index.ts'
 
 /**
- * By number (MariaDB 10.11, "MariaDB Error Code Reference"). These are missing, because a commit may have happened:
+ * The error numbers that prove a rollback (MariaDB 10.11, "MariaDB Error Code Reference").
+ * The following are omitted, because the transaction may have committed:
  * - 1053 (shutdown in progress), 1317 (interrupted), 1927 (connection killed), 1969 (statement time-out);
  * - 1180 (error during COMMIT): with Galera the other nodes may commit;
  * - 1105 (unknown error), 1158 to 1161 (the network).
@@ -29,11 +27,11 @@ const rolledBack: ReadonlySet<number> = new Set([
   1114, 1206, 1040, 1203,
 ])
 
-/** A DefiniteError when the statement certainly changed nothing, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown => {
   if (!(error instanceof Error)) return error
   const { errno, sqlState } = error as { readonly errno?: unknown; readonly sqlState?: unknown }
-  // Only answers of the server have an SQLSTATE; errors of the operating system have numbers, too.
+  // Require an SQLSTATE, which only the server's errors have. Errors of the operating system also have an `errno`.
   if (typeof errno === 'number' && typeof sqlState === 'string' && rolledBack.has(errno))
     return new DefiniteError(`${errno}: ${error.message}`)
   return error.message.startsWith(NEVER_SENT) ? new DefiniteError(error.message) : error

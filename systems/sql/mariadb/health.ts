@@ -1,4 +1,4 @@
-/** When MariaDB is ready: the first server accepts writes, and all replicas follow it. */
+/** Readiness check for MariaDB. It is ready when the first server accepts writes and all replicas are replicating. */
 import type { Cluster } from '../../../harness/index.ts'
 import type { Statement } from '../connection.ts'
 import { healthOf, READY_LIMIT_MS } from '../health.ts'

@@ -12,7 +12,7 @@ import type { ServerOptions } from './options.ts'
 export const version = '10.11'
 export const galeraVersion = '26.4.23'
 
-// Galera needs the last three for state transfer and to choose the node that bootstraps the cluster.
+// Galera needs rsync, socat and iproute2 for state transfer, and to choose the node that bootstraps the cluster.
 const packages = ['mariadb-server', 'galera-4', 'rsync', 'socat', 'iproute2']
 
 export const image: Image = { packages }
@@ -54,7 +54,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: ServerOptions)
   }
 }
 
-/** The settings of all servers, also with Galera. */
+/** Returns the command-line flags that standalone MariaDB and Galera have in common. */
 export const settings = ({
   isolation,
   'snapshot-isolation': snapshotIsolation,
@@ -63,7 +63,7 @@ export const settings = ({
   `--datadir=${OWN_FOLDER}`,
   '--bind-address=0.0.0.0',
   '--skip-name-resolve',
-  // The default, 2, logs every client that closes its connection.
+  // Lower the log level. The default, 2, logs every client that closes its connection.
   '--log-warnings=1',
   '--max-connections=300',
   `--transaction-isolation=${isolation.toUpperCase()}`,
@@ -71,9 +71,9 @@ export const settings = ({
     ? []
     : [`--innodb-snapshot-isolation=${snapshotIsolation.toUpperCase()}`]),
   `--innodb-flush-log-at-trx-commit=${flush}`,
-  // The default is 50 s, and a waiting transaction does not notice that its client has gone.
+  // Time out lock waits after 2 s instead of 50 s, because a waiting transaction does not notice that its client has gone.
   '--innodb-lock-wait-timeout=2',
-  // Small, so that nodes start fast and need little space.
+  // Keep the buffer pool and the log small, so that nodes start fast and need little space.
   '--innodb-buffer-pool-size=64M',
   '--innodb-log-file-size=32M',
 ]
@@ -97,7 +97,10 @@ fi
 exec mariadbd --user=mysql "$@"
 `
 
-/** Without a password, because the network is isolated. REVOKE makes `--read-only` apply to this user as well. */
+/**
+ * The SQL that creates the user, the database and the tables. The user has no password, because the network is isolated.
+ * REVOKE makes `--read-only` apply to this user as well.
+ */
 export const firstStatements = `FLUSH PRIVILEGES;
 CREATE USER ${USER}@'%';
 GRANT ALL ON *.* TO ${USER}@'%';
@@ -107,7 +110,7 @@ USE ${DATABASE};
 ${tables.map((table) => `${table.replaceAll(/\s+/g, ' ')};`).join('\n')}
 `
 
-/** The server executes this file at every start, one statement per line. */
+/** The SQL that points a replica at its primary. The server runs it at every start, and needs one statement per line. */
 const follow = ({ address }: Peer): string => `STOP SLAVE;
 CHANGE MASTER TO MASTER_HOST='${address}', MASTER_USER='${USER}', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos;
 START SLAVE;

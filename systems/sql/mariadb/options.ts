@@ -1,4 +1,4 @@
-/** The options of every MariaDB server, also with Galera. */
+/** The options that standalone MariaDB and Galera have in common. */
 import type { Options, OptionValues } from '../../../harness/index.ts'
 
 export const serverOptions = {

@@ -24,7 +24,7 @@ const picture: Statement = {
     FROM pg_stat_replication`,
 }
 
-/** Ready: one server accepts writes, all others stream its log, and synchronous commits have a standby to wait for. */
+/** Checks that one server accepts writes, that all others stream its log, and that synchronous commits have a standby. */
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const pictures = await Promise.all(
     nodes.map((node) => ask(node, picture, { limitMs: READY_LIMIT_MS, signal })),
@@ -45,7 +45,7 @@ const asynchronous: Claim = {
     '(Patroni 3.0, Replication modes)',
 }
 
-/** Reads may be stale, because an isolated primary answers reads until it notices that another one has replaced it. */
+/** The claim for synchronous replication. It allows stale reads, because a deposed primary serves reads until it notices. */
 const synchronous: Claim = {
   model: 'linearizable-writes',
   says:
@@ -53,7 +53,7 @@ const synchronous: Claim = {
     'have returned a successful commit status to client" (Patroni 3.0, Replication modes)',
 }
 
-/** A standby shows committed transactions, but not always in the order in which the primary shows them. */
+/** The claim for transactions that read from standbys. A standby may make commits visible in another order than the primary. */
 const elsewhere: Claim = {
   model: 'read-committed',
   says: '"data on the standby is eventually consistent with the primary" (PostgreSQL 15, Hot Standby)',
@@ -70,7 +70,7 @@ export default defineSystem({
   members: servers('p'),
   spec,
   ready,
-  // Standbys copy the data after the first server has made it, which is slow on a busy machine.
+  // The readiness timeout is long because standbys must copy the first server's data, which is slow on a busy machine.
   readyMs: 180_000,
   primaries,
   wallTime,

@@ -1,6 +1,6 @@
 /**
- * How a node starts: a PostgreSQL server that Patroni controls, and a member of etcd, in which the Patroni processes agree on the
- * primary. At the first start Patroni creates the data on the first node and copies it to the others.
+ * How a node starts. Each node runs PostgreSQL under Patroni, and an etcd member that Patroni uses to elect the primary. At
+ * the first start, Patroni creates the data on the first node and copies it to the others.
  */
 
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
@@ -15,7 +15,7 @@ const PATRONI = '/etc/schism/patroni.json'
 const TABLES = '/etc/schism/tables.sql'
 const REST = 8008
 
-/** Patroni's version. The names of the other versions also include PostgreSQL's version. */
+/** The default version, named after Patroni's version. Other version names also include PostgreSQL's, as in `4.0.7+pg17`. */
 export const version = '3.0.2'
 
 const packages = ['patroni', 'python3-etcd', 'etcd-server']
@@ -45,13 +45,13 @@ export const spec = (node: Peer, peers: readonly Peer[], options: PatroniOptions
     [TABLES]: tables.map((table) => `${table};\n`).join(''),
   },
   dataFolder: DATA_FOLDER,
-  // Patroni is made to run under a supervisor.
+  // Restart the node when it exits, because Patroni expects to run under a supervisor.
   isSupervised: true,
 })
 
 /**
- * Removes a lock file that a kill has left, because it names a process that no longer exists. Patroni becomes process 1 and
- * forwards signals.
+ * The start script. It removes the stale `postmaster.pid` that a kill leaves behind, and starts etcd. It then execs Patroni,
+ * which becomes process 1 and forwards signals.
  */
 const start = `set -e
 as_postgres='setpriv --reuid=postgres --regid=postgres --init-groups'
@@ -80,7 +80,7 @@ const bootstrap = (options: PatroniOptions): object => ({
   dcs: {
     ...patience(options['lease-s']),
     maximum_lag_on_failover: 1048576,
-    // Strict: without standbys the primary waits instead of continuing alone.
+    // In strict mode, a primary without standbys blocks commits instead of continuing alone.
     synchronous_mode: options.replication === 'synchronous',
     synchronous_mode_strict: options.replication === 'synchronous',
     postgresql: {
@@ -89,20 +89,20 @@ const bootstrap = (options: PatroniOptions): object => ({
       parameters: { wal_log_hints: 'on', max_connections: 200 },
     },
   },
-  // `post_init` flushes the data.
+  // initdb may skip its fsync (`no-sync`), because `post_init` flushes the data afterwards.
   initdb: [{ encoding: 'UTF8' }, { locale: 'C' }, { auth: 'trust' }, 'no-sync'],
-  // The network of the containers is isolated.
+  // Trust all connections, because the containers' network is isolated.
   pg_hba: ['local all all trust', 'host all all all trust', 'host replication all all trust'],
   post_init: `sh -c 'psql -X -v ON_ERROR_STOP=1 -f ${TABLES} "$1" && sync -f ${DATA_FOLDER}' tables`,
 })
 
-/** Patroni's configuration. It expects YAML, which includes JSON. */
+/** Builds Patroni's configuration. It is written as JSON, which is also valid YAML. */
 const patroni = (node: Peer, peers: readonly Peer[], options: PatroniOptions): object => ({
   scope: 'schism',
   name: node.name,
   restapi: { listen: `0.0.0.0:${REST}`, connect_address: `${node.address}:${REST}` },
   etcd3: { hosts: peers.map(({ address }) => `${address}:${ETCD_PORT}`) },
-  // Only the first node may create the data, so that a plan knows where the first primary is.
+  // Only the first node may bootstrap the cluster, so that plans can rely on it being the first primary.
   ...(node.name === peers[0]!.name ? { bootstrap: bootstrap(options) } : {}),
   postgresql: {
     listen: `0.0.0.0:${SERVER_PORT}`,
@@ -113,7 +113,7 @@ const patroni = (node: Peer, peers: readonly Peer[], options: PatroniOptions): o
       replication: { username: 'postgres' },
       rewind: { username: 'postgres' },
     },
-    // Otherwise the first standbys would have to wait.
+    // Checkpoint immediately for a base backup, so that new standbys do not wait for a slow checkpoint.
     basebackup: [{ checkpoint: 'fast' }],
     // If a server has diverged from the primary and cannot be rewound, its data is copied again.
     remove_data_directory_on_rewind_failure: true,
@@ -121,9 +121,9 @@ const patroni = (node: Peer, peers: readonly Peer[], options: PatroniOptions): o
     parameters: {
       unix_socket_directories: '',
       deadlock_timeout: DEADLOCK_TIMEOUT,
-      // The default, written out because it determines what a fail-over may lose.
+      // This is PostgreSQL's default. It is explicit because it determines which commits a failover may lose.
       synchronous_commit: 'on',
-      // Not a setting of PostgreSQL: it only lets the harness ask a server for this option.
+      // PostgreSQL ignores this custom setting. The readiness check reads it to learn the replication mode.
       [REPLICATION]: options.replication,
     },
   },

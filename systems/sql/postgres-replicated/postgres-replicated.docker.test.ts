@@ -10,7 +10,7 @@ import { sharedCluster } from '../../../harness/testing/cluster.ts'
 import system from './index.ts'
 
 const never = new AbortController().signal
-/** Long enough for a busy machine to reach the wait for a standby: an earlier cancellation aborts the statement. */
+/** When clients cancel a commit. It must already be waiting for a standby by then, or the cancellation would abort it. */
 const CANCEL_MS = 1000
 
 describe('a primary of PostgreSQL that is cut off from its standbys', () => {

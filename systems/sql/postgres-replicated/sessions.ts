@@ -10,7 +10,7 @@ import { dialect, dialectOf } from '../postgres/dialect.ts'
 import { levelOf } from '../postgres/isolation.ts'
 import type { patroniOptions } from './options.ts'
 
-/** Short, so that a client soon tries the next server when one is paused. */
+/** The connect timeout. It is short so that a client soon tries the next server if one is paused. */
 const CONNECT_LIMIT_MS = 1000
 
 export const clients = clientsOf<typeof patroniOptions>(
@@ -29,12 +29,13 @@ export const clients = clientsOf<typeof patroniOptions>(
     const writes = await openOne(nodes, 'primary', habits)
     if (options.reads === 'primary') return { writes, reads: writes }
     try {
-      // A standby refuses serializable transactions.
+      // Use repeatable read instead of serializable for reads, because a standby rejects serializable transactions.
       const weaker = {
         ...habits,
         isolation: isolation === 'serializable' ? 'repeatable read' : isolation,
       }
-      // With `own`, never fall back to another node: results would depend on which servers were slow when the client connected.
+      // With `reads=own`, never fall back to another node. Otherwise results would depend on which servers happened to be
+      // slow.
       const reads =
         options.reads === 'own'
           ? await Connection.open(node, weaker)
@@ -59,7 +60,7 @@ const openOne = async (
       if ((await dialect.isWritable(connection)) === (wanted === 'primary')) return connection
       connection.close()
     } catch {
-      // The server is down, starting or paused.
+      // The server is down, starting or paused, so try the next one.
     }
   }
   throw new Error(`no server says that it is a ${wanted}`)

@@ -19,11 +19,11 @@ type Endpoint = ReturnType<ClusterNode['endpoint']>
 const CANCEL_REQUEST = 80_877_102
 
 /**
- * Asks the server to cancel the statement of a connection, as drivers with a query time-out do: on a new connection, which the
- * server closes without an answer (PostgreSQL 15, 55.2.8).
+ * Asks the server to cancel a connection's running statement, as drivers do on a query timeout. The request goes over a new
+ * connection and gets no response (PostgreSQL 15 manual, 55.2.8).
  */
 const cancel = (client: Client, endpoint: Endpoint): void => {
-  // These fields are missing in the types of the driver.
+  // The cast is needed because the driver's types omit these fields.
   const { processID, secretKey } = client as unknown as Readonly<Record<string, number | null>>
   if (processID == null || secretKey == null) return
   const request = Buffer.alloc(16)
@@ -59,7 +59,7 @@ export interface ConnectionOptions {
   readonly warnings?: 'heeded' | 'ignored'
   /** The only schema in which tables are searched and created. */
   readonly schema?: string | undefined
-  /** Defaults to the superuser. */
+  /** The credentials and the database. Defaults to the superuser. */
   readonly login?: { readonly user: string; readonly password?: string; readonly database: string }
 }
 
@@ -75,14 +75,14 @@ export class Connection implements SqlConnection {
     private readonly endpoint: Endpoint,
     private readonly habits: ConnectionOptions,
   ) {
-    // Without a listener, a connection that breaks between two statements would end the process.
+    // Ignore error events. Without a listener, Node would crash if the connection broke between two statements.
     client.on('error', () => {})
     client.on('notice', ({ detail }) => {
       if (detail?.includes(UNREPLICATED) === true) this.warning = detail
     })
   }
 
-  /** Connects to a server. @throws what the driver throws; no statement was sent then */
+  /** Connects to a server. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode, habits: ConnectionOptions = {}): Promise<Connection> {
     const { limitMs = CONNECT_LIMIT_MS, isolation = 'read committed', login = superuser } = habits
     const settings = {
@@ -156,8 +156,8 @@ export class Connection implements SqlConnection {
 }
 
 /**
- * The warning about a commit for which the server stopped waiting for a standby (syncrep.c). The transaction is visible, but
- * a fail-over may lose it.
+ * PostgreSQL sends this warning when a commit stops waiting for a standby (syncrep.c). The transaction is then visible, but
+ * a failover may lose it.
  */
 const UNREPLICATED = 'might not have been replicated'
 

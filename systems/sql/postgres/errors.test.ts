@@ -32,12 +32,12 @@ testErrorClassification({
     said('ERROR', '40003'),
     said('ERROR', 'XX000'),
     said('ERROR', undefined),
-    // The connection or the server ends; a commit may be on its way to the disk.
+    // FATAL and PANIC end the connection or the server, possibly while a commit is being written to disk.
     said('FATAL', '57P01'),
     said('PANIC', '53100'),
     said('PANIC', '58030'),
     said('FATAL', '40001'),
-    // The same code proves nothing unless it comes from the server.
+    // This has the code of a definite error, but it is not a DatabaseError from the server, so it is indefinite.
     Object.assign(new Error('40001'), { severity: 'ERROR', code: '40001' }),
   ],
   code: '40001',

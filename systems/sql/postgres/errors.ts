@@ -1,13 +1,13 @@
 /**
- * The errors of PostgreSQL that prove that a statement or a commit changed nothing and never will (PostgreSQL 15, appendix A).
- * They must have the severity ERROR, which rolls the transaction back. FATAL ends the connection and PANIC the server,
- * possibly while the commit is being written to the disk.
+ * Classifies PostgreSQL's errors (PostgreSQL 15 manual, appendix A). Only errors of severity ERROR can be definite, because
+ * they roll the transaction back. FATAL closes the connection and PANIC stops the server, possibly in the middle of a
+ * commit.
  */
 import { DatabaseError } from 'pg'
 import { DefiniteError } from '../../../harness/index.ts'
 
 /**
- * By SQLSTATE, or by its class, the first two characters. These are missing:
+ * The SQLSTATE codes and classes (their first two characters) that prove a rollback. The following are omitted:
  * - 08 (connection exception) and 40003 (statement completion unknown): the commit may have happened;
  * - 57P01, 57P02, 57P05 (shut down, crash of another session, idle session): they are FATAL;
  * - XX000 (internal error): anything may have happened.
@@ -17,11 +17,11 @@ const rolledBack: ReadonlySet<string> = new Set([
   '22',
   // Integrity constraint violation.
   '23',
-  // Invalid transaction state, above all 25006: a standby takes no writes.
+  // Invalid transaction state, such as 25006: a write on a standby.
   '25',
   // Invalid statement name.
   '26',
-  // Transaction rollback: without a reason, serialization failure, constraint, deadlock.
+  // Transaction rollback: unspecified, serialization failure, constraint violation, and deadlock.
   '40000',
   '40001',
   '40002',
@@ -32,7 +32,7 @@ const rolledBack: ReadonlySet<string> = new Set([
   '53',
   // Program limit exceeded.
   '54',
-  // Object not in the state that is needed, above all 55P03: a lock is not available.
+  // Object not in prerequisite state, such as 55P03: lock not available.
   '55',
   // Query cancelled.
   '57014',
@@ -51,7 +51,7 @@ const neverSent: ReadonlySet<string> = new Set([
   'Client was closed and is not queryable',
 ])
 
-/** A DefiniteError when the statement certainly changed nothing, else the error itself (`info`). */
+/** Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown => {
   if (error instanceof DatabaseError)
     return isRolledBack(error) ? new DefiniteError(`${error.code}: ${error.message}`) : error

@@ -1,6 +1,4 @@
-/**
- * When PostgreSQL is ready: the servers have recovered and accept clients, and one accepts writes.
- */
+/** Readiness check for PostgreSQL. It is ready when all servers accept clients and at least one accepts writes. */
 import type { Cluster } from '../../../harness/index.ts'
 import { healthOf, READY_LIMIT_MS } from '../health.ts'
 import { Connection } from './connection.ts'

@@ -16,7 +16,7 @@ export const clients = clientsOf(dialectOf, ({ node, options }) =>
   Connection.open(node, { isolation: levelOf(options) }),
 )
 
-/** The manual does not say "linearizable", but for single statements on one server this means the same. */
+/** The source of the linearizability claim. For single statements on one server, this quote implies linearizability. */
 const freshness =
   'a query "sees only data committed before the query began" (13.2.1, read committed; one server)'
 

@@ -27,7 +27,7 @@ const levels: Readonly<Record<string, Claim>> = {
   },
 }
 
-/** The chosen level, as SQL spells it. */
+/** Returns the chosen isolation level in SQL syntax, such as `repeatable read`. */
 export const levelOf = ({ isolation: level = isolation.default }: OptionValues): string =>
   String(level).replace('-', ' ')
 

@@ -1,7 +1,7 @@
 /**
- * How the PostgreSQL server starts. The first start creates the data and its tables in a temporary folder, flushes it to the
- * disk and renames it, so that neither a kill nor a power failure leaves incomplete data. Later starts recover. They ignore a
- * `postmaster.pid` that a kill has left, because it contains process 1, which is the new server.
+ * How the PostgreSQL server starts. The first start creates the data in a temporary folder, flushes it and renames the
+ * folder, so that neither a kill nor a power failure leaves incomplete data. Later starts run crash recovery. A stale
+ * `postmaster.pid` does no harm, because it names process 1, which is the new server itself.
  */
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
@@ -9,7 +9,7 @@ import { tables } from '../dialect.ts'
 
 export const version = '15'
 
-/** Includes the packages of the replicated system, so that only one image is built. */
+/** The image also contains Patroni and etcd, so that the replicated system can share it. */
 export const image: Image = {
   packages: [`postgresql-${version}`, 'patroni', 'python3-etcd', 'etcd-server'],
 }
@@ -30,7 +30,7 @@ const npmVersions =
   '14.16.0-beta.15 14.17.0-beta.15 14.18.0-beta.15 14.19.0-beta.15 14.21.0-beta.16 15.0.0-beta.6 15.12.0-beta.15 ' +
   '16.16.0-beta.19 17.1.0-beta.14 18.7.0-beta.19 19.0.0-beta.20'
 
-/** The versions of that package which are known to exist for arm64 too. */
+/** The entries of `npmVersions` that are also published for arm64. */
 const npmArmVersions =
   '10.23.0-beta.6 11.22.1-beta.11 12.22.0-beta.15 15.0.0-beta.6 16.16.0-beta.19 18.7.0-beta.19 19.0.0-beta.20'
 
@@ -54,7 +54,7 @@ export const versions: Readonly<Record<string, Image>> = {
 
 export const SERVER_PORT = 5432
 
-/** How long a transaction waits for a lock before the server looks for a deadlock. Short, because others wait as well. */
+/** How long a transaction waits for a lock before the server checks for a deadlock. It is short so that deadlocks end quickly. */
 export const DEADLOCK_TIMEOUT = '20ms'
 
 const OWN_FOLDER = `${DATA_FOLDER}/postgres`
@@ -69,7 +69,7 @@ export const spec = (
   argv: [
     'sh',
     START,
-    ...['-D', OWN_FOLDER],
+    '-D', OWN_FOLDER,
     ...settings({
       listen_addresses: '*',
       // Clients use TCP only.
@@ -77,23 +77,26 @@ export const spec = (
       max_connections: '300',
       deadlock_timeout: DEADLOCK_TIMEOUT,
       fsync,
-      // More than the default, so that plans can use logical replication; only a restart would change it.
+      // Raise the WAL level so that plans can use logical replication. Changing it later would need a restart.
       wal_level: 'logical',
-      // The defaults, written out because they determine what a crash may lose.
+      // These are PostgreSQL's defaults. They are explicit because they determine which commits a crash may lose.
       synchronous_commit: 'on',
       full_page_writes: 'on',
     }),
   ],
   files: { [START]: start, [TABLES]: tablesText },
   dataFolder: DATA_FOLDER,
-  // The "fast" shutdown; SIGTERM would wait for all clients.
+  // SIGINT requests a fast shutdown. SIGTERM would wait for all clients to disconnect.
   stopSignal: 'SIGINT',
 })
 
 const settings = (values: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(values).flatMap(([name, value]) => ['-c', `${name}=${value}`])
 
-/** PostgreSQL refuses to run as root. The first `sync` flushes the data, and the second flushes the rename. */
+/**
+ * The start script. It drops root, because PostgreSQL refuses to run as root. It syncs once for the data and once for the
+ * rename.
+ */
 const start = `set -e
 programs=$(dirname "$(ls /opt/conda/bin/initdb /opt/package/native/bin/initdb /usr/lib/postgresql/*/bin/initdb 2>/dev/null | head -n 1)")
 # Only Debian's packages create the user.
@@ -115,5 +118,5 @@ fi
 exec $as_postgres $programs/postgres "$@"
 `
 
-/** In single-user mode an empty line ends a statement. */
+/** The CREATE TABLE statements. Each is followed by an empty line, which ends a statement in single-user mode. */
 const tablesText = tables.map((table) => `${table};\n\n`).join('')

@@ -7,7 +7,7 @@ interface Table {
   readonly classifyError: (error: unknown) => unknown
   readonly definite: readonly Error[]
   readonly indefinite: readonly Error[]
-  /** The code of a definite error. Thrown as a bare value, it must stay indefinite. */
+  /** The code of a definite error. The test throws the bare code instead of an Error, and expects an indefinite outcome. */
   readonly code: string | number
 }
 
@@ -25,7 +25,7 @@ export const testErrorClassification = ({
       expect((result as Error).message).toContain(error.message)
     })
 
-    it('when it is already a Refused, which is returned unchanged', () => {
+    it('when it is a Refused (a failed compare-and-set), which is returned unchanged', () => {
       const refused = new Refused([1, 2, 3])
       expect(classifyError(refused)).toBe(refused)
     })

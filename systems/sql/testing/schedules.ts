@@ -36,7 +36,10 @@ export const lostUpdate = (
   meanwhile: () => Promise<unknown> = async () => {},
 ): Promise<unknown> => concurrently(first, second, ['x', 'x'], meanwhile)
 
-/** G2-item, write skew: both read x and y, the first writes x, the second y. @returns as `lostUpdate` */
+/**
+ * G2-item, write skew: both transactions read x and y, then the first writes x and the second writes y.
+ * @returns 'both' if both commit, otherwise the second transaction's classified error
+ */
 export const writeSkew = (first: Connection, second: Connection): Promise<unknown> =>
   concurrently(first, second, ['x', 'y'], async () => {})
 

@@ -1,4 +1,7 @@
-/** Transactions that search two tables for the rows of an owner, and insert one if there is none. */
+/**
+ * The predicate workload in SQL. A transaction searches two tables for rows with a given key, and inserts a row if it finds
+ * none.
+ */
 import { DefiniteError, type PredicateCall } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
 import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'

@@ -1,7 +1,7 @@
 /**
  * Transactions that read and write several registers, or read and append to several lists. There are two ways to store lists.
  * As `text`, a list is one row, and an append changes this row without reading it. As `rows`, each element is a row with a
- * position, and an append searches for a free position. Such transactions conflict in predicates and in rows that do not
+ * position, and an append searches for a free position. These transactions have predicate conflicts, on rows that do not
  * exist yet.
  */
 import type { ListAppendCall, RwRegisterCall } from '../../../harness/index.ts'
