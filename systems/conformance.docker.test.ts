@@ -27,9 +27,11 @@ const { systems } = await loadCatalog()
  * The reference systems to test, with their options. One is enough, because all of them use the same container runtime. The
  * long election timeout prevents spurious elections on a busy machine.
  */
-const examples: Readonly<Record<string, OptionValues>> = { raft: { 'election-ms': 1000 } }
+const referenceSystemOptions: Readonly<Record<string, OptionValues>> = {
+  raft: { 'election-ms': 1000 },
+}
 /** Longer timeouts, so that a busy machine does not make a system give up or fail over by itself. */
-const patient: Readonly<Record<string, OptionValues>> = {
+const longTimeouts: Readonly<Record<string, OptionValues>> = {
   tarantool: { 'synchro-timeout-ms': 20000 },
 }
 /** Options that make acknowledged writes readable on every node, for systems whose defaults do not. */
@@ -37,7 +39,7 @@ const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync
 /** Systems that do not elect a new primary when the primary is killed. */
 const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
 const tested = [...systems].filter(
-  ([name, { program }]) => program === undefined || name in examples,
+  ([name, { program }]) => program === undefined || name in referenceSystemOptions,
 )
 
 describe.each(tested)('%s', (systemName, system) => {
@@ -46,17 +48,17 @@ describe.each(tested)('%s', (systemName, system) => {
   const defaults = Object.entries(system.options).map(([name, option]) => [name, option.default])
   const options: OptionValues = {
     ...Object.fromEntries(defaults),
-    ...examples[systemName],
-    ...patient[systemName],
+    ...referenceSystemOptions[systemName],
+    ...longTimeouts[systemName],
     ...everyNodeReads[systemName],
   }
   /** In a leaderless system, the first node stands in for the primary. */
-  const isEqual = system.primaries === undefined
+  const isLeaderless = system.primaries === undefined
   const serving = (): readonly ClusterNode[] => cluster.nodes.filter(({ serves }) => serves)
   const nodeCalled = (name: string): ClusterNode => cluster.nodes.find((n) => n.name === name)!
 
   /** Runs `work` with a new client. */
-  const using = async <T>(
+  const withClient = async <T>(
     type: DataType,
     node: ClusterNode,
     work: (invoke: (call: Call, signal?: AbortSignal) => Promise<unknown>) => Promise<T>,
@@ -92,14 +94,14 @@ describe.each(tested)('%s', (systemName, system) => {
       primary = primaries[0]!
     })
 
-  if (speaks(system, 'register'))
+  if (hasClient(system, 'register'))
     it('reads a register on one node after writing it on another', async () => {
       const [first, last] = [serving()[0]!, serving().at(-1)!]
-      await using('register', first, async (invoke) => {
+      await withClient('register', first, async (invoke) => {
         expect(await invoke({ f: 'read', key: 'a', value: null })).toBeNull()
         expect(await invoke({ f: 'write', key: 'a', value: 1 })).toBe(1)
       })
-      await using('register', last, async (invoke) => {
+      await withClient('register', last, async (invoke) => {
         expect(await invoke({ f: 'read', key: 'a', value: null })).toBe(1)
         expect(await invoke({ f: 'cas', key: 'a', value: [1, 2] })).toEqual([1, 2])
         expect(await invoke({ f: 'read', key: 'a', value: null })).toBe(2)
@@ -107,9 +109,9 @@ describe.each(tested)('%s', (systemName, system) => {
       })
     })
 
-  if (speaks(system, 'register'))
+  if (hasClient(system, 'register'))
     it('reports the actual value when a compare-and-set fails', () =>
-      using('register', serving()[0]!, async (invoke) => {
+      withClient('register', serving()[0]!, async (invoke) => {
         const onNothing = await failureOf(invoke({ f: 'cas', key: 'c', value: [1, 2] }))
         expect(onNothing).toBeInstanceOf(Refused)
         expect((onNothing as Refused).value).toEqual([1, 2, null])
@@ -119,21 +121,21 @@ describe.each(tested)('%s', (systemName, system) => {
         expect(await invoke({ f: 'read', key: 'c', value: null })).toBe(7)
       }))
 
-  if (speaks(system, 'set'))
+  if (hasClient(system, 'set'))
     it('reads a set on one node after adding to it on another', async () => {
-      await using('set', serving()[0]!, async (invoke) => {
+      await withClient('set', serving()[0]!, async (invoke) => {
         expect(await invoke({ f: 'read', value: null })).toEqual([])
         for (const value of [3, 14, 100]) expect(await invoke({ f: 'add', value })).toBe(value)
       })
-      const all = await using('set', serving().at(-1)!, (invoke) =>
+      const all = await withClient('set', serving().at(-1)!, (invoke) =>
         invoke({ f: 'read', value: null }),
       )
       expect((all as number[]).toSorted((a, b) => a - b)).toEqual([3, 14, 100])
     })
 
-  if (speaks(system, 'list-append'))
+  if (hasClient(system, 'list-append'))
     it('appends to and reads lists in transactions', async () => {
-      await using('list-append', serving()[0]!, async (invoke) => {
+      await withClient('list-append', serving()[0]!, async (invoke) => {
         const seen = [
           ['append', 1, 3],
           ['r', 1, [3]],
@@ -144,7 +146,7 @@ describe.each(tested)('%s', (systemName, system) => {
           await invoke(txn(['append', 1, 3], ['r', 1, null], ['append', 1, 1], ['r', 2, null])),
         ).toEqual(seen)
       })
-      await using('list-append', serving().at(-1)!, async (invoke) => {
+      await withClient('list-append', serving().at(-1)!, async (invoke) => {
         expect(await invoke(txn(['r', 1, null]))).toEqual([['r', 1, [3, 1]]])
         expect(await invoke(txn(['append', 1, 2], ['r', 1, null]))).toEqual([
           ['append', 1, 2],
@@ -153,9 +155,9 @@ describe.each(tested)('%s', (systemName, system) => {
       })
     })
 
-  if (speaks(system, 'rw-register'))
+  if (hasClient(system, 'rw-register'))
     it('writes and reads registers in transactions', async () => {
-      await using('rw-register', serving()[0]!, async (invoke) => {
+      await withClient('rw-register', serving()[0]!, async (invoke) => {
         const seen = [
           ['w', 1, 3],
           ['w', 1, 4],
@@ -166,15 +168,15 @@ describe.each(tested)('%s', (systemName, system) => {
           seen,
         )
       })
-      await using('rw-register', serving().at(-1)!, async (invoke) => {
+      await withClient('rw-register', serving().at(-1)!, async (invoke) => {
         expect(await invoke(txn(['r', 1, null]))).toEqual([['r', 1, 4]])
       })
     })
 
-  if (speaks(system, 'bank'))
+  if (hasClient(system, 'bank'))
     it('preserves the total balance and rejects an overdraft', async () => {
       const open: Call = { f: 'open', value: { a: 10, b: 1 } }
-      await using('bank', serving()[0]!, async (invoke) => {
+      await withClient('bank', serving()[0]!, async (invoke) => {
         await invoke(open)
         const transfer = (amount: number): Call => ({
           f: 'transfer',
@@ -183,36 +185,36 @@ describe.each(tested)('%s', (systemName, system) => {
         await invoke(transfer(4))
         expect(await failureOf(invoke(transfer(7)))).toBeInstanceOf(DefiniteError)
       })
-      await using('bank', serving().at(-1)!, async (invoke) => {
+      await withClient('bank', serving().at(-1)!, async (invoke) => {
         await invoke(open)
         expect(await invoke({ f: 'read', value: null })).toEqual({ a: 6, b: 5 })
       })
     })
 
-  if (speaks(system, 'predicate'))
+  if (hasClient(system, 'predicate'))
     it('inserts a row only if the transaction finds none', async () => {
       const insert = (table: string, row: number): Call => ({
         f: 'insert',
         key: 1,
         value: { table, row },
       })
-      await using('predicate', serving()[0]!, async (invoke) => {
+      await withClient('predicate', serving()[0]!, async (invoke) => {
         expect(await invoke(insert('b', 7))).toEqual({ table: 'b', row: 7 })
         expect(await failureOf(invoke(insert('a', 8)))).toBeInstanceOf(DefiniteError)
       })
-      await using('predicate', serving().at(-1)!, async (invoke) => {
+      await withClient('predicate', serving().at(-1)!, async (invoke) => {
         expect(await invoke({ f: 'scan', key: 1, value: null })).toEqual([[7], [7]])
       })
     })
 
-  if (speaks(system, 'lock'))
+  if (hasClient(system, 'lock'))
     it('grants a lock to one client at a time', async () => {
       const acquire: Call = { f: 'acquire', key: 'a', value: { ttlMs: 60_000 } }
       const release: Call = { f: 'release', key: 'a', value: null }
-      await using('lock', serving()[0]!, async (one) => {
+      await withClient('lock', serving()[0]!, async (one) => {
         // Retry the acquire. Redlock gives its servers very little time to answer, so an attempt may fail on a busy machine.
         await expect.poll(() => one(acquire).catch(() => null)).toMatchObject({ ttlMs: 60_000 })
-        await using('lock', serving().at(-1)!, async (other) => {
+        await withClient('lock', serving().at(-1)!, async (other) => {
           expect(await failureOf(other(acquire))).toBeInstanceOf(DefiniteError)
           expect(await failureOf(other(release))).toBeInstanceOf(DefiniteError)
           await one(release)
@@ -221,25 +223,25 @@ describe.each(tested)('%s', (systemName, system) => {
       })
     })
 
-  if (speaks(system, 'queue'))
+  if (hasClient(system, 'queue'))
     it('dequeues on one node, in order, the elements enqueued on another', async () => {
       const dequeue: Call = { f: 'dequeue', value: null }
-      await using('queue', serving()[0]!, async (invoke) => {
+      await withClient('queue', serving()[0]!, async (invoke) => {
         expect(await invoke(dequeue)).toBeNull()
         for (const value of [3, 14]) expect(await invoke({ f: 'enqueue', value })).toBe(value)
       })
-      await using('queue', serving().at(-1)!, async (invoke) => {
+      await withClient('queue', serving().at(-1)!, async (invoke) => {
         expect([await invoke(dequeue), await invoke(dequeue)]).toEqual([3, 14])
         expect(await invoke(dequeue)).toBeNull()
       })
     })
 
-  if (speaks(system, 'log'))
+  if (hasClient(system, 'log'))
     it('polls on one node, in order, the messages sent on another', async () => {
-      await using('log', serving()[0]!, async (invoke) => {
+      await withClient('log', serving()[0]!, async (invoke) => {
         for (const message of [3, 14, 5]) await invoke({ f: 'send', value: [['send', 0, message]] })
       })
-      await using('log', serving().at(-1)!, async (invoke) => {
+      await withClient('log', serving().at(-1)!, async (invoke) => {
         await invoke({ f: 'assign', value: [[0, 0]] })
         const seen: unknown[] = []
         const read = async (): Promise<unknown> => {
@@ -254,10 +256,10 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   // The remaining tests use a register to check that data survives.
-  if (!speaks(system, 'register')) return
+  if (!hasClient(system, 'register')) return
 
   it('reports a timed-out write to a paused primary as indefinite', async () => {
-    await using('register', nodeCalled(primary), async (invoke) => {
+    await withClient('register', nodeCalled(primary), async (invoke) => {
       await invoke({ f: 'write', key: 'frozen', value: 1 })
       await cluster.processes!.pause([primary])
       // The timeout is usually shorter than an election, so the primary keeps its role.
@@ -269,17 +271,19 @@ describe.each(tested)('%s', (systemName, system) => {
       expect(outcome).not.toBeInstanceOf(DefiniteError)
     })
     await cluster.awaitReady(system.readyMs ?? READY_MS, never)
-    const value = await using('register', nodeCalled(primary), (invoke) =>
+    const value = await withClient('register', nodeCalled(primary), (invoke) =>
       invoke({ f: 'read', key: 'frozen', value: null }),
     )
     expect([1, 2]).toContain(value)
   })
 
   // Leaderless systems skip the next test. The test that kills all nodes covers their recovery.
-  const alone = system.sizes.default === 1 || withoutFailover.has(systemName)
-  const replaced = alone ? 'restarts' : 'fails over, restarts'
-  if (!isEqual)
-    it(`${replaced} the killed primary, and then serves on every node without showing a failed write`, async ({ signal }) => {
+  const keepsPrimary = system.sizes.default === 1 || withoutFailover.has(systemName)
+  const recovery = keepsPrimary ? 'restarts' : 'fails over, restarts'
+  if (!isLeaderless)
+    it(`${recovery} the killed primary, and then serves on every node without showing a failed write`, async ({
+      signal,
+    }) => {
       const failed: unknown[] = []
       let last = 0
       let acknowledged = 0
@@ -287,7 +291,7 @@ describe.each(tested)('%s', (systemName, system) => {
       const write = async (): Promise<void> => {
         acknowledged = 0
         primary = (await cluster.primaries())[0] ?? primary
-        await using('register', nodeCalled(primary), async (invoke) => {
+        await withClient('register', nodeCalled(primary), async (invoke) => {
           for (; !isKilled; acknowledged++)
             await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
               if (error instanceof DefiniteError) failed.push(last)
@@ -307,13 +311,14 @@ describe.each(tested)('%s', (systemName, system) => {
 
       const others = async (): Promise<readonly string[]> =>
         (await cluster.primaries()).filter((name) => name !== primary)
-      if (!alone) await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
+      if (!keepsPrimary)
+        await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
       await cluster.processes!.start([primary])
       await cluster.awaitReady(system.readyMs ?? READY_MS, never)
-      if (!alone) expect(await cluster.primaries()).not.toContain(primary)
+      if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
 
       for (const node of serving())
-        await using('register', node, async (invoke) => {
+        await withClient('register', node, async (invoke) => {
           expect(failed).not.toContain(await invoke({ f: 'read', key: 'killed', value: null }))
           await invoke({ f: 'write', key: node.name, value: 1 })
         })
@@ -321,19 +326,19 @@ describe.each(tested)('%s', (systemName, system) => {
 
   it('keeps its data when all nodes are killed and restarted', async () => {
     const names = cluster.nodes.map(({ name }) => name)
-    await using('register', serving()[0]!, (invoke) =>
+    await withClient('register', serving()[0]!, (invoke) =>
       invoke({ f: 'write', key: 'kept', value: 5 }),
     )
     await cluster.processes!.kill(names)
     await cluster.processes!.start(names)
     await cluster.awaitReady(system.readyMs ?? READY_MS, never)
-    await using('register', serving().at(-1)!, async (invoke) => {
+    await withClient('register', serving().at(-1)!, async (invoke) => {
       expect(await invoke({ f: 'read', key: 'kept', value: null })).toBe(5)
     })
   })
 })
 
-const speaks = (system: System, type: string): boolean => type in system.clients
+const hasClient = (system: System, type: string): boolean => type in system.clients
 
 const txn = (...value: readonly unknown[]): Call => ({ f: 'txn', value })
 

@@ -9,7 +9,7 @@ import { HttpConnection } from '../shared/http.ts'
 export const API_PORT = 8500
 
 /** An entry of the key-value store. */
-export interface Entry {
+export interface KvEntry {
   readonly Key: string
   readonly Value: string | null
   readonly ModifyIndex: number
@@ -20,7 +20,7 @@ export interface Entry {
 }
 
 /** An operation of a transaction; the fields depend on the verb. */
-export interface Operation {
+export interface TxnOperation {
   readonly Verb: 'set' | 'lock' | 'check-index' | 'check-not-exists'
   readonly Key: string
   /** Encoded in base64. */
@@ -34,7 +34,7 @@ export class ConsulError extends Error {
   override readonly name = 'ConsulError'
 }
 
-export class Api extends HttpConnection {
+export class ConsulApi extends HttpConnection {
   /** The query parameter that sets the consistency mode of each read. */
   private readonly mode: string
 
@@ -65,14 +65,17 @@ export class Api extends HttpConnection {
    * @returns the entries of those operations that return one
    * @throws DefiniteError when the transaction is rolled back; ConsulError for any other error status
    */
-  async transact(operations: readonly Operation[], signal: AbortSignal): Promise<readonly Entry[]> {
+  async transact(
+    operations: readonly TxnOperation[],
+    signal: AbortSignal,
+  ): Promise<readonly KvEntry[]> {
     const content = operations.map((KV) => ({ KV }))
     const path = `/v1/txn?${this.mode}`
     const { status, body } = await this.request('PUT', path, content, signal)
-    if (status === 409) throw new DefiniteError(reasonIn(body))
+    if (status === 409) throw new DefiniteError(parseTxnErrors(body))
     if (status !== 200) throw new ConsulError(body.trim())
     const { Results } = parseJson(body) as {
-      readonly Results: readonly { readonly KV: Entry }[] | null
+      readonly Results: readonly { readonly KV: KvEntry }[] | null
     }
     return (Results ?? []).map(({ KV }) => KV)
   }
@@ -83,7 +86,7 @@ export class Api extends HttpConnection {
    * @returns the matches, and the index of the last change
    * @throws ConsulError for an error status
    */
-  async read<Found = Entry>(
+  async read<Found = KvEntry>(
     query: string,
     signal: AbortSignal,
   ): Promise<{ readonly found: readonly Found[]; readonly index: number }> {
@@ -98,11 +101,11 @@ export class Api extends HttpConnection {
 }
 
 /** Extracts the error messages from the response to a rolled-back transaction. */
-const reasonIn = (body: string): string => {
+const parseTxnErrors = (body: string): string => {
   const { Errors } = JSON.parse(body) as { readonly Errors: readonly { readonly What: string }[] }
   return Errors.map(({ What }) => What).join(', ')
 }
 
-export const encode = (text: string): string => Buffer.from(text).toString('base64')
-export const decode = (base64: string | null): string =>
+export const toBase64 = (text: string): string => Buffer.from(text).toString('base64')
+export const fromBase64 = (base64: string | null): string =>
   Buffer.from(base64 ?? '', 'base64').toString()

@@ -9,23 +9,29 @@ import {
   type RegisterCall,
   type SetCall,
 } from '../../harness/index.ts'
-import { clientOn, onRegisters, onSet, parseInteger, readFirst } from '../shared/clients.ts'
-import { Api, decode, type Entry } from './api.ts'
+import {
+  adaptRegisters,
+  adaptSet,
+  createClient,
+  parseInteger,
+  readBeforeWrite,
+} from '../shared/clients.ts'
+import { ConsulApi, fromBase64, type KvEntry } from './api.ts'
 import { classifyError } from './errors.ts'
 
 export const openRegister = async ({
   node,
   options,
 }: ClientContext): Promise<Client<RegisterCall>> => {
-  const api = new Api(node, options)
-  const find = async (key: string, signal: AbortSignal): Promise<Entry | undefined> =>
+  const api = new ConsulApi(node, options)
+  const find = async (key: string, signal: AbortSignal): Promise<KvEntry | undefined> =>
     (await api.read(`register/${key}?`, signal)).found[0]
-  const registers = onRegisters({
-    read: async (key, signal) => valueIn(await find(key, signal)),
+  const registers = adaptRegisters({
+    read: async (key, signal) => parseRegister(await find(key, signal)),
     write: (key, value, signal) => api.put(`/v1/kv/register/${key}`, value, signal),
     compareAndSet: async (key, from, to, signal) => {
-      const entry = await readFirst(find(key, signal))
-      const saw = valueIn(entry)
+      const entry = await readBeforeWrite(find(key, signal))
+      const saw = parseRegister(entry)
       if (entry === undefined || saw !== from) return saw
       const path = `/v1/kv/register/${key}?cas=${entry.ModifyIndex}`
       if (!(await api.put<boolean>(path, to, signal)))
@@ -33,21 +39,21 @@ export const openRegister = async ({
       return from
     },
   })
-  return clientOn(api, registers, classifyError)
+  return createClient(api, registers, classifyError)
 }
 
 export const openSet = async ({ node, options }: ClientContext): Promise<Client<SetCall>> => {
-  const api = new Api(node, options)
-  const elements = onSet({
+  const api = new ConsulApi(node, options)
+  const elements = adaptSet({
     read: async (signal) => {
       const { found } = await api.read<string>('set/?keys', signal)
       return found.map((key) => parseInteger(key.slice('set/'.length)))
     },
     add: (element, signal) => api.put(`/v1/kv/set/${element}`, undefined, signal),
   })
-  return clientOn(api, elements, classifyError)
+  return createClient(api, elements, classifyError)
 }
 
 /** Returns null for a register that was never written. */
-const valueIn = (entry: Entry | undefined): number | null =>
-  entry === undefined ? null : parseInteger(decode(entry.Value))
+const parseRegister = (entry: KvEntry | undefined): number | null =>
+  entry === undefined ? null : parseInteger(fromBase64(entry.Value))

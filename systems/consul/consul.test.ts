@@ -2,10 +2,10 @@ import { createServer } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import { DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
 import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
-import { ConsulError, encode } from './api.ts'
+import { ConsulError, toBase64 } from './api.ts'
 import { openRegister } from './clients.ts'
 import { classifyError } from './errors.ts'
-import { unready } from './health.ts'
+import { findUnreadyReason } from './health.ts'
 
 describe("Consul's errors", () => {
   it.each([
@@ -29,7 +29,12 @@ describe("Consul's compare-and-set", () => {
   afterEach(() => loopback.stop())
   /** Opens a client of a fake server that returns `value` for every read and rejects every conditional write. */
   const open = async (value: number) => {
-    const entry = { Key: 'register/1', Value: encode(String(value)), ModifyIndex: 7, LockIndex: 0 }
+    const entry = {
+      Key: 'register/1',
+      Value: toBase64(String(value)),
+      ModifyIndex: 7,
+      LockIndex: 0,
+    }
     const server = createServer(({ method }, answer) =>
       answer.end(JSON.stringify(method === 'GET' ? [entry] : false)),
     )
@@ -59,7 +64,10 @@ describe('a server of Consul', () => {
     [consul, '2', undefined],
     [{ ...consul, leader_addr: '' }, '2', 'knows no leader'],
     [consul, '1', 'knows 1 of 2 other servers'],
-  ])('is ready only if it knows the leader and all other servers (case %#)', (consul, num_peers, reason) => {
-    expect(unready({ consul, raft: { num_peers } }, 3)).toBe(reason)
-  })
+  ])(
+    'is ready only if it knows the leader and all other servers (case %#)',
+    (consul, num_peers, reason) => {
+      expect(findUnreadyReason({ consul, raft: { num_peers } }, 3)).toBe(reason)
+    },
+  )
 })

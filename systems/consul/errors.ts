@@ -3,7 +3,7 @@
  * (agent/consul/rpc.go of Consul 1.8, api.go of hashicorp/raft 1.1).
  */
 import { DefiniteError } from '../../harness/index.ts'
-import { neverConnected } from '../shared/http.ts'
+import { isConnectFailure } from '../shared/http.ts'
 import { ConsulError } from './api.ts'
 
 /**
@@ -23,6 +23,6 @@ const notAppended: readonly RegExp[] = [
 /** Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown =>
   (error instanceof ConsulError && notAppended.some((text) => text.test(error.message))) ||
-  neverConnected(error)
+  isConnectFailure(error)
     ? new DefiniteError((error as Error).message)
     : error

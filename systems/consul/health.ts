@@ -3,15 +3,20 @@
  * consistent read. During a partition, two servers may both claim to be the leader.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, type Limits, withConnection, withName } from '../shared/health.ts'
+import {
+  findPrimaries,
+  prefixErrorsWithNode,
+  type TimeoutOptions,
+  withConnection,
+} from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
-import { API_PORT, Api } from './api.ts'
+import { API_PORT, ConsulApi } from './api.ts'
 
 const READY_LIMIT_MS = 500
 const STATUS_LIMIT_MS = 300
 
 /** The response of /v1/agent/self. */
-interface Self {
+interface AgentSelfReply {
   readonly Stats: {
     readonly consul: { readonly leader: string; readonly leader_addr: string }
     readonly raft: { readonly num_peers: string }
@@ -21,9 +26,9 @@ interface Self {
 export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const leaders = await Promise.all(
     nodes.map((node) =>
-      ask(node, { limitMs: READY_LIMIT_MS, signal }, async (api, limit) => {
-        const { Stats } = await api.ask<Self>('/v1/agent/self', limit)
-        const reason = unready(Stats, nodes.length)
+      queryServer(node, { limitMs: READY_LIMIT_MS, signal }, async (api, limit) => {
+        const { Stats } = await api.ask<AgentSelfReply>('/v1/agent/self', limit)
+        const reason = findUnreadyReason(Stats, nodes.length)
         if (reason !== undefined) throw new Error(reason)
         await api.read('ready?', limit)
         return Stats.consul.leader_addr
@@ -37,8 +42,8 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
   findPrimaries(nodes, (node) =>
-    ask(node, { limitMs: STATUS_LIMIT_MS, signal }, async (api, limit) => {
-      const { Stats } = await api.ask<Self>('/v1/agent/self', limit)
+    queryServer(node, { limitMs: STATUS_LIMIT_MS, signal }, async (api, limit) => {
+      const { Stats } = await api.ask<AgentSelfReply>('/v1/agent/self', limit)
       return Stats.consul.leader === 'true'
     }),
   )
@@ -47,19 +52,22 @@ export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(API_PORT), '/v1/agent/self', signal)
 
 /** Returns the reason why a server is not ready, or undefined if it is ready. */
-export const unready = ({ consul, raft }: Self['Stats'], expected: number): string | undefined => {
+export const findUnreadyReason = (
+  { consul, raft }: AgentSelfReply['Stats'],
+  expected: number,
+): string | undefined => {
   if (consul.leader_addr === '') return 'knows no leader'
   const others = Number(raft.num_peers)
   return others === expected - 1 ? undefined : `knows ${others} of ${expected - 1} other servers`
 }
 
 /** Queries one server on a new connection. @throws errors prefixed with the server's name */
-const ask = <T>(
+const queryServer = <T>(
   node: ClusterNode,
-  limits: Limits,
-  question: (api: Api, signal: AbortSignal) => Promise<T>,
+  limits: TimeoutOptions,
+  question: (api: ConsulApi, signal: AbortSignal) => Promise<T>,
 ): Promise<T> =>
-  withName(
+  prefixErrorsWithNode(
     node,
-    withConnection(() => new Api(node), limits, question),
+    withConnection(() => new ConsulApi(node), limits, question),
   )

@@ -8,29 +8,29 @@ import type {
   ListAppendCall,
   ListAppendOperation,
 } from '../../harness/index.ts'
-import { clientOn, readFirst } from '../shared/clients.ts'
-import { Api, decode, type Entry, encode, type Operation } from './api.ts'
+import { createClient, readBeforeWrite } from '../shared/clients.ts'
+import { ConsulApi, fromBase64, type KvEntry, type TxnOperation, toBase64 } from './api.ts'
 import { classifyError } from './errors.ts'
 
 export const openListAppend = async ({
   node,
   options,
 }: ClientContext): Promise<Client<ListAppendCall>> => {
-  const api = new Api(node, options)
-  return clientOn(api, (call, signal) => listAppend(api, call, signal), classifyError)
+  const api = new ConsulApi(node, options)
+  return createClient(api, (call, signal) => listAppend(api, call, signal), classifyError)
 }
 
 const listAppend = async (
-  api: Api,
+  api: ConsulApi,
   { value }: ListAppendCall,
   signal: AbortSignal,
 ): Promise<ListAppendCall['value']> => {
   const now = new Map<number, readonly number[]>()
-  const checks: Operation[] = []
+  const checks: TxnOperation[] = []
   for (const list of new Set(value.map(([, list]) => list))) {
-    const { found } = await readFirst(api.read(`${keyOf(list)}?`, signal))
-    checks.push(unchanged(list, found[0]))
-    now.set(list, elementsOf(found[0]))
+    const { found } = await readBeforeWrite(api.read(`${keyOf(list)}?`, signal))
+    checks.push(buildUnchangedCheck(list, found[0]))
+    now.set(list, parseList(found[0]))
   }
   const seen = value.map((operation): ListAppendOperation => {
     const [kind, list, element] = operation
@@ -40,10 +40,10 @@ const listAppend = async (
   })
   const written = new Set(value.flatMap(([kind, list]) => (kind === 'append' ? [list] : [])))
   const writes = [...written].map(
-    (list): Operation => ({
+    (list): TxnOperation => ({
       Verb: 'set',
       Key: keyOf(list),
-      Value: encode(now.get(list)!.join()),
+      Value: toBase64(now.get(list)!.join()),
     }),
   )
   await api.transact([...checks, ...writes], signal)
@@ -52,10 +52,10 @@ const listAppend = async (
 
 const keyOf = (list: number): string => `list/${list}`
 
-const unchanged = (list: number, entry: Entry | undefined): Operation =>
+const buildUnchangedCheck = (list: number, entry: KvEntry | undefined): TxnOperation =>
   entry === undefined
     ? { Verb: 'check-not-exists', Key: keyOf(list) }
     : { Verb: 'check-index', Key: keyOf(list), Index: entry.ModifyIndex }
 
-const elementsOf = (entry: Entry | undefined): readonly number[] =>
-  entry === undefined ? [] : decode(entry.Value).split(',').map(Number)
+const parseList = (entry: KvEntry | undefined): readonly number[] =>
+  entry === undefined ? [] : fromBase64(entry.Value).split(',').map(Number)

@@ -8,12 +8,12 @@ import {
   DefiniteError,
   type LockCall,
 } from '../../harness/index.ts'
-import { clientOn, readFirst } from '../shared/clients.ts'
-import { Api } from './api.ts'
+import { createClient, readBeforeWrite } from '../shared/clients.ts'
+import { ConsulApi } from './api.ts'
 import { classifyError } from './errors.ts'
 
 export const openLock = async ({ node, options }: ClientContext): Promise<Client<LockCall>> => {
-  const api = new Api(node, options)
+  const api = new ConsulApi(node, options)
   /** Maps each locked key to the session that holds the lock. */
   const held = new Map<unknown, string>()
   const perform = async (call: LockCall, signal: AbortSignal): Promise<LockCall['value']> => {
@@ -27,32 +27,32 @@ export const openLock = async ({ node, options }: ClientContext): Promise<Client
     if (session === undefined) throw new DefiniteError('this client does not hold it')
     held.delete(call.key)
     const released = await api.put<boolean>(`/v1/kv/${key}?release=${session}`, undefined, signal)
-    await end(api, session, signal)
+    await destroySession(api, session, signal)
     if (!released) throw new DefiniteError('the lease had expired')
     return null
   }
-  return clientOn(api, perform, classifyError)
+  return createClient(api, perform, classifyError)
 }
 
 /** Creates a session and takes the lock with it. @throws DefiniteError if the client certainly did not get the lock */
 const acquire = async (
-  api: Api,
+  api: ConsulApi,
   key: string,
   ttlMs: number,
   signal: AbortSignal,
 ): Promise<{ readonly session: string; readonly token: number }> => {
   const terms = { TTL: `${ttlMs}ms`, LockDelay: '0s', Checks: [] }
   const created = api.put<{ readonly ID: string }>('/v1/session/create', terms, signal)
-  const { ID: session } = await readFirst(created)
+  const { ID: session } = await readBeforeWrite(created)
   try {
     const [entry] = await api.transact([{ Verb: 'lock', Key: key, Session: session }], signal)
     return { session, token: entry!.LockIndex }
   } catch (error) {
     // The acquire may still be in flight. Destroying the session ensures that it cannot succeed later.
-    await end(api, session, signal)
+    await destroySession(api, session, signal)
     throw error instanceof DefiniteError ? error : new DefiniteError(String(error))
   }
 }
 
-const end = (api: Api, session: string, signal: AbortSignal): Promise<unknown> =>
+const destroySession = (api: ConsulApi, session: string, signal: AbortSignal): Promise<unknown> =>
   api.put(`/v1/session/destroy/${session}`, undefined, signal)

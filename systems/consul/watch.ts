@@ -9,9 +9,9 @@ import {
   monotonicMs,
   type WatchCall,
 } from '../../harness/index.ts'
-import { clientOn } from '../shared/clients.ts'
-import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
-import { Api } from './api.ts'
+import { createClient } from '../shared/clients.ts'
+import { adaptWatches, BufferedWatch, decodeChanges, encodeChanges } from '../shared/watches.ts'
+import { ConsulApi } from './api.ts'
 import { classifyError } from './errors.ts'
 
 const PREFIX = 'watch/'
@@ -20,33 +20,33 @@ const PREFIX = 'watch/'
 const PAUSE_MS = 50
 
 export const openWatch = async ({ node, options }: ClientContext): Promise<Client<WatchCall>> => {
-  const api = new Api(node, options)
-  const watching = new Set<Api>()
+  const api = new ConsulApi(node, options)
+  const watching = new Set<ConsulApi>()
   const close = async (): Promise<void> => {
     await Promise.all([api, ...watching].map((one) => one.close()))
   }
-  const perform = onWatchedKeys({
+  const perform = adaptWatches({
     write: async (changes, signal) => {
       // The timestamp makes the key unique: rewriting a key with the same value would not change its revision.
-      const key = `${PREFIX}${nameOf(changes)}${monotonicMs()}`
+      const key = `${PREFIX}${encodeChanges(changes)}${monotonicMs()}`
       const [entry] = await api.transact([{ Verb: 'set', Key: key }], signal)
       return { changes, revision: entry!.ModifyIndex }
     },
     read: async (signal) => (await api.read(`${PREFIX}?keys`, signal)).index,
     open: async (_from, _progress, signal) => {
-      const own = new Api(node, options)
-      watching.add(own)
-      const { index } = await own.read(`${PREFIX}?keys`, signal)
-      const watch = new Watch(index + 1, () => own.close())
-      void follow(own, watch, index)
+      const watchApi = new ConsulApi(node, options)
+      watching.add(watchApi)
+      const { index } = await watchApi.read(`${PREFIX}?keys`, signal)
+      const watch = new BufferedWatch(index + 1, () => watchApi.close())
+      void follow(watchApi, watch, index)
       return watch
     },
     load: () => api.put('/v1/kv/load', undefined, new AbortController().signal),
   })
-  return clientOn({ close }, perform, classifyError)
+  return createClient({ close }, perform, classifyError)
 }
 
-const follow = async (api: Api, watch: Watch, start: number): Promise<void> => {
+const follow = async (api: ConsulApi, watch: BufferedWatch, start: number): Promise<void> => {
   const never = new AbortController().signal
   try {
     for (let last = start; ; ) {

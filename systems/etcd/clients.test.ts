@@ -10,7 +10,7 @@ import {
 import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
 import { openCommands } from './commands.ts'
-import { encode } from './gateway.ts'
+import { toBase64 } from './gateway.ts'
 
 const never = new AbortController().signal
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
@@ -51,7 +51,7 @@ describe("etcd's client", () => {
   })
 
   it('treats a missing succeeded field as a failed compare-and-set, and reports the actual value', async () => {
-    const kvs = [{ key: encode('register/1'), value: encode('7') }]
+    const kvs = [{ key: toBase64('register/1'), value: toBase64('7') }]
     const { context } = await serve(
       answer({ header: {}, responses: [{ response_range: { header: {}, kvs } }] }),
     )
@@ -74,10 +74,10 @@ describe("etcd's client", () => {
   })
 })
 
-describe("a raw etcd request from a plan file", () => {
+describe('a raw etcd request from a plan file', () => {
   it('has keys and values as plain text, and can be sent several times', async () => {
     const { context, requests } = await serve(
-      answer({ kvs: [{ key: encode('a'), value: encode('1'), lease: '7' }] }),
+      answer({ kvs: [{ key: toBase64('a'), value: toBase64('1'), lease: '7' }] }),
     )
     const client = await openCommands(context)
     const send = { to: 'kv/range', body: { key: 'a' }, times: 2 }
@@ -85,7 +85,7 @@ describe("a raw etcd request from a plan file", () => {
       send,
       answer: { kvs: [{ key: 'a', value: '1', lease: '7' }] },
     })
-    expect(requests).toEqual(Array(2).fill(JSON.stringify({ key: encode('a') })))
+    expect(requests).toEqual(Array(2).fill(JSON.stringify({ key: toBase64('a') })))
     await client.close()
   })
 })

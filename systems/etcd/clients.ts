@@ -3,22 +3,29 @@
  * comparison fails. A set has one key per element, and one range request reads all of them.
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
-import { clientOn, integerOrNull, onRegisters, onSet, parseInteger } from '../shared/clients.ts'
+import {
+  adaptRegisters,
+  adaptSet,
+  createClient,
+  parseInteger,
+  parseIntegerOrNull,
+} from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
-import { decode, encode, Gateway, type RangeReply, type TxnReply } from './gateway.ts'
+import { EtcdGateway, fromBase64, type RangeReply, type TxnReply, toBase64 } from './gateway.ts'
 
 export const openRegister = async (context: ClientContext): Promise<Client<RegisterCall>> => {
-  const session = new Session(context)
+  const session = new EtcdSession(context)
   const keyOf = (key: string): string => session.keyOf(`register/${key}`)
-  const registers = onRegisters({
-    read: async (key, signal) => registerValue(await session.range({ key: keyOf(key) }, signal)),
-    write: (key, value, signal) => session.put(keyOf(key), encode(String(value)), signal),
+  const registers = adaptRegisters({
+    read: async (key, signal) =>
+      parseRegisterValue(await session.range({ key: keyOf(key) }, signal)),
+    write: (key, value, signal) => session.put(keyOf(key), toBase64(String(value)), signal),
     compareAndSet: async (key, from, to, signal) => {
       const reply = await session.txn(compareAndSet(keyOf(key), from, to), signal)
-      return reply.succeeded ? from : registerValue(reply.responses?.[0]?.response_range)
+      return reply.succeeded ? from : parseRegisterValue(reply.responses?.[0]?.response_range)
     },
   })
-  return clientOn(session, registers, classifyError)
+  return createClient(session, registers, classifyError)
 }
 
 const SET_PREFIX = 'set/'
@@ -26,18 +33,18 @@ const SET_PREFIX = 'set/'
 const SET_END = 'set0'
 
 export const openSet = async (context: ClientContext): Promise<Client<SetCall>> => {
-  const session = new Session(context)
+  const session = new EtcdSession(context)
   const all = { key: session.keyOf(SET_PREFIX), range_end: session.keyOf(SET_END), keys_only: true }
-  const elements = onSet({
-    read: async (signal) => elementsOf(await session.range(all, signal)),
+  const elements = adaptSet({
+    read: async (signal) => parseSetElements(await session.range(all, signal)),
     add: (element, signal) =>
-      session.put(session.keyOf(`${SET_PREFIX}${element}`), encode('1'), signal),
+      session.put(session.keyOf(`${SET_PREFIX}${element}`), toBase64('1'), signal),
   })
-  return clientOn(session, elements, classifyError)
+  return createClient(session, elements, classifyError)
 }
 
 /** A client's connection to the etcd member that it is assigned to. */
-export class Session extends Gateway {
+export class EtcdSession extends EtcdGateway {
   private readonly serializable: boolean
 
   private readonly prefix: string
@@ -50,7 +57,7 @@ export class Session extends Gateway {
 
   /** Adds the namespace prefix and encodes the key in base64. */
   keyOf(name: string): string {
-    return encode(this.prefix + name)
+    return toBase64(this.prefix + name)
   }
 
   range(request: object, signal: AbortSignal): Promise<RangeReply> {
@@ -75,18 +82,18 @@ export class Session extends Gateway {
 }
 
 const compareAndSet = (key: string, from: number, to: number): object => ({
-  compare: [{ key, target: 'VALUE', result: 'EQUAL', value: encode(String(from)) }],
-  success: [{ requestPut: { key, value: encode(String(to)) } }],
+  compare: [{ key, target: 'VALUE', result: 'EQUAL', value: toBase64(String(from)) }],
+  success: [{ requestPut: { key, value: toBase64(String(to)) } }],
   failure: [{ requestRange: { key } }],
 })
 
 /** Extracts a register's value from a range response; null when the key was never written. */
-export const registerValue = (reply: RangeReply | undefined): number | null => {
+export const parseRegisterValue = (reply: RangeReply | undefined): number | null => {
   if (reply === undefined) throw new Error('the answer lacks the range that was asked for')
   const value = reply.kvs?.[0]?.value
-  return integerOrNull(value && decode(value))
+  return parseIntegerOrNull(value && fromBase64(value))
 }
 
 /** Extracts the set's elements from a range response. */
-export const elementsOf = (reply: RangeReply): readonly number[] =>
-  (reply.kvs ?? []).map(({ key }) => parseInteger(decode(key).split(SET_PREFIX)[1]))
+export const parseSetElements = (reply: RangeReply): readonly number[] =>
+  (reply.kvs ?? []).map(({ key }) => parseInteger(fromBase64(key).split(SET_PREFIX)[1]))

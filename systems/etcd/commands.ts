@@ -4,8 +4,8 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import type { CommandCall, OpenClient } from '../../harness/index.ts'
-import { openCommandsOn } from '../shared/commands.ts'
-import { decode, encode, Gateway } from './gateway.ts'
+import { createCommandClient } from '../shared/commands.ts'
+import { EtcdGateway, fromBase64, toBase64 } from './gateway.ts'
 
 interface Request {
   readonly to: string
@@ -17,29 +17,31 @@ interface Request {
 }
 
 export const openCommands: OpenClient<CommandCall> = async (context) => {
-  const gateway = new Gateway(context.node)
-  return openCommandsOn(context, gateway, async (command, signal) => {
+  const gateway = new EtcdGateway(context.node)
+  return createCommandClient(context, gateway, async (command, signal) => {
     const { to, body = {}, times = 1, pauseMs = 0 } = command as unknown as Request
-    const request = mapTexts(body, encode) as object
+    const request = convertBase64Fields(body, toBase64) as object
     let answer: unknown
     for (let nth = 0; nth < times; nth++) {
       answer = await gateway.call(`/v3/${to}`, request, signal)
       await setTimeout(pauseMs, undefined, { signal })
     }
-    return mapTexts(answer, decode) as CommandCall['value']['send']
+    return convertBase64Fields(answer, fromBase64) as CommandCall['value']['send']
   })
 }
 
 /** The fields that etcd wants in base64. */
-const texts: ReadonlySet<string> = new Set(['key', 'value', 'range_end'])
+const base64Fields: ReadonlySet<string> = new Set(['key', 'value', 'range_end'])
 
-const mapTexts = (value: unknown, convert: (text: string) => string): unknown => {
-  if (Array.isArray(value)) return value.map((one) => mapTexts(one, convert))
+const convertBase64Fields = (value: unknown, convert: (text: string) => string): unknown => {
+  if (Array.isArray(value)) return value.map((one) => convertBase64Fields(one, convert))
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => [
       name,
-      typeof one === 'string' && texts.has(name) ? convert(one) : mapTexts(one, convert),
+      typeof one === 'string' && base64Fields.has(name)
+        ? convert(one)
+        : convertBase64Fields(one, convert),
     ]),
   )
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../harness/index.ts'
 import { classifyError } from './errors.ts'
-import { EtcdError, errorMessage } from './gateway.ts'
+import { EtcdError, parseErrorMessage } from './gateway.ts'
 
 const system = (code: string, syscall: string): Error =>
   Object.assign(new Error(`${syscall} ${code}`), { code, syscall })
@@ -63,6 +63,6 @@ describe('errorMessage', () => {
     [500, 'null', 'HTTP 500'],
     [502, '', 'HTTP 502'],
   ])('turns status %i with body %j into %j', (statusCode, text, message) => {
-    expect(errorMessage(statusCode, text)).toBe(message)
+    expect(parseErrorMessage(statusCode, text)).toBe(message)
   })
 })

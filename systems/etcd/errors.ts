@@ -3,7 +3,7 @@
  * (etcdserver/v3_server.go and api/v3rpc/{key,interceptor}.go of 3.4).
  */
 import { DefiniteError } from '../../harness/index.ts'
-import { neverConnected } from '../shared/http.ts'
+import { isConnectFailure } from '../shared/http.ts'
 import { EtcdError } from './gateway.ts'
 
 /**
@@ -29,6 +29,6 @@ const notProposed: ReadonlySet<string> = new Set([
 
 /** Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`). */
 export const classifyError = (error: unknown): unknown =>
-  (error instanceof EtcdError && notProposed.has(error.message)) || neverConnected(error)
+  (error instanceof EtcdError && notProposed.has(error.message)) || isConnectFailure(error)
     ? new DefiniteError((error as Error).message)
     : error

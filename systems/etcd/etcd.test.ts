@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import type { Peer } from '../../harness/index.ts'
-import { elementsOf, registerValue } from './clients.ts'
-import { encode } from './gateway.ts'
-import { claimsLeadership, unready } from './health.ts'
+import { parseRegisterValue, parseSetElements } from './clients.ts'
+import { toBase64 } from './gateway.ts'
+import { findUnreadyReason, isSelfReportedLeader } from './health.ts'
 import system from './index.ts'
-import { memberList } from './membership.ts'
+import { toMemberList } from './membership.ts'
 
 const header = { member_id: '1' }
 const options = Object.fromEntries(
   Object.entries(system.options).map(([name, option]) => [name, option.default]),
 )
-const kv = (key: string, value: string) => ({ key: encode(key), value: encode(value) })
+const kv = (key: string, value: string) => ({ key: toBase64(key), value: toBase64(value) })
 
 describe("etcd's members", () => {
   const peers: readonly Peer[] = system
@@ -74,7 +74,7 @@ describe("etcd's membership", () => {
 
   it('lists a member that has not started as pending, matched by its address', () => {
     const listed = [member('7', '198.18.0.10', 'n1'), member('9', '198.18.0.12')]
-    expect(memberList(listed, nodes)).toEqual({
+    expect(toMemberList(listed, nodes)).toEqual({
       members: ['n1'],
       pending: ['n3'],
       identities: { n1: '7', n3: '9' },
@@ -96,25 +96,27 @@ describe("etcd's membership", () => {
 
 describe("etcd's range responses", () => {
   it('without a key mean a register that was never written', () => {
-    expect(registerValue({})).toBeNull()
+    expect(parseRegisterValue({})).toBeNull()
   })
 
   it('with a key are parsed as an integer', () => {
-    expect(registerValue({ kvs: [kv('register/1', '42')] })).toBe(42)
+    expect(parseRegisterValue({ kvs: [kv('register/1', '42')] })).toBe(42)
   })
 
   it('without the requested range are rejected, not read as null', () => {
-    expect(() => registerValue(undefined)).toThrow('lacks the range')
+    expect(() => parseRegisterValue(undefined)).toThrow('lacks the range')
   })
 
   it.each(['', 'x', '1.5'])('with the non-integer %j are rejected', (text) => {
-    expect(() => registerValue({ kvs: [kv('register/1', text)] })).toThrow('expected an integer')
+    expect(() => parseRegisterValue({ kvs: [kv('register/1', text)] })).toThrow(
+      'expected an integer',
+    )
   })
 
   it('for a set have one key per element', () => {
     const keys = [kv('set/3', ''), kv('set/14', '')]
-    expect(elementsOf({ kvs: keys })).toEqual([3, 14])
-    expect(elementsOf({})).toEqual([])
+    expect(parseSetElements({ kvs: keys })).toEqual([3, 14])
+    expect(parseSetElements({})).toEqual([])
   })
 })
 
@@ -122,23 +124,23 @@ describe('an etcd member', () => {
   const three = ['1', '2', '3'].map((ID) => ({ ID, clientURLs: [`http://n${ID}`] }))
 
   it('is the leader when it reports its own ID as the leader', () => {
-    expect(claimsLeadership({ header, leader: '1' })).toBe(true)
-    expect(claimsLeadership({ header, leader: '2' })).toBe(false)
+    expect(isSelfReportedLeader({ header, leader: '1' })).toBe(true)
+    expect(isSelfReportedLeader({ header, leader: '2' })).toBe(false)
     // etcd omits fields that are zero. A missing leader and a missing member ID must not count as equal.
-    expect(claimsLeadership({ header: {} })).toBe(false)
+    expect(isSelfReportedLeader({ header: {} })).toBe(false)
   })
 
   it('is ready when it knows a leader and all members', () => {
-    expect(unready({ header, leader: '2' }, { members: three }, 3)).toBeUndefined()
+    expect(findUnreadyReason({ header, leader: '2' }, { members: three }, 3)).toBeUndefined()
   })
 
   it('is not ready without a leader, with an alarm, or while another member has no client URL yet', () => {
-    expect(unready({ header }, { members: three }, 3)).toBe('knows no leader')
-    expect(unready({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3)).toBe(
-      'NOSPACE',
-    )
+    expect(findUnreadyReason({ header }, { members: three }, 3)).toBe('knows no leader')
+    expect(
+      findUnreadyReason({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3),
+    ).toBe('NOSPACE')
     const unpublished = [...three.slice(0, 2), { ID: '3' }]
-    expect(unready({ header, leader: '2' }, { members: unpublished }, 3)).toBe(
+    expect(findUnreadyReason({ header, leader: '2' }, { members: unpublished }, 3)).toBe(
       'knows 2 of 3 members',
     )
   })

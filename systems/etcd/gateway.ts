@@ -40,7 +40,7 @@ export class EtcdError extends Error {
   override readonly name = 'EtcdError'
 }
 
-export class Gateway extends HttpConnection {
+export class EtcdGateway extends HttpConnection {
   constructor(private readonly node: Pick<ClusterNode, 'endpoint' | 'version'>) {
     super(node.endpoint(CLIENT_PORT))
   }
@@ -48,15 +48,15 @@ export class Gateway extends HttpConnection {
   /** Sends one request and parses the response. @throws EtcdError for an error status, or the connection's error */
   async call<Reply>(path: string, request: object, signal: AbortSignal): Promise<Reply> {
     const isBeta = this.node.version?.startsWith('3.3.') === true
-    const place = isBeta ? path.replace(/^\/v3\//, '/v3beta/') : path
-    const { status, body } = await this.request('POST', place, request, signal)
-    if (status !== 200) throw new EtcdError(errorMessage(status, body))
+    const versionedPath = isBeta ? path.replace(/^\/v3\//, '/v3beta/') : path
+    const { status, body } = await this.request('POST', versionedPath, request, signal)
+    if (status !== 200) throw new EtcdError(parseErrorMessage(status, body))
     return parseJson(body) as Reply
   }
 }
 
 /** Extracts the message from an error response; falls back to the HTTP status. */
-export const errorMessage = (statusCode: number, text: string): string => {
+export const parseErrorMessage = (statusCode: number, text: string): string => {
   try {
     const { error } = JSON.parse(text) as { readonly error?: unknown }
     if (typeof error === 'string') return error
@@ -66,5 +66,5 @@ export const errorMessage = (statusCode: number, text: string): string => {
   return `HTTP ${statusCode}`
 }
 
-export const encode = (text: string): string => Buffer.from(text).toString('base64')
-export const decode = (base64: string): string => Buffer.from(base64, 'base64').toString()
+export const toBase64 = (text: string): string => Buffer.from(text).toString('base64')
+export const fromBase64 = (base64: string): string => Buffer.from(base64, 'base64').toString()

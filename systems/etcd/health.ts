@@ -4,9 +4,20 @@
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
-import { findPrimaries, type Limits, withConnection, withName } from '../shared/health.ts'
+import {
+  findPrimaries,
+  prefixErrorsWithNode,
+  type TimeoutOptions,
+  withConnection,
+} from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
-import { encode, Gateway, type MembersReply, type RangeReply, type StatusReply } from './gateway.ts'
+import {
+  EtcdGateway,
+  type MembersReply,
+  type RangeReply,
+  type StatusReply,
+  toBase64,
+} from './gateway.ts'
 
 const READY_LIMIT_MS = 500
 const STATUS_LIMIT_MS = 300
@@ -20,18 +31,18 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
   findPrimaries(nodes, async (node) =>
-    claimsLeadership(await ask(node, { limitMs: STATUS_LIMIT_MS, signal }, status)),
+    isSelfReportedLeader(await queryMember(node, { limitMs: STATUS_LIMIT_MS, signal }, status)),
   )
 
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(CLIENT_PORT), '/version', signal)
 
 /** Whether a member reports itself as the leader. */
-export const claimsLeadership = ({ leader, header }: StatusReply): boolean =>
+export const isSelfReportedLeader = ({ leader, header }: StatusReply): boolean =>
   leader !== undefined && leader === header.member_id
 
 /** Returns the reason why a member is not ready, or undefined if it is ready. */
-export const unready = (
+export const findUnreadyReason = (
   { leader, errors = [] }: StatusReply,
   { members }: MembersReply,
   expected: number,
@@ -45,25 +56,25 @@ export const unready = (
 
 /** Returns the ID of the leader that a member reports. @throws when the member is not ready */
 const checkMember = (node: ClusterNode, expected: number, signal: AbortSignal): Promise<string> =>
-  ask(node, { limitMs: READY_LIMIT_MS, signal }, async (gateway, limit) => {
+  queryMember(node, { limitMs: READY_LIMIT_MS, signal }, async (gateway, limit) => {
     const reply = await status(gateway, limit)
     const list = await gateway.call<MembersReply>('/v3/cluster/member/list', {}, limit)
-    const reason = unready(reply, list, expected)
+    const reason = findUnreadyReason(reply, list, expected)
     if (reason !== undefined) throw new Error(reason)
-    await gateway.call<RangeReply>('/v3/kv/range', { key: encode('ready') }, limit)
+    await gateway.call<RangeReply>('/v3/kv/range', { key: toBase64('ready') }, limit)
     return reply.leader!
   })
 
-const status = (gateway: Gateway, limit: AbortSignal): Promise<StatusReply> =>
+const status = (gateway: EtcdGateway, limit: AbortSignal): Promise<StatusReply> =>
   gateway.call('/v3/maintenance/status', {}, limit)
 
 /** Queries one member on a new connection. Errors are prefixed with the member's name. */
-export const ask = <T>(
+export const queryMember = <T>(
   node: ClusterNode,
-  limits: Limits,
-  question: (gateway: Gateway, signal: AbortSignal) => Promise<T>,
+  limits: TimeoutOptions,
+  question: (gateway: EtcdGateway, signal: AbortSignal) => Promise<T>,
 ): Promise<T> =>
-  withName(
+  prefixErrorsWithNode(
     node,
-    withConnection(() => new Gateway(node), limits, question),
+    withConnection(() => new EtcdGateway(node), limits, question),
   )

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type ClientContext, DefiniteError, type ListAppendCall } from '../../harness/index.ts'
 import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
-import { encode } from './gateway.ts'
+import { toBase64 } from './gateway.ts'
 import { openListAppend } from './list-append.ts'
 
 const never = new AbortController().signal
@@ -18,7 +18,7 @@ const append: ListAppendCall = {
 }
 
 /** The fake server's data: list 1 is [3, 4], last changed at revision 7. List 2 does not exist. */
-const kvs = [{ key: encode('list/1'), value: encode('3,4'), mod_revision: '7' }]
+const kvs = [{ key: toBase64('list/1'), value: toBase64('3,4'), mod_revision: '7' }]
 const lists = { responses: [{ response_range: { kvs } }, { response_range: {} }] }
 
 describe("etcd's client for lists", () => {
@@ -33,10 +33,10 @@ describe("etcd's client for lists", () => {
     ])
     expect(requests[1]).toMatchObject({
       compare: [
-        { key: encode('list/1'), target: 'MOD', mod_revision: '7' },
-        { key: encode('list/2'), target: 'MOD', mod_revision: '0' },
+        { key: toBase64('list/1'), target: 'MOD', mod_revision: '7' },
+        { key: toBase64('list/2'), target: 'MOD', mod_revision: '0' },
       ],
-      success: [{ requestPut: { key: encode('list/1'), value: encode('3,4,5') } }],
+      success: [{ requestPut: { key: toBase64('list/1'), value: toBase64('3,4,5') } }],
     })
     await client.close()
   })

@@ -10,18 +10,18 @@ import {
   type ListAppendCall,
   type ListAppendOperation,
 } from '../../harness/index.ts'
-import { clientOn, readFirst } from '../shared/clients.ts'
-import { Session } from './clients.ts'
+import { createClient, readBeforeWrite } from '../shared/clients.ts'
+import { EtcdSession } from './clients.ts'
 import { classifyError } from './errors.ts'
-import { decode, encode, type RangeReply } from './gateway.ts'
+import { fromBase64, type RangeReply, toBase64 } from './gateway.ts'
 
 export const openListAppend = async (context: ClientContext): Promise<Client<ListAppendCall>> => {
-  const session = new Session(context)
-  return clientOn(session, (call, signal) => listAppend(session, call, signal), classifyError)
+  const session = new EtcdSession(context)
+  return createClient(session, (call, signal) => listAppend(session, call, signal), classifyError)
 }
 
 const listAppend = async (
-  session: Session,
+  session: EtcdSession,
   { value }: ListAppendCall,
   signal: AbortSignal,
 ): Promise<ListAppendCall['value']> => {
@@ -44,7 +44,7 @@ const listAppend = async (
       mod_revision: revision,
     })),
     success: [...written].map((list) => ({
-      requestPut: { key: keyOf(session, list), value: encode(now.get(list)!.join()) },
+      requestPut: { key: keyOf(session, list), value: toBase64(now.get(list)!.join()) },
     })),
   }
   const { succeeded } = await session.txn(request, signal)
@@ -52,7 +52,7 @@ const listAppend = async (
   return seen
 }
 
-interface Version {
+interface ListVersion {
   readonly elements: readonly number[]
   /** The revision of the last change; 0 if the list does not exist. */
   readonly revision: string
@@ -60,25 +60,25 @@ interface Version {
 
 /** Reads all lists at one revision. @throws DefiniteError on any failure, because nothing has been written yet */
 const readAll = async (
-  session: Session,
+  session: EtcdSession,
   lists: readonly number[],
   signal: AbortSignal,
-): Promise<ReadonlyMap<number, Version>> => {
-  const { responses } = await readFirst(
+): Promise<ReadonlyMap<number, ListVersion>> => {
+  const { responses } = await readBeforeWrite(
     session.ranges(
       lists.map((list) => keyOf(session, list)),
       signal,
     ),
   )
-  return new Map(lists.map((list, at) => [list, versionIn(responses?.[at]?.response_range)]))
+  return new Map(lists.map((list, at) => [list, parseListVersion(responses?.[at]?.response_range)]))
 }
 
-export const versionIn = (reply: RangeReply | undefined): Version => {
+export const parseListVersion = (reply: RangeReply | undefined): ListVersion => {
   if (reply === undefined) throw new Error('the answer lacks a range that was asked for')
   const [pair] = reply.kvs ?? []
   if (pair === undefined) return { elements: [], revision: '0' }
-  const elements = decode(pair.value ?? '').split(',')
+  const elements = fromBase64(pair.value ?? '').split(',')
   return { elements: elements.map(Number), revision: pair.mod_revision! }
 }
 
-const keyOf = (session: Session, list: number): string => session.keyOf(`list/${list}`)
+const keyOf = (session: EtcdSession, list: number): string => session.keyOf(`list/${list}`)

@@ -5,7 +5,7 @@
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { ClusterNode } from '../../harness/index.ts'
 
-export class Loader {
+export class LoadGenerator {
   private session: ClientHttp2Session | undefined
 
   constructor(private readonly endpoint: ReturnType<ClusterNode['endpoint']>) {}

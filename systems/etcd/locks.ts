@@ -12,14 +12,14 @@ import {
   type LockCall,
   type SetCall,
 } from '../../harness/index.ts'
-import { messageOf, parseJson } from '../shared/clients.ts'
+import { getErrorMessage, parseJson } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
-import { decode, encode, Gateway, type RangeReply, type TxnReply } from './gateway.ts'
+import { EtcdGateway, fromBase64, type RangeReply, type TxnReply, toBase64 } from './gateway.ts'
 import type { etcdOptions } from './options.ts'
 
 /** The shortest lease that etcd grants with default settings, ms. */
 const TTL_MS = 2000
-const KEY = encode('locked-set')
+const KEY = toBase64('locked-set')
 
 /**
  * Opens a client of a set that is stored in one key. To add an element, it reads, extends and rewrites the value while it
@@ -29,27 +29,27 @@ const KEY = encode('locked-set')
 export const openLockedSet = async (
   context: ClientContext<typeof etcdOptions>,
 ): Promise<Client<SetCall>> => {
-  const gateway = new Gateway(context.node)
+  const gateway = new EtcdGateway(context.node)
   // Renewals use a second connection, so that they do not queue behind the client's requests.
-  const renewals = new Gateway(context.node)
+  const renewals = new EtcdGateway(context.node)
   const thinkMs = context.options['think-ms']
   const isFenced = context.options.set === 'fenced'
   return {
     invoke: async (call, signal) => {
-      if (call.f === 'read') return elements(gateway, signal)
+      if (call.f === 'read') return readElements(gateway, signal)
       const lock = await acquire(gateway, 'set', TTL_MS, signal).catch((error: unknown) => {
-        throw new DefiniteError(messageOf(error))
+        throw new DefiniteError(getErrorMessage(error))
       })
       const renewing = new AbortController()
       const renewed = renew(renewals, lock, AbortSignal.any([signal, renewing.signal]))
       try {
-        const before = await elements(gateway, signal)
+        const before = await readElements(gateway, signal)
         // Simulates an application that works between its read and its write.
         await setTimeout(thinkMs, undefined, { signal })
         const request = {
-          compare: isFenced ? [isHeld(lock)] : [],
+          compare: isFenced ? [buildFencingGuard(lock)] : [],
           success: [
-            { requestPut: { key: KEY, value: encode(JSON.stringify([...before, call.value])) } },
+            { requestPut: { key: KEY, value: toBase64(JSON.stringify([...before, call.value])) } },
           ],
         }
         const { succeeded } = await gateway.call<TxnReply>('/v3/kv/txn', request, signal)
@@ -71,7 +71,11 @@ export const openLockedSet = async (
 }
 
 /** Keeps a lease alive until aborted. */
-const renew = async (gateway: Gateway, { lease }: HeldLock, signal: AbortSignal): Promise<void> => {
+const renew = async (
+  gateway: EtcdGateway,
+  { lease }: HeldLock,
+  signal: AbortSignal,
+): Promise<void> => {
   while (!signal.aborted) {
     await setTimeout(TTL_MS / 3, undefined, { signal }).catch(() => {})
     if (!signal.aborted)
@@ -79,14 +83,17 @@ const renew = async (gateway: Gateway, { lease }: HeldLock, signal: AbortSignal)
   }
 }
 
-const elements = async (gateway: Gateway, signal: AbortSignal): Promise<readonly number[]> => {
+const readElements = async (
+  gateway: EtcdGateway,
+  signal: AbortSignal,
+): Promise<readonly number[]> => {
   const { kvs } = await gateway.call<RangeReply>('/v3/kv/range', { key: KEY }, signal)
   const value = kvs?.[0]?.value
-  return value === undefined ? [] : (parseJson(decode(value)) as number[])
+  return value === undefined ? [] : (parseJson(fromBase64(value)) as number[])
 }
 
 /** A transaction guard that succeeds only while the lock is still held. */
-const isHeld = ({ key, token }: HeldLock) => ({
+const buildFencingGuard = ({ key, token }: HeldLock) => ({
   key,
   target: 'CREATE',
   result: 'EQUAL',
@@ -105,7 +112,7 @@ interface HeldLock {
 }
 
 export const openLock = async (context: ClientContext): Promise<Client<LockCall>> => {
-  const gateway = new Gateway(context.node)
+  const gateway = new EtcdGateway(context.node)
   const held = new Map<unknown, HeldLock>()
   return {
     invoke: async (call, signal) => {
@@ -129,7 +136,7 @@ export const openLock = async (context: ClientContext): Promise<Client<LockCall>
  * unknown
  */
 const acquire = async (
-  gateway: Gateway,
+  gateway: EtcdGateway,
   name: string,
   ttlMs: number,
   signal: AbortSignal,
@@ -138,11 +145,11 @@ const acquire = async (
   const { ID: lease } = await gateway
     .call<{ readonly ID: string }>('/v3/lease/grant', { TTL: seconds }, signal)
     .catch((error: unknown) => {
-      throw new DefiniteError(`no lease: ${messageOf(error)}`)
+      throw new DefiniteError(`no lease: ${getErrorMessage(error)}`)
     })
   const waited = AbortSignal.timeout(WAIT_MS)
   try {
-    const request = { name: encode(name), lease }
+    const request = { name: toBase64(name), lease }
     const either = AbortSignal.any([signal, waited])
     const { key } = await gateway.call<{ readonly key: string }>('/v3/lock/lock', request, either)
     const { kvs } = await gateway.call<RangeReply>('/v3/kv/range', { key }, either)
@@ -160,7 +167,7 @@ const acquire = async (
 }
 
 const release = async (
-  gateway: Gateway,
+  gateway: EtcdGateway,
   { key, lease }: HeldLock,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -168,5 +175,5 @@ const release = async (
   await revoke(gateway, lease, signal)
 }
 
-const revoke = (gateway: Gateway, lease: string, signal: AbortSignal): Promise<unknown> =>
+const revoke = (gateway: EtcdGateway, lease: string, signal: AbortSignal): Promise<unknown> =>
   gateway.call('/v3/lease/revoke', { ID: lease }, signal)

@@ -4,12 +4,12 @@
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
-import { memberArguments, PEER_PORT, peerUrl } from '../shared/etcd-member.ts'
+import { buildMemberFlags, PEER_PORT, peerUrl } from '../shared/etcd-member.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
 import type { EtcdOptions } from './options.ts'
 
 /** Holds the `--initial-cluster` value of a member that was added to a running cluster. Founding members have no such file. */
-export const JOINING = '/etc/schism/initial-cluster'
+export const JOINING_CLUSTER_FILE = '/etc/schism/initial-cluster'
 
 const OWN_FOLDER = `${DATA_FOLDER}/etcd`
 
@@ -20,7 +20,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: EtcdOptions): 
     `${joinIfAdded}; ${awaitFirst(node, peers)}`,
     'await-first',
     'etcd',
-    ...memberArguments(node, peers, OWN_FOLDER),
+    ...buildMemberFlags(node, peers, OWN_FOLDER),
     '--heartbeat-interval=100',
     '--election-timeout=1000',
     `--snapshot-count=${options['snapshot-count']}`,
@@ -40,8 +40,8 @@ const extraFlags = ({
 
 /** Shell code that makes an added member join the existing cluster. Its flags override earlier flags of the same name. */
 const joinIfAdded =
-  `if [ -f ${JOINING} ]; then exec "$@" --initial-cluster-state=existing ` +
-  `"--initial-cluster=$(cat ${JOINING})"; fi`
+  `if [ -f ${JOINING_CLUSTER_FILE} ]; then exec "$@" --initial-cluster-state=existing ` +
+  `"--initial-cluster=$(cat ${JOINING_CLUSTER_FILE})"; fi`
 
 /**
  * Speeds up the first start. A member without data asks its peers, in address order, whether they already know it, and waits

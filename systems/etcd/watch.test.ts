@@ -3,7 +3,7 @@ import { createServer, type ServerResponse } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Client, WatchCall } from '../../harness/index.ts'
 import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
-import { encode } from './gateway.ts'
+import { toBase64 } from './gateway.ts'
 import { openWatch } from './watch.ts'
 
 const never = new AbortController().signal
@@ -14,9 +14,9 @@ const header = (revision: number) => ({ header: { revision: String(revision) } }
 const event = (revision: number, name: string, value?: number) => ({
   ...(value === undefined ? { type: 'DELETE' } : {}),
   kv: {
-    key: encode(`watch/${name}`),
+    key: toBase64(`watch/${name}`),
     mod_revision: String(revision),
-    ...(value === undefined ? {} : { value: encode(String(value)) }),
+    ...(value === undefined ? {} : { value: toBase64(String(value)) }),
   },
 })
 

@@ -3,22 +3,22 @@
  * for each message of the watch.
  */
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
-import { clientOn, parseInteger } from '../shared/clients.ts'
+import { createClient, parseInteger } from '../shared/clients.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
 import { HttpConnection } from '../shared/http.ts'
-import { onWatchedKeys, Watch } from '../shared/watches.ts'
-import { Session } from './clients.ts'
+import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
+import { EtcdSession } from './clients.ts'
 import { classifyError } from './errors.ts'
-import { decode, EtcdError, encode } from './gateway.ts'
-import { Loader } from './loader.ts'
+import { EtcdError, fromBase64, toBase64 } from './gateway.ts'
+import { LoadGenerator } from './loader.ts'
 
 const PREFIX = 'watch/'
-const range = { key: encode(PREFIX), range_end: encode('watch0') }
+const range = { key: toBase64(PREFIX), range_end: toBase64('watch0') }
 
 interface Header {
   readonly header: { readonly revision: string }
 }
-interface Written extends Header {
+interface WriteReply extends Header {
   readonly responses?: readonly {
     readonly response_delete_range?: { readonly deleted?: string }
   }[]
@@ -36,15 +36,15 @@ interface Message extends Header {
 }
 
 export const openWatch = async (context: ClientContext): Promise<Client<WatchCall>> => {
-  const session = new Session(context)
-  const loader = new Loader(context.node.endpoint(CLIENT_PORT))
-  const open = new Set<Watch>()
+  const session = new EtcdSession(context)
+  const loader = new LoadGenerator(context.node.endpoint(CLIENT_PORT))
+  const open = new Set<BufferedWatch>()
   const close = async (): Promise<void> => {
     for (const watch of open) watch.close()
     loader.close()
     await session.close()
   }
-  const perform = onWatchedKeys({
+  const perform = adaptWatches({
     write: (changes, signal) => write(session, changes, signal),
     read: async (signal) => {
       const reply = await session.range({ ...range, count_only: true }, signal)
@@ -60,28 +60,31 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
       session.call('/v3/kv/compaction', { revision: String(revision), physical: true }, signal),
     load: () => loader.put(),
   })
-  return clientOn({ close }, perform, classifyError)
+  return createClient({ close }, perform, classifyError)
 }
 
 const write = async (
-  session: Session,
+  session: EtcdSession,
   changes: readonly WatchedChange[],
   signal: AbortSignal,
 ): Promise<{ readonly changes: readonly WatchedChange[]; readonly revision?: number }> => {
   const success = changes.map(([name, value]) => {
-    const key = encode(`${PREFIX}${name}`)
+    const key = toBase64(`${PREFIX}${name}`)
     return value === null
       ? { requestDeleteRange: { key } }
-      : { requestPut: { key, value: encode(String(value)) } }
+      : { requestPut: { key, value: toBase64(String(value)) } }
   })
-  const { header, responses = [] } = (await session.txn({ success }, signal)) as unknown as Written
-  const made = changes.filter(
+  const { header, responses = [] } = (await session.txn(
+    { success },
+    signal,
+  )) as unknown as WriteReply
+  const applied = changes.filter(
     ([, value], at) =>
       value !== null || responses[at]?.response_delete_range?.deleted !== undefined,
   )
-  return made.length === 0
-    ? { changes: made }
-    : { changes: made, revision: parseInteger(header.revision) }
+  return applied.length === 0
+    ? { changes: applied }
+    : { changes: applied, revision: parseInteger(header.revision) }
 }
 
 /** Opens a watch, and waits until the server confirms that it has created the watch. */
@@ -89,7 +92,7 @@ const startWatch = async (
   { node }: ClientContext,
   { from, progress }: { readonly from: number | null; readonly progress: boolean },
   signal: AbortSignal,
-): Promise<Watch> => {
+): Promise<BufferedWatch> => {
   const connection = new HttpConnection(node.endpoint(CLIENT_PORT))
   const close = (): void => void connection.close()
   signal.addEventListener('abort', close, { once: true })
@@ -104,7 +107,7 @@ const startWatch = async (
       message = (await messages.next()).value
     }
     // Without a start revision, the watch begins after the revision of this message.
-    const watch = new Watch(from ?? parseInteger(message.header.revision) + 1, close)
+    const watch = new BufferedWatch(from ?? parseInteger(message.header.revision) + 1, close)
     void follow(watch, messages).finally(close)
     return watch
   } catch (error) {
@@ -130,7 +133,7 @@ const readMessages = async function* (
   return undefined
 }
 
-const follow = async (watch: Watch, messages: AsyncIterable<Message>): Promise<void> => {
+const follow = async (watch: BufferedWatch, messages: AsyncIterable<Message>): Promise<void> => {
   try {
     for await (const message of messages) {
       if (message.compact_revision !== undefined)
@@ -145,12 +148,12 @@ const follow = async (watch: Watch, messages: AsyncIterable<Message>): Promise<v
 }
 
 /** Groups events by revision, because one message may contain several transactions. */
-const report = (watch: Watch, { header, events = [] }: Message): void => {
+const report = (watch: BufferedWatch, { header, events = [] }: Message): void => {
   if (events.length === 0) watch.report(parseInteger(header.revision))
   let changes: WatchedChange[] = []
   events.forEach(({ type, kv }, at) => {
-    const name = decode(kv.key).slice(PREFIX.length)
-    changes.push([name, type === 'DELETE' ? null : parseInteger(decode(kv.value ?? ''))])
+    const name = fromBase64(kv.key).slice(PREFIX.length)
+    changes.push([name, type === 'DELETE' ? null : parseInteger(fromBase64(kv.value ?? ''))])
     if (events[at + 1]?.kv.mod_revision === kv.mod_revision) return
     watch.report(parseInteger(kv.mod_revision), changes)
     changes = []

@@ -5,49 +5,49 @@
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
 import {
-  clientOn,
-  integerOrNull,
-  onRegisters,
-  onSet,
+  adaptRegisters,
+  adaptSet,
+  createClient,
   parseInteger,
-  readFirst,
+  parseIntegerOrNull,
+  readBeforeWrite,
 } from '../shared/clients.ts'
-import { Connection } from './connection.ts'
+import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
 import {
   consumeAll,
-  lastAnywhere,
-  lastAtLeader,
   publish,
   REGISTER_SUBJECT,
+  readLastFromAnyReplica,
+  readLastFromLeader,
   SET_SUBJECT,
 } from './stream.ts'
 
 export const openRegister = async (context: ClientContext): Promise<Client<RegisterCall>> => {
-  const connection = await Connection.open(context.node)
+  const connection = await NatsServerConnection.open(context.node)
   const subjectOf = (key: string): string => `${REGISTER_SUBJECT}.${key}`
   const readText = async (subject: string): Promise<string | undefined> =>
     context.options.reads === 'direct'
-      ? lastAnywhere(connection, subject)
-      : (await lastAtLeader(connection, subject))?.text
-  const registers = onRegisters({
-    read: async (key) => integerOrNull(await readText(subjectOf(key))),
+      ? readLastFromAnyReplica(connection, subject)
+      : (await readLastFromLeader(connection, subject))?.text
+  const registers = adaptRegisters({
+    read: async (key) => parseIntegerOrNull(await readText(subjectOf(key))),
     write: (key, value) => publish(connection, subjectOf(key), String(value)),
     compareAndSet: async (key, from, to) => {
-      const last = await readFirst(lastAtLeader(connection, subjectOf(key)))
-      const saw = integerOrNull(last?.text)
+      const last = await readBeforeWrite(readLastFromLeader(connection, subjectOf(key)))
+      const saw = parseIntegerOrNull(last?.text)
       if (saw === from) await publish(connection, subjectOf(key), String(to), last!.sequence)
       return saw
     },
   })
-  return clientOn(connection, registers, classifyError)
+  return createClient(connection, registers, classifyError)
 }
 
 export const openSet = async ({ node }: ClientContext): Promise<Client<SetCall>> => {
-  const connection = await Connection.open(node)
-  const elements = onSet({
+  const connection = await NatsServerConnection.open(node)
+  const elements = adaptSet({
     read: async () => (await consumeAll(connection, SET_SUBJECT)).map(parseInteger),
     add: (element) => publish(connection, SET_SUBJECT, String(element)),
   })
-  return clientOn(connection, elements, classifyError)
+  return createClient(connection, elements, classifyError)
 }

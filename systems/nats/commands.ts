@@ -4,8 +4,8 @@
  */
 import { headers } from 'nats'
 import type { CommandCall, OpenClient } from '../../harness/index.ts'
-import { openCommandsOn } from '../shared/commands.ts'
-import { Connection } from './connection.ts'
+import { createCommandClient } from '../shared/commands.ts'
+import { NatsServerConnection } from './connection.ts'
 
 interface Message {
   readonly to: string
@@ -17,8 +17,8 @@ interface Message {
 }
 
 export const openCommands: OpenClient<CommandCall> = async (context) => {
-  const connection = await Connection.open(context.node)
-  return openCommandsOn(context, connection, async (command) => {
+  const connection = await NatsServerConnection.open(context.node)
+  return createCommandClient(context, connection, async (command) => {
     const { to, body = '', id, times = 1 } = command as unknown as Message
     const text = typeof body === 'string' ? body : JSON.stringify(body)
     const more = headers()

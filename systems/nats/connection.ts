@@ -12,11 +12,11 @@ const CONNECT_LIMIT_MS = 500
 /** The driver's request timeout. It is set so high that it never fires: the operation timeout closes the connection first. */
 const ANSWER_LIMIT_MS = 600_000
 
-export class Connection {
+export class NatsServerConnection {
   private constructor(private readonly nats: NatsConnection) {}
 
   /** Connects to one server, and never fails over to another. @throws the driver's error if it cannot connect */
-  static async open(node: ClusterNode): Promise<Connection> {
+  static async open(node: ClusterNode): Promise<NatsServerConnection> {
     const { host, port } = node.endpoint(CLIENT_PORT)
     const nats = await connect({
       servers: `${host}:${port}`,
@@ -27,7 +27,7 @@ export class Connection {
       resolve: false,
       noAsyncTraces: true,
     })
-    return new Connection(nats)
+    return new NatsServerConnection(nats)
   }
 
   /**

@@ -9,10 +9,10 @@
  * final reads show the loss.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, withConnection, withName } from '../shared/health.ts'
-import { Connection } from './connection.ts'
+import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
+import { NatsServerConnection } from './connection.ts'
 import { MONITOR_PORT } from './nodes.ts'
-import { createStream, REPLICAS, STREAM } from './stream.ts'
+import { createStream, STREAM_NAME, STREAM_REPLICAS } from './stream.ts'
 
 const READY_LIMIT_MS = 1000
 const LEADER_LIMIT_MS = 300
@@ -23,17 +23,17 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
     nodes.map(async (node) => {
       // Exclude consumers from the health check, because in NATS 2.9 a consumer may stay unhealthy forever after a
       // partition.
-      await fetched(node, '/healthz?js-server-only=true', limit)
-      return { name: node.name, state: await stateOf(node, limit) }
+      await fetchMonitor(node, '/healthz?js-server-only=true', limit)
+      return { name: node.name, state: await fetchState(node, limit) }
     }),
   )
-  const clusterReason = clusterUnready(states)
+  const clusterReason = findClusterUnreadyReason(states)
   if (clusterReason !== undefined) throw new Error(clusterReason)
-  if (states.every(({ state }) => streamOf(state) === undefined)) {
+  if (states.every(({ state }) => findStream(state) === undefined)) {
     const limits = { limitMs: READY_LIMIT_MS, signal }
-    await withConnection(() => Connection.open(nodes[0]!), limits, createStream)
+    await withConnection(() => NatsServerConnection.open(nodes[0]!), limits, createStream)
   }
-  const streamReason = streamUnready(states)
+  const streamReason = findStreamUnreadyReason(states)
   if (streamReason !== undefined) throw new Error(streamReason)
 }
 
@@ -41,12 +41,12 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LEADER_LIMIT_MS)])
   return findPrimaries(
     nodes,
-    async (node) => streamOf(await stateOf(node, limit))?.cluster?.leader === node.name,
+    async (node) => findStream(await fetchState(node, limit))?.cluster?.leader === node.name,
   )
 }
 
 /** The fields of a server's /jsz response that the health checks use. */
-export interface ServerState {
+export interface JetStreamState {
   readonly meta_cluster?: { readonly leader?: string; readonly cluster_size?: number }
   readonly account_details?: readonly { readonly stream_detail?: readonly StreamState[] }[]
 }
@@ -66,14 +66,14 @@ interface StreamState {
 /** A server's name and reported state. */
 export interface ServerReport {
   readonly name: string
-  readonly state: ServerState
+  readonly state: JetStreamState
 }
 
 /** Returns the reason why the cluster is not ready, or undefined if it is ready. */
-export const clusterUnready = (states: readonly ServerReport[]): string | undefined => {
+export const findClusterUnreadyReason = (states: readonly ServerReport[]): string | undefined => {
   const [first] = states
   // Check the cluster size only before the stream exists. After a full restart, NATS 2.9 may report a wrong size forever.
-  const isNew = states.every(({ state }) => streamOf(state) === undefined)
+  const isNew = states.every(({ state }) => findStream(state) === undefined)
   for (const { name, state } of states) {
     const { leader, cluster_size: size } = state.meta_cluster ?? {}
     if (leader === undefined) return `${name} knows no leader of the cluster`
@@ -85,38 +85,41 @@ export const clusterUnready = (states: readonly ServerReport[]): string | undefi
 }
 
 /** Returns the reason why the stream is not ready, or undefined if it is ready. */
-export const streamUnready = (states: readonly ServerReport[]): string | undefined => {
+export const findStreamUnreadyReason = (states: readonly ServerReport[]): string | undefined => {
   const views = states.flatMap(({ name, state }) => {
-    const stream = streamOf(state)
+    const stream = findStream(state)
     return stream === undefined ? [] : [{ ...stream.cluster, name }]
   })
-  if (views.length !== REPLICAS) return `${views.length} of ${REPLICAS} servers have the stream`
+  if (views.length !== STREAM_REPLICAS)
+    return `${views.length} of ${STREAM_REPLICAS} servers have the stream`
   const votes = (one: string): number => views.filter(({ leader }) => leader === one).length
-  const leading = views.find(({ name, leader }) => leader === name && 2 * votes(name) > REPLICAS)
+  const leading = views.find(
+    ({ name, leader }) => leader === name && 2 * votes(name) > STREAM_REPLICAS,
+  )
   if (leading === undefined)
     return `no leader of the stream: ${views.map(({ name, leader = 'nobody' }) => `${name} names ${leader}`).join(', ')}`
   const { name: leader, replicas = [] } = leading
   const current = replicas.filter((replica) => replica.current && replica.offline !== true)
-  return current.length === REPLICAS - 1
+  return current.length === STREAM_REPLICAS - 1
     ? undefined
-    : `${leader} finds ${current.length} of ${REPLICAS - 1} replicas up to date`
+    : `${leader} finds ${current.length} of ${STREAM_REPLICAS - 1} replicas up to date`
 }
 
-const streamOf = (state: ServerState): StreamState | undefined =>
+const findStream = (state: JetStreamState): StreamState | undefined =>
   state.account_details
     ?.flatMap(({ stream_detail: streams = [] }) => streams)
-    .find(({ name }) => name === STREAM)
+    .find(({ name }) => name === STREAM_NAME)
 
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
-  const { now } = JSON.parse(await fetched(node, '/varz', signal)) as { readonly now: string }
+  const { now } = JSON.parse(await fetchMonitor(node, '/varz', signal)) as { readonly now: string }
   return { ms: Date.parse(now), withinMs: 1 }
 }
 
-const stateOf = async (node: ClusterNode, limit: AbortSignal): Promise<ServerState> =>
-  JSON.parse(await fetched(node, '/jsz?accounts=true&streams=true', limit)) as ServerState
+const fetchState = async (node: ClusterNode, limit: AbortSignal): Promise<JetStreamState> =>
+  JSON.parse(await fetchMonitor(node, '/jsz?accounts=true&streams=true', limit)) as JetStreamState
 
 /** Fetches a path from a server's monitoring port. Errors are prefixed with the server's name. */
-const fetched = (node: ClusterNode, path: string, limit: AbortSignal): Promise<string> => {
+const fetchMonitor = (node: ClusterNode, path: string, limit: AbortSignal): Promise<string> => {
   const { host, port } = node.endpoint(MONITOR_PORT)
   const answer = async (): Promise<string> => {
     const response = await fetch(`http://${host}:${port}${path}`, { signal: limit }).catch(
@@ -127,5 +130,5 @@ const fetched = (node: ClusterNode, path: string, limit: AbortSignal): Promise<s
     if (!response.ok) throw new Error(`${path} says ${response.status}: ${text.trim()}`)
     return text
   }
-  return withName(node, answer())
+  return prefixErrorsWithNode(node, answer())
 }

@@ -10,22 +10,22 @@ import {
   type LogCall,
   type LogPoll,
 } from '../../harness/index.ts'
-import { clientOn, parseInteger } from '../shared/clients.ts'
-import { Connection } from './connection.ts'
+import { createClient, parseInteger } from '../shared/clients.ts'
+import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { createConsumer, createGroup, LOG_SUBJECT, nextMessages, publish } from './stream.ts'
+import { createConsumer, createGroupConsumer, fetchBatch, LOG_SUBJECT, publish } from './stream.ts'
 
 const subjectOf = (partition: number): string => `${LOG_SUBJECT}.${partition}`
 
 export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>> => {
-  const connection = await Connection.open(node)
+  const connection = await NatsServerConnection.open(node)
   /** The consumer of each partition. */
   let consumers: readonly (readonly [partition: number, name: string])[] = []
   /** Maps each partition to the reply subject of its last polled message. A commit sends its acknowledgement there. */
   const replies = new Map<number, string>()
   const poll = async (): Promise<NonNullable<LogPoll[1]>> => {
     const polled = consumers.map(async ([partition, name]) => {
-      const messages = await nextMessages(connection, name)
+      const messages = await fetchBatch(connection, name)
       if (messages.length > 0) replies.set(partition, messages.at(-1)!.reply)
       return [
         partition,
@@ -34,7 +34,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
     })
     return Object.fromEntries(await Promise.all(polled))
   }
-  return clientOn<LogCall>(
+  return createClient<LogCall>(
     connection,
     async (call) => {
       switch (call.f) {
@@ -49,7 +49,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
         case 'subscribe':
           consumers = call.value.map((partition) => [partition, `group-${partition}`])
           for (const [partition, name] of consumers)
-            await createGroup(connection, name, subjectOf(partition))
+            await createGroupConsumer(connection, name, subjectOf(partition))
           return call.value
         case 'commit':
           for (const [partition] of call.value)

@@ -10,7 +10,7 @@ const never = new AbortController().signal
 const soon = (): AbortSignal => AbortSignal.timeout(3000)
 
 /** Retries a request. Right after a client connects, a server drops messages and responses that it cannot route yet. */
-const answered = async <T>(ask: () => Promise<T>): Promise<T> => {
+const withRetries = async <T>(ask: () => Promise<T>): Promise<T> => {
   for (let left = 5; ; left--)
     try {
       return await ask()
@@ -45,14 +45,14 @@ describe('a cluster of NATS servers', () => {
 
   it('shows a write on every node: immediately to leader reads, eventually to direct reads', async () => {
     const writer = await open(cluster.nodes[0]!)
-    await answered(() => writer.invoke({ f: 'write', key: 'reads', value: 1 }, soon()))
+    await withRetries(() => writer.invoke({ f: 'write', key: 'reads', value: 1 }, soon()))
     for (const node of cluster.nodes) {
       const [leader, direct] = await Promise.all([open(node), open(node, 'direct')])
       const read: RegisterCall = { f: 'read', key: 'reads', value: null }
-      expect(await answered(() => leader.invoke(read, soon()))).toBe(1)
+      expect(await withRetries(() => leader.invoke(read, soon()))).toBe(1)
       await expect.poll(() => direct.invoke(read, soon()), { timeout: 30_000 }).toBe(1)
       const unwritten: RegisterCall = { ...read, key: 'never-written' }
-      expect(await answered(() => direct.invoke(unwritten, soon()))).toBeNull()
+      expect(await withRetries(() => direct.invoke(unwritten, soon()))).toBeNull()
       await Promise.all([leader.close(), direct.close()])
     }
     await writer.close()
@@ -65,7 +65,7 @@ describe('a cluster of NATS servers', () => {
     const elements = Array.from({ length: 2000 }, (_, element) => element)
     await Promise.all(
       clients.map(async (client, n) => {
-        await answered(() => client.invoke({ f: 'read', value: null }, soon()))
+        await withRetries(() => client.invoke({ f: 'read', value: null }, soon()))
         for (const value of elements.filter((element) => element % clients.length === n))
           await client.invoke({ f: 'add', value }, soon())
       }),
@@ -87,7 +87,7 @@ describe('a cluster of NATS servers', () => {
     const clients = await Promise.all(cluster.nodes.map((node) => open(node)))
     let broken = 0
     for (let round = 0; round < 100; round++) {
-      await answered(() => clients[0]!.invoke({ f: 'write', key: round, value: 0 }, soon()))
+      await withRetries(() => clients[0]!.invoke({ f: 'write', key: round, value: 0 }, soon()))
       const outcomes = await Promise.allSettled(
         clients.map((client, n) =>
           client.invoke({ f: 'cas', key: round, value: [0, n + 1] }, soon()),

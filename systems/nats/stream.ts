@@ -3,10 +3,10 @@
  * data is in one stream, which is replicated on three servers.
  */
 import { headers, type Msg } from 'nats'
-import type { Connection } from './connection.ts'
+import type { NatsServerConnection } from './connection.ts'
 
-export const STREAM = 'schism'
-export const REPLICAS = 3
+export const STREAM_NAME = 'schism'
+export const STREAM_REPLICAS = 3
 export const SET_SUBJECT = 'set'
 export const REGISTER_SUBJECT = 'register'
 export const WATCH_SUBJECT = 'watch'
@@ -48,9 +48,9 @@ export class JetStreamError extends Error {
 const NO_MESSAGE = 10037
 
 /** Creates the stream. Does nothing if it exists. */
-export const createStream = async (connection: Connection): Promise<void> => {
-  await ask(connection, `$JS.API.STREAM.CREATE.${STREAM}`, {
-    name: STREAM,
+export const createStream = async (connection: NatsServerConnection): Promise<void> => {
+  await callApi(connection, `$JS.API.STREAM.CREATE.${STREAM_NAME}`, {
+    name: STREAM_NAME,
     subjects: [
       SET_SUBJECT,
       `${REGISTER_SUBJECT}.*`,
@@ -60,7 +60,7 @@ export const createStream = async (connection: Connection): Promise<void> => {
       LOAD_SUBJECT,
     ],
     storage: 'file',
-    num_replicas: REPLICAS,
+    num_replicas: STREAM_REPLICAS,
     allow_direct: true,
   })
 }
@@ -71,7 +71,7 @@ export const createStream = async (connection: Connection): Promise<void> => {
  * @returns the new message's sequence number
  */
 export const publish = async (
-  connection: Connection,
+  connection: NatsServerConnection,
   subject: string,
   text: string,
   after?: number,
@@ -79,20 +79,20 @@ export const publish = async (
   const expectation = headers()
   if (after !== undefined) expectation.set('Nats-Expected-Last-Subject-Sequence', String(after))
   const more = after === undefined ? [] : [expectation]
-  const { seq } = answerOf<{ seq?: number }>(await connection.request(subject, text, ...more))
+  const { seq } = parseReply<{ seq?: number }>(await connection.request(subject, text, ...more))
   if (seq === undefined) throw new Error('the acknowledgement lacks a sequence number')
   return seq
 }
 
 /** Reads a subject's last message from the stream's leader; undefined when there is none. */
-export const lastAtLeader = async (
-  connection: Connection,
+export const readLastFromLeader = async (
+  connection: NatsServerConnection,
   subject: string,
 ): Promise<{ readonly text: string; readonly sequence: number } | undefined> => {
   try {
-    const { message } = await ask<{ message: { seq: number; data?: string } }>(
+    const { message } = await callApi<{ message: { seq: number; data?: string } }>(
       connection,
-      `$JS.API.STREAM.MSG.GET.${STREAM}`,
+      `$JS.API.STREAM.MSG.GET.${STREAM_NAME}`,
       { last_by_subj: subject },
     )
     const text = Buffer.from(message.data ?? '', 'base64').toString()
@@ -104,11 +104,11 @@ export const lastAtLeader = async (
 }
 
 /** The text of the last message on a subject, read from any server of the stream. */
-export const lastAnywhere = async (
-  connection: Connection,
+export const readLastFromAnyReplica = async (
+  connection: NatsServerConnection,
   subject: string,
 ): Promise<string | undefined> => {
-  const message = await connection.request(`$JS.API.DIRECT.GET.${STREAM}.${subject}`, '')
+  const message = await connection.request(`$JS.API.DIRECT.GET.${STREAM_NAME}.${subject}`, '')
   const status = message.headers?.code ?? 0
   if (status === 404) return undefined
   if (status !== 0) throw new Error(`${status} ${message.headers?.description}`)
@@ -117,14 +117,14 @@ export const lastAnywhere = async (
 
 /** The texts of all messages on a subject, in order. Creates a consumer to read them. */
 export const consumeAll = async (
-  connection: Connection,
+  connection: NatsServerConnection,
   subject: string,
 ): Promise<readonly string[]> => {
-  const { name, num_pending: count } = await ask<{ name: string; num_pending: number }>(
+  const { name, num_pending: count } = await callApi<{ name: string; num_pending: number }>(
     connection,
-    `$JS.API.CONSUMER.CREATE.${STREAM}`,
+    `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`,
     {
-      stream_name: STREAM,
+      stream_name: STREAM_NAME,
       config: {
         deliver_policy: 'all',
         ack_policy: 'none',
@@ -137,7 +137,7 @@ export const consumeAll = async (
   )
   const texts: string[] = []
   if (count === 0) return texts
-  const next = `$JS.API.CONSUMER.MSG.NEXT.${STREAM}.${name}`
+  const next = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${name}`
   const batch = JSON.stringify({ batch: count, no_wait: true })
   for await (const message of connection.requestMany(next, batch)) {
     const { code = 0, description = '' } = message.headers ?? {}
@@ -150,15 +150,15 @@ export const consumeAll = async (
 
 /** Creates a consumer of a subject, starting at sequence number `from`. @returns its name */
 export const createConsumer = async (
-  connection: Connection,
+  connection: NatsServerConnection,
   subject: string,
   from: number,
 ): Promise<string> => {
-  const { name } = await ask<{ readonly name: string }>(
+  const { name } = await callApi<{ readonly name: string }>(
     connection,
-    `$JS.API.CONSUMER.CREATE.${STREAM}`,
+    `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`,
     {
-      stream_name: STREAM,
+      stream_name: STREAM_NAME,
       config: {
         deliver_policy: 'by_start_sequence',
         opt_start_seq: Math.max(1, from),
@@ -177,13 +177,13 @@ export const createConsumer = async (
  * Creates the durable consumer of a consumer group, unless it exists. Acknowledging a message also acknowledges all earlier
  * ones.
  */
-export const createGroup = async (
-  connection: Connection,
+export const createGroupConsumer = async (
+  connection: NatsServerConnection,
   name: string,
   subject: string,
 ): Promise<void> => {
-  await ask(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM}.${name}`, {
-    stream_name: STREAM,
+  await callApi(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM_NAME}.${name}`, {
+    stream_name: STREAM_NAME,
     config: {
       durable_name: name,
       deliver_policy: 'all',
@@ -204,31 +204,31 @@ interface Delivery {
 }
 
 /** Fetches a consumer's next batch of messages, with their stream sequence numbers. The batch may be empty. */
-export const nextMessages = async (
-  connection: Connection,
+export const fetchBatch = async (
+  connection: NatsServerConnection,
   consumer: string,
 ): Promise<readonly Delivery[]> => {
   const messages: Delivery[] = []
-  const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM}.${consumer}`
+  const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${consumer}`
   const request = JSON.stringify({ batch: BATCH, no_wait: true })
   for await (const message of connection.requestMany(subject, request)) {
     const { code = 0, description = '' } = message.headers ?? {}
     // Status 404 means that there are no messages, and 408 that the batch ended early.
     if (code === 404 || code === 408) break
     if (code !== 0) throw new Error(`${code} ${description}`)
-    messages.push({ number: numberOf(message), text: message.string(), reply: message.reply! })
+    messages.push({ number: parseSequence(message), text: message.string(), reply: message.reply! })
     if (messages.length === BATCH) break
   }
   return messages
 }
 
 /** Parses the stream sequence number from the reply subject: `$JS.ACK.STREAM.CONSUMER.DELIVERIES.NUMBER.…`. */
-const numberOf = ({ reply = '' }: Msg): number => Number(reply.split('.').at(-4))
+const parseSequence = ({ reply = '' }: Msg): number => Number(reply.split('.').at(-4))
 
 /** Creates the consumer of the queue, with as many replicas as the stream. Does nothing if it exists. */
-export const createQueue = async (connection: Connection): Promise<void> => {
-  await ask(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM}.${QUEUE_CONSUMER}`, {
-    stream_name: STREAM,
+export const createQueueConsumer = async (connection: NatsServerConnection): Promise<void> => {
+  await callApi(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM_NAME}.${QUEUE_CONSUMER}`, {
+    stream_name: STREAM_NAME,
     config: {
       durable_name: QUEUE_CONSUMER,
       deliver_policy: 'all',
@@ -240,9 +240,11 @@ export const createQueue = async (connection: Connection): Promise<void> => {
 }
 
 /** The next message of the queue; undefined if none is ready. */
-export const nextOfQueue = async (connection: Connection): Promise<Msg | undefined> => {
+export const fetchFromQueue = async (
+  connection: NatsServerConnection,
+): Promise<Msg | undefined> => {
   const request = JSON.stringify({ batch: 1, no_wait: true })
-  const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM}.${QUEUE_CONSUMER}`
+  const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${QUEUE_CONSUMER}`
   for await (const message of connection.requestMany(subject, request)) {
     const { code = 0, description = '' } = message.headers ?? {}
     if (code === 404 || code === 408) return undefined
@@ -253,35 +255,35 @@ export const nextOfQueue = async (connection: Connection): Promise<Msg | undefin
 }
 
 /** How many messages of the queue were not acknowledged, whether they were delivered or not. */
-export const countUnacknowledged = async (connection: Connection): Promise<number> => {
-  const { num_pending: waiting, num_ack_pending: delivered } = await ask<{
+export const countUnacknowledged = async (connection: NatsServerConnection): Promise<number> => {
+  const { num_pending: waiting, num_ack_pending: delivered } = await callApi<{
     readonly num_pending: number
     readonly num_ack_pending: number
-  }>(connection, `$JS.API.CONSUMER.INFO.${STREAM}.${QUEUE_CONSUMER}`, {})
+  }>(connection, `$JS.API.CONSUMER.INFO.${STREAM_NAME}.${QUEUE_CONSUMER}`, {})
   return waiting + delivered
 }
 
 /** The sequence number of the last message, according to the stream's leader. */
-export const lastSequence = async (connection: Connection): Promise<number> => {
-  const { state } = await ask<{ readonly state: { readonly last_seq: number } }>(
+export const readLastSequence = async (connection: NatsServerConnection): Promise<number> => {
+  const { state } = await callApi<{ readonly state: { readonly last_seq: number } }>(
     connection,
-    `$JS.API.STREAM.INFO.${STREAM}`,
+    `$JS.API.STREAM.INFO.${STREAM_NAME}`,
     {},
   )
   return state.last_seq
 }
 
 /** Creates a push consumer that sends a subject's messages to an inbox, starting at `from`. It sends heartbeats when idle. */
-export const pushFrom = (
-  connection: Connection,
+export const createPushConsumer = (
+  connection: NatsServerConnection,
   {
     subject,
     from,
     inbox,
   }: { readonly subject: string; readonly from: number; readonly inbox: string },
 ): Promise<unknown> =>
-  ask(connection, `$JS.API.CONSUMER.CREATE.${STREAM}`, {
-    stream_name: STREAM,
+  callApi(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
+    stream_name: STREAM_NAME,
     config: {
       deliver_policy: 'by_start_sequence',
       opt_start_seq: from,
@@ -296,11 +298,14 @@ export const pushFrom = (
     },
   })
 
-const ask = async <Reply>(connection: Connection, subject: string, body: object): Promise<Reply> =>
-  answerOf<Reply>(await connection.request(subject, JSON.stringify(body)))
+const callApi = async <Reply>(
+  connection: NatsServerConnection,
+  subject: string,
+  body: object,
+): Promise<Reply> => parseReply<Reply>(await connection.request(subject, JSON.stringify(body)))
 
 /** Parses a JSON response. @throws JetStreamError if the response is an error */
-const answerOf = <Reply>(message: Msg): Reply => {
+const parseReply = <Reply>(message: Msg): Reply => {
   const reply = message.json<
     Reply & { readonly error?: { readonly err_code?: number; readonly description?: string } }
   >()

@@ -6,34 +6,43 @@
  */
 import type { Msg } from 'nats'
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
-import { clientOn } from '../shared/clients.ts'
-import { onWatchedKeys, Watch } from '../shared/watches.ts'
-import { Connection } from './connection.ts'
+import { createClient } from '../shared/clients.ts'
+import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
+import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { LOAD_SUBJECT, lastSequence, publish, pushFrom, WATCH_SUBJECT } from './stream.ts'
+import {
+  createPushConsumer,
+  LOAD_SUBJECT,
+  publish,
+  readLastSequence,
+  WATCH_SUBJECT,
+} from './stream.ts'
 
 /** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
 
 export const openWatch = async ({ node }: ClientContext): Promise<Client<WatchCall>> => {
-  const connection = await Connection.open(node)
-  const perform = onWatchedKeys({
+  const connection = await NatsServerConnection.open(node)
+  const perform = adaptWatches({
     write: async (changes) => {
       const revision = await publish(connection, WATCH_SUBJECT, JSON.stringify(changes))
       return { changes, revision }
     },
-    read: () => lastSequence(connection),
-    open: async (from) => startWatch(connection, from ?? (await lastSequence(connection)) + 1),
+    read: () => readLastSequence(connection),
+    open: async (from) => startWatch(connection, from ?? (await readLastSequence(connection)) + 1),
     load: () => publish(connection, LOAD_SUBJECT, ''),
   })
-  return clientOn(connection, perform, classifyError)
+  return createClient(connection, perform, classifyError)
 }
 
-const startWatch = async (connection: Connection, from: number): Promise<Watch> => {
+const startWatch = async (
+  connection: NatsServerConnection,
+  from: number,
+): Promise<BufferedWatch> => {
   let received = 0
   const { inbox, stop } = connection.listen((message) => {
     silence.refresh()
-    const { revision, number } = numbersOf(message)
+    const { revision, number } = parseSequences(message)
     const expected = revision === undefined ? received : received + 1
     // End the watch if the sequence number is unexpected: a message was lost, or the consumer lost its state and restarted
     // at 1.
@@ -49,10 +58,10 @@ const startWatch = async (connection: Connection, from: number): Promise<Watch> 
     stop()
     watch.fail(new Error(reason))
   }
-  const watch = new Watch(from, () => close('closed'))
+  const watch = new BufferedWatch(from, () => close('closed'))
   const silence = setTimeout(() => close('the consumer is silent'), SILENCE_MS)
   try {
-    await pushFrom(connection, { subject: WATCH_SUBJECT, from, inbox })
+    await createPushConsumer(connection, { subject: WATCH_SUBJECT, from, inbox })
     return watch
   } catch (error) {
     close('not created')
@@ -64,7 +73,7 @@ const startWatch = async (connection: Connection, from: number): Promise<Watch> 
  * Parses a message's stream sequence (`revision`) and consumer sequence (`number`) from its reply subject:
  * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat carries only the last consumer sequence.
  */
-const numbersOf = ({
+const parseSequences = ({
   reply = '',
   headers,
 }: Msg): { readonly revision?: number; readonly number: number } => {

@@ -29,7 +29,7 @@ const targetOf = async (answer: RequestListener, argument = ''): Promise<Target>
 }
 
 /** A server that implements the REST protocol under a path prefix. */
-const keeper = (prefix: string): RequestListener => {
+const fakeRestServer = (prefix: string): RequestListener => {
   const registers = new Map<string, number>()
   const elements = new Set<number>()
   return async (request, response) => {
@@ -70,7 +70,7 @@ const failure = (client: Client, call: Call): Promise<unknown> =>
 
 describe('the REST client', () => {
   test('supports registers and sets under a prefix, and reports the actual value of a failed compare-and-set', async () => {
-    const target = await targetOf(keeper('/api/v1'), '/api/v1/')
+    const target = await targetOf(fakeRestServer('/api/v1'), '/api/v1/')
     await http.ready(target, never)
     const register = await http.clients.register(target)
     const invoke = (call: Call) => register.invoke(call as never, never)

@@ -24,14 +24,20 @@ import {
   type SetCall,
   type Target,
 } from '../../harness/index.ts'
-import { clientOn, messageOf, onRegisters, onSet, parseJson } from '../shared/clients.ts'
+import {
+  adaptRegisters,
+  adaptSet,
+  createClient,
+  getErrorMessage,
+  parseJson,
+} from '../shared/clients.ts'
 import { withConnection } from '../shared/health.ts'
-import { HttpConnection, neverConnected, readHttpDate } from '../shared/http.ts'
+import { HttpConnection, isConnectFailure, readHttpDate } from '../shared/http.ts'
 
 const READY_MS = 1000
 const REQUEST_TIMEOUT = 408
 /** How much of an error's body is quoted, in characters. */
-const QUOTED = 200
+const MAX_QUOTED_CHARS = 200
 
 type Answer = Awaited<ReturnType<HttpConnection['request']>>
 
@@ -44,21 +50,21 @@ const openRegister = async (target: Target): Promise<Client<RegisterCall>> => {
   const server = connect(target)
   const pathOf = (key: string): string =>
     `${prefixOf(target)}/registers/${target.namespace ?? ''}${encodeURIComponent(key)}`
-  const registers = onRegisters({
+  const registers = adaptRegisters({
     read: async (key, signal) => {
       const answer = await server.request('GET', pathOf(key), undefined, signal)
-      return answer.status === 404 ? null : wholeOrNull(jsonOf(answer))
+      return answer.status === 404 ? null : requireIntegerOrNull(parseBody(answer))
     },
     write: async (key, value, signal) =>
-      done(await server.request('PUT', pathOf(key), value, signal)),
+      checkStatus(await server.request('PUT', pathOf(key), value, signal)),
     compareAndSet: async (key, from, to, signal) => {
       const answer = await server.request('POST', pathOf(key), { from, to }, signal)
-      if (answer.status === 409) throw refused(from, to, answer.body)
-      done(answer)
+      if (answer.status === 409) throw toCasFailure(from, to, answer.body)
+      checkStatus(answer)
       return from
     },
   })
-  return clientOn(server, registers, classifyError)
+  return createClient(server, registers, classifyError)
 }
 
 const openSet = async (target: Target): Promise<Client<SetCall>> => {
@@ -68,29 +74,29 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
     )
   const server = connect(target)
   const path = `${prefixOf(target)}/set`
-  const elements = onSet({
+  const elements = adaptSet({
     read: async (signal) => {
-      const found = jsonOf(await server.request('GET', path, undefined, signal))
-      if (Array.isArray(found)) return found.map(whole)
+      const found = parseBody(await server.request('GET', path, undefined, signal))
+      if (Array.isArray(found)) return found.map(requireInteger)
       throw new MalformedAnswer(found, 'a list of integers')
     },
     add: async (element, signal) =>
-      done(await server.request('PUT', `${path}/${element}`, element, signal)),
+      checkStatus(await server.request('PUT', `${path}/${element}`, element, signal)),
   })
-  return clientOn(server, elements, classifyError)
+  return createClient(server, elements, classifyError)
 }
 
 const classifyError = (error: unknown): unknown => {
-  if (neverConnected(error)) return new DefiniteError(messageOf(error))
+  if (isConnectFailure(error)) return new DefiniteError(getErrorMessage(error))
   const { name, data } = Object(error) as { readonly name?: string; readonly data?: string }
   // A parser error with data means a malformed response. Without data, the connection merely closed in mid-response.
   return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error
 }
 
 /** The error for a failed compare-and-set. The body of the 409 may contain the register's actual value. */
-const refused = (from: number, to: number, body: string): DefiniteError => {
+const toCasFailure = (from: number, to: number, body: string): DefiniteError => {
   try {
-    return new Refused([from, to, wholeOrNull(JSON.parse(body))])
+    return new Refused([from, to, requireIntegerOrNull(JSON.parse(body))])
   } catch {
     return new DefiniteError('409: the value was another one')
   }
@@ -100,30 +106,31 @@ const refused = (from: number, to: number, body: string): DefiniteError => {
  * Checks for a 2xx status. @throws DefiniteError if the server rejected the request, or another error if the outcome is
  * unknown
  */
-const done = ({ status, body }: Answer): void => {
+const checkStatus = ({ status, body }: Answer): void => {
   if (status >= 200 && status < 300) return
-  const message = `HTTP ${status}: ${body.slice(0, QUOTED)}`
+  const message = `HTTP ${status}: ${body.slice(0, MAX_QUOTED_CHARS)}`
   const isRefused = status >= 400 && status < 500 && status !== REQUEST_TIMEOUT
   throw isRefused ? new DefiniteError(message) : new Error(message)
 }
 
 /** Matches a truncated prefix of a valid response (a number, null, or a list of numbers). */
-const UNFINISHED = /^\s*(\[[-\d\s,]*|-|n|nu|nul)?$/
+const TRUNCATED_BODY = /^\s*(\[[-\d\s,]*|-|n|nu|nul)?$/
 
 /** Checks the status and parses the body. @throws MalformedAnswer if the body is complete but is not JSON */
-const jsonOf = (answer: Answer): unknown => {
-  done(answer)
+const parseBody = (answer: Answer): unknown => {
+  checkStatus(answer)
   const { body, headers } = answer
   // Without these headers, the body ends when the connection closes, so a killed server leaves a truncated body.
   const isDelimited = 'content-length' in headers || 'transfer-encoding' in headers
-  if (!isDelimited && UNFINISHED.test(body))
+  if (!isDelimited && TRUNCATED_BODY.test(body))
     throw new Error('the connection closed before the answer was complete')
   return parseJson(body)
 }
 
-const wholeOrNull = (value: unknown): number | null => (value === null ? null : whole(value))
+const requireIntegerOrNull = (value: unknown): number | null =>
+  value === null ? null : requireInteger(value)
 
-const whole = (value: unknown): number => {
+const requireInteger = (value: unknown): number => {
   if (Number.isSafeInteger(value)) return value as number
   throw new MalformedAnswer(value, 'an integer')
 }
@@ -143,7 +150,7 @@ export default {
       async (server, limit) => {
         const path = `${prefixOf(target)}/registers/ready`
         const { status, body } = await server.request('GET', path, undefined, limit)
-        if (status >= 500) throw new Error(`HTTP ${status}: ${body.slice(0, QUOTED)}`)
+        if (status >= 500) throw new Error(`HTTP ${status}: ${body.slice(0, MAX_QUOTED_CHARS)}`)
       },
     ),
   isPrimary: (target, signal) =>
@@ -151,7 +158,7 @@ export default {
       () => connect(target),
       { limitMs: READY_MS, signal },
       async (server, limit) =>
-        jsonOf(await server.request('GET', `${prefixOf(target)}/leader`, undefined, limit)) ===
+        parseBody(await server.request('GET', `${prefixOf(target)}/leader`, undefined, limit)) ===
         true,
     ),
   isLeaderOptional: true,

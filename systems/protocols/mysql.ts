@@ -6,7 +6,7 @@
 import type { Protocol, Target } from '../../harness/index.ts'
 import { Connection, type Login } from '../sql/mariadb/connection.ts'
 import { dialect } from '../sql/mariadb/dialect.ts'
-import { prepare, sqlProtocol } from './sql.ts'
+import { defineSqlProtocol, prepareConnection } from './sql.ts'
 
 const OWN_DATABASE = 'schism'
 
@@ -30,7 +30,7 @@ export default {
   port: 3306,
   argument: { name: 'PASSWORD', required: false, isSecret: true },
   refusal: /Access denied for user/,
-  ...sqlProtocol({
+  ...defineSqlProtocol({
     dialect,
     drop: (namespace) => `DROP DATABASE IF EXISTS ${namespace}`,
     levels: {
@@ -40,24 +40,30 @@ export default {
       serializable: 'serializable',
     },
     open: (target, level) =>
-      prepare(Connection.open(target.node, undefined, loginOf(target)), async (connection) => {
-        if (level !== undefined)
-          await connection.run({
-            name: 'level',
-            text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
-          })
-        // A replica accepts writes from root and would then diverge, so make the session read-only.
-        if (!(await dialect.isWritable(connection)))
-          await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
-      }),
+      prepareConnection(
+        Connection.open(target.node, undefined, loginOf(target)),
+        async (connection) => {
+          if (level !== undefined)
+            await connection.run({
+              name: 'level',
+              text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
+            })
+          // A replica accepts writes from root and would then diverge, so make the session read-only.
+          if (!(await dialect.isWritable(connection)))
+            await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
+        },
+      ),
     openFirst: (target) => {
       const { database, ...login } = loginOf(target)
       const name = quoted(database)
-      return prepare(Connection.open(target.node, undefined, login), async (connection) => {
-        if (await dialect.isWritable(connection))
-          await connection.run({ name: 'make', text: `CREATE DATABASE IF NOT EXISTS ${name}` })
-        await connection.run({ name: 'use', text: `USE ${name}` })
-      })
+      return prepareConnection(
+        Connection.open(target.node, undefined, login),
+        async (connection) => {
+          if (await dialect.isWritable(connection))
+            await connection.run({ name: 'make', text: `CREATE DATABASE IF NOT EXISTS ${name}` })
+          await connection.run({ name: 'use', text: `USE ${name}` })
+        },
+      )
     },
   }),
 } satisfies Protocol

@@ -6,10 +6,10 @@
 import { BrokenClient, type Protocol, type Target } from '../../harness/index.ts'
 import { Connection } from '../sql/postgres/connection.ts'
 import { dialect } from '../sql/postgres/dialect.ts'
-import { prepare, sqlProtocol } from './sql.ts'
+import { defineSqlProtocol, prepareConnection } from './sql.ts'
 
 /** Returns the value of the first of these environment variables that is set. */
-const oneOf = (
+const readFirstVariable = (
   environment: Target['environment'],
   ...names: readonly string[]
 ): string | undefined => names.map((name) => environment[name]).find((value) => value !== undefined)
@@ -18,18 +18,24 @@ const open = (
   { node, environment, argument, namespace: schema }: Target,
   isolation = 'read committed',
 ) => {
-  const user = oneOf(environment, 'POSTGRES_USER', 'POSTGRESQL_USERNAME', 'PGUSER') ?? 'postgres'
-  const database = oneOf(environment, 'POSTGRES_DB', 'POSTGRESQL_DATABASE', 'PGDATABASE') ?? user
+  const user =
+    readFirstVariable(environment, 'POSTGRES_USER', 'POSTGRESQL_USERNAME', 'PGUSER') ?? 'postgres'
+  const database =
+    readFirstVariable(environment, 'POSTGRES_DB', 'POSTGRESQL_DATABASE', 'PGDATABASE') ?? user
   const password =
-    argument || oneOf(environment, 'POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD', 'PGPASSWORD')
+    argument ||
+    readFirstVariable(environment, 'POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD', 'PGPASSWORD')
   const login = { user, database, ...(password === undefined ? {} : { password }) }
-  return prepare(Connection.open(node, { login, isolation, schema }), async (connection) => {
-    if (schema === undefined) return
-    // Verify search_path, because a connection pooler may drop it. Clients would then write to the user's own tables.
-    const [[path] = []] = await connection.run({ name: 'path', text: 'SHOW search_path' })
-    if (path !== schema)
-      throw new BrokenClient(`${node.name} has the search_path ${path}: expected ${schema}`)
-  })
+  return prepareConnection(
+    Connection.open(node, { login, isolation, schema }),
+    async (connection) => {
+      if (schema === undefined) return
+      // Verify search_path, because a connection pooler may drop it. Clients would then write to the user's own tables.
+      const [[path] = []] = await connection.run({ name: 'path', text: 'SHOW search_path' })
+      if (path !== schema)
+        throw new BrokenClient(`${node.name} has the search_path ${path}: expected ${schema}`)
+    },
+  )
 }
 
 export default {
@@ -37,11 +43,11 @@ export default {
   port: 5432,
   argument: { name: 'PASSWORD', required: false, isSecret: true },
   refusal: /password authentication failed|client password must be|no pg_hba\.conf entry/,
-  ...sqlProtocol({
+  ...defineSqlProtocol({
     dialect,
     open,
     openFirst: (target) =>
-      prepare(open(target), async (connection) => {
+      prepareConnection(open(target), async (connection) => {
         if (target.namespace !== undefined && (await dialect.isWritable(connection)))
           await connection.run({
             name: 'make',

@@ -94,29 +94,32 @@ describe('the protocol client', () => {
   })
   afterAll(() => cluster?.down())
 
-  test.each(names)('for %s supports registers, sets, and leader and clock queries', async (name) => {
-    const { protocol } = servers[name]
-    const at = target(cluster, name)
-    const register = await protocol.clients.register(at)
-    const invoke = (call: Call) => register.invoke(call as never, never)
-    expect(await invoke({ f: 'read', key: 1, value: null })).toBeNull()
-    expect(await invoke({ f: 'write', key: 1, value: 5 })).toBe(5)
-    expect(await invoke({ f: 'cas', key: 1, value: [5, 6] })).toEqual([5, 6])
-    const refusal = await invoke({ f: 'cas', key: 1, value: [5, 7] }).catch((error) => error)
-    expect(refusal).toEqual(new Refused([5, 7, 6]))
-    expect(await invoke({ f: 'read', key: 1, value: null })).toBe(6)
-    await register.close()
+  test.each(names)(
+    'for %s supports registers, sets, and leader and clock queries',
+    async (name) => {
+      const { protocol } = servers[name]
+      const at = target(cluster, name)
+      const register = await protocol.clients.register(at)
+      const invoke = (call: Call) => register.invoke(call as never, never)
+      expect(await invoke({ f: 'read', key: 1, value: null })).toBeNull()
+      expect(await invoke({ f: 'write', key: 1, value: 5 })).toBe(5)
+      expect(await invoke({ f: 'cas', key: 1, value: [5, 6] })).toEqual([5, 6])
+      const refusal = await invoke({ f: 'cas', key: 1, value: [5, 7] }).catch((error) => error)
+      expect(refusal).toEqual(new Refused([5, 7, 6]))
+      expect(await invoke({ f: 'read', key: 1, value: null })).toBe(6)
+      await register.close()
 
-    const set = await protocol.clients.set(at)
-    await set.invoke({ f: 'add', value: 3 } as never, never)
-    expect(await set.invoke({ f: 'read', value: null } as never, never)).toEqual([3])
-    await set.close()
+      const set = await protocol.clients.set(at)
+      await set.invoke({ f: 'add', value: 3 } as never, never)
+      expect(await set.invoke({ f: 'read', value: null } as never, never)).toEqual([3])
+      await set.close()
 
-    expect(await protocol.isPrimary(at, never)).toBe(true)
-    const time = await protocol.wallTime(at, never)
-    const here = await cluster.exec(name, ['date', '+%s'])
-    expect(Math.abs(time!.ms / 1000 - Number(here))).toBeLessThan(60)
-  })
+      expect(await protocol.isPrimary(at, never)).toBe(true)
+      const time = await protocol.wallTime(at, never)
+      const here = await cluster.exec(name, ['date', '+%s'])
+      expect(Math.abs(time!.ms / 1000 - Number(here))).toBeLessThan(60)
+    },
+  )
 
   test.each(names)(
     'for %s keeps the lists of each namespace apart, and removes them',
@@ -153,14 +156,14 @@ describe('the protocol client', () => {
     async (name, port) => {
       const { host, port: open } = target(cluster, name).node.endpoint(port)
       const judge = async (isolation: string): Promise<string> => {
-        const words =
+        const commandLine =
           `test --hosts ${host}:${open} --client ${name} -w list-append --time-limit 4 --rate 1000 -o keys=3 ` +
           `--promise serializable`
         const schism = commandIn({
           cwd: mkdtempSync(join(tmpdir(), 'schism-hosts-')),
           env: servers[name].environment,
         })
-        return (await schism(...words.split(' '), '-o', `isolation=${isolation}`)).stdout
+        return (await schism(...commandLine.split(' '), '-o', `isolation=${isolation}`)).stdout
       }
       expect(await judge('serializable')).toMatch(/^VALID/)
       expect(await judge('read-committed')).toMatch(/^VIOLATION/)

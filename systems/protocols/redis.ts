@@ -15,10 +15,14 @@ import type {
   Target,
 } from '../../harness/index.ts'
 import { openCluster } from '../redis/redis-cluster/connection.ts'
-import { registerOf, Session, setOf } from '../redis/redis-sentinel/clients.ts'
+import {
+  createRegisterClient,
+  createSetClient,
+  RedisSession,
+} from '../redis/redis-sentinel/clients.ts'
 import { openServer } from '../redis/redis-sentinel/connection.ts'
-import { listAppendOf } from '../redis/redis-sentinel/list-append.ts'
-import { ask, readClock } from '../shared/redis.ts'
+import { createListAppendClient } from '../redis/redis-sentinel/list-append.ts'
+import { queryAndClose, readClock } from '../shared/redis.ts'
 
 const loginOf = ({ environment, argument, namespace }: Target) => {
   const { REDIS_USERNAME: username, REDIS_PASSWORD } = environment
@@ -32,27 +36,27 @@ const loginOf = ({ environment, argument, namespace }: Target) => {
 
 const connect = (target: Target): Promise<Redis> => openServer(target.node, loginOf(target))
 
-const open = async (target: Target): Promise<Session> => {
+const open = async (target: Target): Promise<RedisSession> => {
   const redis = await connect(target)
   // A Redis-compatible server may not support INFO.
   const about = await redis.info('cluster').catch(() => '')
-  if (!about.includes('cluster_enabled:1')) return new Session(redis, redis, 0)
+  if (!about.includes('cluster_enabled:1')) return new RedisSession(redis, redis, 0)
   redis.disconnect()
   const cluster = await openCluster(target.cluster.nodes, loginOf(target))
-  return new Session(cluster, cluster, 0)
+  return new RedisSession(cluster, cluster, 0)
 }
 
-const opened =
-  <C extends Call>(clientOf: (session: Session) => Client<C>): OpenTarget<C> =>
+const toOpener =
+  <C extends Call>(clientOf: (session: RedisSession) => Client<C>): OpenTarget<C> =>
   async (target) =>
     clientOf(await open(target))
 
-const register = opened(registerOf)
+const register = toOpener(createRegisterClient)
 
-const passwordIn = (configuration: string): string | undefined => {
-  const [, required, own] =
+const parsePassword = (configuration: string): string | undefined => {
+  const [, required, aclPassword] =
     /^\s*(?:requirepass\s+"?([^\s"]+)|user\s+default\s.*>(\S+))/m.exec(configuration) ?? []
-  return required ?? own
+  return required ?? aclPassword
 }
 
 export default {
@@ -62,8 +66,8 @@ export default {
   clients: {
     register,
     'read-write': register as OpenTarget<ReadWriteCall>,
-    set: opened(setOf),
-    'list-append': async (target) => listAppendOf(await open(target), target),
+    set: toOpener(createSetClient),
+    'list-append': async (target) => createListAppendClient(await open(target), target),
   },
   removeData: async ({ namespace, ...target }) => {
     const redis = await connect(target)
@@ -84,12 +88,12 @@ export default {
         ? command[at + 1]
         : file === undefined
           ? undefined
-          : passwordIn(await cluster.exec(node.name, ['cat', file]))
+          : parsePassword(await cluster.exec(node.name, ['cat', file]))
     return password === undefined ? {} : { REDIS_PASSWORD: password }
   },
   ready: async (target) => {
     try {
-      await ask(connect(target), (redis) => redis.get('ready'))
+      await queryAndClose(connect(target), (redis) => redis.get('ready'))
     } catch (error) {
       // MOVED means that this server is up, and another server owns the key.
       if (!(error as Error).message.startsWith('MOVED')) throw error
@@ -97,6 +101,6 @@ export default {
   },
   refusal: /^(NOAUTH|WRONGPASS|ERR invalid password)/,
   isPrimary: async (target) =>
-    (await ask(connect(target), (redis) => redis.role()))[0] === 'master',
-  wallTime: (target) => ask(connect(target), readClock),
+    (await queryAndClose(connect(target), (redis) => redis.role()))[0] === 'master',
+  wallTime: (target) => queryAndClose(connect(target), readClock),
 } satisfies Protocol

@@ -7,9 +7,9 @@ import type {
   Target,
 } from '../../harness/index.ts'
 import { withConnection } from '../shared/health.ts'
-import { clientsOf, lists } from '../sql/clients.ts'
+import { createSqlClients, listsOption } from '../sql/clients.ts'
 import type { Connection } from '../sql/connection.ts'
-import { type Dialect, tables } from '../sql/dialect.ts'
+import { createTableStatements, type Dialect } from '../sql/dialect.ts'
 
 const ASK_MS = 1000
 /** The timeout for setup and cleanup. It is long because distributed databases take seconds to create and drop tables. */
@@ -31,14 +31,14 @@ interface SqlProtocol {
   readonly levels: Readonly<Record<string, ConsistencyModel>>
 }
 
-const USUAL_LEVEL = 'serializable'
+const DEFAULT_LEVEL = 'serializable'
 
 const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
-  const single = clientsOf(
+  const single = createSqlClients(
     () => dialect,
     (context) => open(context as Target),
   )
-  const transactional = clientsOf(
+  const transactional = createSqlClients(
     () => dialect,
     (context) => open(context as Target, String(context.options.isolation).replace('-', ' ')),
   )
@@ -47,7 +47,7 @@ const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
     type: 'choice',
     summary: 'isolation level of transactions',
     choices: Object.keys(levels),
-    default: USUAL_LEVEL,
+    default: DEFAULT_LEVEL,
   } as const
   return {
     clients: {
@@ -56,7 +56,7 @@ const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
       'read-write': register as OpenTarget<ReadWriteCall>,
       set,
     },
-    options: { isolation, lists },
+    options: { isolation, lists: listsOption },
     claims: (options: OptionValues) => {
       const level = String(options.isolation)
       const claim = {
@@ -68,7 +68,7 @@ const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
   }
 }
 
-export const sqlProtocol = (parts: SqlProtocol) => {
+export const defineSqlProtocol = (parts: SqlProtocol) => {
   const { dialect, open, openFirst, drop } = parts
   const { isWritable, clock } = dialect
   return {
@@ -88,7 +88,7 @@ export const sqlProtocol = (parts: SqlProtocol) => {
         { limitMs: SET_UP_MS, signal },
         async (connection) => {
           if (await isWritable(connection))
-            for (const [n, table] of tables.entries())
+            for (const [n, table] of createTableStatements.entries())
               await connection.run({
                 name: `make-${n}`,
                 text: table.replace('CREATE TABLE', 'CREATE TABLE IF NOT EXISTS'),
@@ -112,7 +112,7 @@ export const sqlProtocol = (parts: SqlProtocol) => {
 }
 
 /** Runs setup statements on a new connection, and closes the connection if they fail. */
-export const prepare = async (
+export const prepareConnection = async (
   opening: Promise<Connection>,
   work: (connection: Connection) => Promise<unknown>,
 ): Promise<Connection> => {

@@ -9,8 +9,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { CommandCall, Json, OpenClient } from '../../harness/index.ts'
-import { openCommandsOn } from '../shared/commands.ts'
-import { Connection } from './connection.ts'
+import { createCommandClient } from '../shared/commands.ts'
+import { RabbitConnection } from './connection.ts'
 
 type Command =
   | { readonly call: string; readonly with?: readonly Json[] }
@@ -24,9 +24,9 @@ type Command =
 
 export const openCommands: OpenClient<CommandCall> = async (context) => {
   const { cluster, node } = context
-  const connection = await Connection.open(node)
+  const connection = await RabbitConnection.open(node)
   const { channel } = connection
-  return openCommandsOn(context, connection, async (send) => {
+  return createCommandClient(context, connection, async (send) => {
     const command = send as unknown as Command
     if ('run' in command) return cluster.exec(node.name, command.run)
     if ('call' in command) {

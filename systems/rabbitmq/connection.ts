@@ -7,14 +7,14 @@ import { CLIENT_PORT } from './nodes.ts'
 /** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
 const OPEN_LIMIT_MS = 1500
 
-export class Connection {
+export class RabbitConnection {
   private constructor(
     readonly channel: ConfirmChannel,
     private readonly socket: AbortController,
   ) {}
 
   /** Connects to a node and opens a confirm channel. @throws the driver's error if it cannot connect */
-  static async open(node: ClusterNode): Promise<Connection> {
+  static async open(node: ClusterNode): Promise<RabbitConnection> {
     const socket = new AbortController()
     try {
       return await withTimeout(
@@ -25,8 +25,8 @@ export class Connection {
           // `net.connect` destroys the socket when the signal aborts.
           const options = { noDelay: true, signal: socket.signal }
           const connection = await connect({ hostname: host, port }, options)
-          const channel = await withoutEvents(connection).createConfirmChannel()
-          return new Connection(withoutEvents(channel), socket)
+          const channel = await ignoreErrorEvents(connection).createConfirmChannel()
+          return new RabbitConnection(ignoreErrorEvents(channel), socket)
         },
       )
     } catch (error) {
@@ -64,5 +64,5 @@ export class Connection {
 }
 
 /** Ignores error events, which would crash Node without a listener. Pending operations still receive the error. */
-const withoutEvents = <T extends ChannelModel | ConfirmChannel>(emitter: T): T =>
+const ignoreErrorEvents = <T extends ChannelModel | ConfirmChannel>(emitter: T): T =>
   emitter.on('error', () => {}) as T

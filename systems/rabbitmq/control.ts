@@ -6,12 +6,12 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { ClusterNode } from '../../harness/index.ts'
 
-export const QUEUE = 'queue'
+export const QUEUE_NAME = 'queue'
 
 const CONTROL_PORT = 5600
 
 /** A node's view of the cluster and of its own role in each queue. */
-export interface NodeState {
+export interface RabbitNodeState {
   /** How many nodes of the cluster this one is connected to, itself included. */
   readonly connected: number
   readonly queues: readonly {
@@ -22,7 +22,7 @@ export interface NodeState {
 }
 
 interface Answers {
-  readonly state: NodeState
+  readonly state: RabbitNodeState
   /** How many messages the queue holds, including those that clients have received and not acknowledged. */
   readonly count: number
   /** The time on the node's clock, ms since 1970. */
@@ -34,7 +34,7 @@ interface Answers {
 }
 
 /** Sends a query to a node's control module and parses the response. @throws if the node does not answer */
-export const ask = async <Question extends keyof Answers>(
+export const queryNode = async <Question extends keyof Answers>(
   node: ClusterNode,
   question: Question,
   signal: AbortSignal,
@@ -80,7 +80,7 @@ serve(Socket) ->
 
 answer(<<"time">>) -> erlang:system_time(millisecond);
 answer(<<"count">>) ->
-  {ok, Queue} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"${QUEUE}">>)),
+  {ok, Queue} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"${QUEUE_NAME}">>)),
   case amqqueue:get_pid(Queue) of
     {_, _} = Leader ->
       {ok, Count, _} = ra:consistent_query(Leader, fun rabbit_fifo:query_messages_total/1),
@@ -97,7 +97,7 @@ answer(<<"features">>) -> ok =:= rabbit_feature_flags:enable_all();
 answer(<<"mirror">>) ->
   Definition = <<"{\\"ha-mode\\":\\"all\\",\\"ha-sync-mode\\":\\"automatic\\"}">>,
   ok =:= rabbit_policy:parse_set(
-    <<"/">>, <<"mirror">>, <<"^${QUEUE}$">>, Definition, 0, <<"queues">>, <<"schism">>).
+    <<"/">>, <<"mirror">>, <<"^${QUEUE_NAME}$">>, Definition, 0, <<"queues">>, <<"schism">>).
 
 role(Queue) ->
   Process = amqqueue:get_pid(Queue),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { unready } from './health.ts'
+import { findUnreadyReason } from './health.ts'
 
 const state = (name: string, role: string, connected = 3) => ({
   name,
@@ -10,8 +10,8 @@ const followers = [state('n2', 'follower'), state('n3', 'follower')]
 
 describe('RabbitMQ', () => {
   it('is ready with one leader and all replicas, or before the queue exists', () => {
-    expect(unready([state('n1', 'leader'), ...followers])).toBeUndefined()
-    expect(unready([{ name: 'n1', connected: 1, queues: [] }])).toBeUndefined()
+    expect(findUnreadyReason([state('n1', 'leader'), ...followers])).toBeUndefined()
+    expect(findUnreadyReason([{ name: 'n1', connected: 1, queues: [] }])).toBeUndefined()
   })
 
   it.each([
@@ -19,11 +19,13 @@ describe('RabbitMQ', () => {
     [state('n1', 'leader', 2), 'n1 is connected to 1 of 2 other nodes'],
     [state('n1', 'recover'), 'n1 is recover in queue'],
   ])('is not ready if a node reports %j', (first, reason) => {
-    expect(unready([first, ...followers])).toBe(reason)
+    expect(findUnreadyReason([first, ...followers])).toBe(reason)
   })
 
   it('is not ready with two leaders', () => {
     const reason = 'leaders of queue: n1, n2, expected one'
-    expect(unready([state('n1', 'leader'), state('n2', 'leader'), followers[1]!])).toBe(reason)
+    expect(findUnreadyReason([state('n1', 'leader'), state('n2', 'leader'), followers[1]!])).toBe(
+      reason,
+    )
   })
 })

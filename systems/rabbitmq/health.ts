@@ -3,9 +3,9 @@
  * has one leader and all its replicas. The check creates the queue if it does not exist.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, withConnection, withName } from '../shared/health.ts'
-import { Connection } from './connection.ts'
-import { ask, type NodeState, QUEUE } from './control.ts'
+import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
+import { RabbitConnection } from './connection.ts'
+import { QUEUE_NAME, queryNode, type RabbitNodeState } from './control.ts'
 import { QUEUE_TYPE_FILE } from './nodes.ts'
 
 const READY_LIMIT_MS = 3000
@@ -17,22 +17,25 @@ export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void
   const limits = { limitMs: READY_LIMIT_MS, signal }
   const { nodes } = cluster
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
-  const states: (NodeState & { readonly name: string })[] = []
+  const states: (RabbitNodeState & { readonly name: string })[] = []
   // Query nodes sequentially: this check runs often while the nodes are starting and need all the CPU.
   for (const node of nodes) {
-    states.push({ name: node.name, ...(await withName(node, ask(node, 'state', limit))) })
-    await withName(
+    states.push({
+      name: node.name,
+      ...(await prefixErrorsWithNode(node, queryNode(node, 'state', limit))),
+    })
+    await prefixErrorsWithNode(
       node,
       withConnection(
-        () => Connection.open(node),
+        () => RabbitConnection.open(node),
         limits,
         async () => {},
       ),
     )
   }
-  const reason = unready(states)
+  const reason = findUnreadyReason(states)
   if (reason !== undefined) throw new Error(reason)
-  if (states[0]!.queues.some(({ name }) => name === QUEUE)) return
+  if (states[0]!.queues.some(({ name }) => name === QUEUE_NAME)) return
   await createQueue(cluster, nodes[0]!, limit)
   throw new Error('the queue was created just now')
 }
@@ -41,25 +44,25 @@ export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void
 export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LEADER_LIMIT_MS)])
   return findPrimaries(cluster.nodes, async (node) => {
-    const { queues } = await ask(node, 'state', limit)
+    const { queues } = await queryNode(node, 'state', limit)
     return queues.toSorted((a, b) => (a.name < b.name ? -1 : 1))[0]?.role === 'leader'
   })
 }
 
 /** Enables all feature flags, which the next version requires before an upgrade. @throws if a node refuses */
 export const enableFeatures = async ({ nodes }: Cluster): Promise<void> => {
-  if (!(await ask(nodes[0]!, 'features', AbortSignal.timeout(FEATURES_LIMIT_MS))))
+  if (!(await queryNode(nodes[0]!, 'features', AbortSignal.timeout(FEATURES_LIMIT_MS))))
     throw new Error('RabbitMQ did not enable all features')
 }
 
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => ({
-  ms: await ask(node, 'time', signal),
+  ms: await queryNode(node, 'time', signal),
   withinMs: 1,
 })
 
 /** Returns the reason why the cluster is not ready, or undefined if it is ready. */
-export const unready = (
-  states: readonly (NodeState & { readonly name: string })[],
+export const findUnreadyReason = (
+  states: readonly (RabbitNodeState & { readonly name: string })[],
 ): string | undefined => {
   for (const { name, connected, queues } of states) {
     if (connected !== states.length)
@@ -85,11 +88,11 @@ const createQueue = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const type = (await cluster.exec(node.name, ['cat', QUEUE_TYPE_FILE])).trim()
-  if (type === 'classic') await ask(node, 'mirror', signal)
+  if (type === 'classic') await queryNode(node, 'mirror', signal)
   await withConnection(
-    () => Connection.open(node),
+    () => RabbitConnection.open(node),
     { limitMs: READY_LIMIT_MS, signal },
     ({ channel }) =>
-      channel.assertQueue(QUEUE, { durable: true, arguments: { 'x-queue-type': type } }),
+      channel.assertQueue(QUEUE_NAME, { durable: true, arguments: { 'x-queue-type': type } }),
   )
 }

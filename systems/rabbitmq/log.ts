@@ -11,18 +11,18 @@ import {
   type LogCall,
   type LogPoll,
 } from '../../harness/index.ts'
-import { clientOn, messageOf, type Perform, parseInteger } from '../shared/clients.ts'
-import { Connection } from './connection.ts'
+import { createClient, getErrorMessage, type PerformCall, parseInteger } from '../shared/clients.ts'
+import { RabbitConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
 
 /** How long a poll waits for a first message. */
-const PATIENCE_MS = 100
+const POLL_WAIT_MS = 100
 
 /** The maximum number of unacknowledged messages that the broker sends to a consumer. */
 const PREFETCH = 200
 
 export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>> => {
-  const connection = await Connection.open(node)
+  const connection = await RabbitConnection.open(node)
   const { channel } = connection
   await channel.prefetch(PREFETCH)
   const declared = new Set<string>()
@@ -38,7 +38,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
     return name
   }
 
-  const perform: Perform<LogCall> = async (call) => {
+  const perform: PerformCall<LogCall> = async (call) => {
     switch (call.f) {
       case 'assign': {
         await consumer.cancel()
@@ -51,22 +51,22 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
         return [['poll', await consumer.poll()]]
       case 'send': {
         const [[, partition, message]] = call.value
-        await connection.publish(await beforehand(streamOf(partition)), String(message))
+        await connection.publish(await failDefinitely(streamOf(partition)), String(message))
         return call.value
       }
       default:
         throw new DefiniteError(`a stream of RabbitMQ has no ${call.f}`)
     }
   }
-  return clientOn(connection, perform, classifyError)
+  return createClient(connection, perform, classifyError)
 }
 
 /** Wraps a step that precedes publishing. Its failure is definite, because nothing has been published yet. */
-const beforehand = async <T>(work: Promise<T>): Promise<T> => {
+const failDefinitely = async <T>(work: Promise<T>): Promise<T> => {
   try {
     return await work
   } catch (error) {
-    throw new DefiniteError(messageOf(error))
+    throw new DefiniteError(getErrorMessage(error))
   }
 }
 
@@ -100,7 +100,7 @@ class Consumer {
       const arrival = new Promise<void>((resolve) => {
         this.wake = resolve
       })
-      await Promise.race([arrival, pause(PATIENCE_MS)])
+      await Promise.race([arrival, pause(POLL_WAIT_MS)])
     }
     if (this.isCancelled) throw new Error('the broker cancelled the consumer')
     const messages: Record<string, (readonly [number, number])[]> = {}

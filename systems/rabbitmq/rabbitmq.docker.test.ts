@@ -4,8 +4,8 @@ import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
 import { collectDefaults } from '../../harness/define.ts'
 import type { Client, LogCall, QueueCall } from '../../harness/index.ts'
-import { Connection } from './connection.ts'
-import { QUEUE } from './control.ts'
+import { RabbitConnection } from './connection.ts'
+import { QUEUE_NAME } from './control.ts'
 import system from './index.ts'
 import { openLog } from './log.ts'
 import { openQueue } from './queue.ts'
@@ -39,8 +39,8 @@ describe('a cluster of RabbitMQ nodes', () => {
     const [writer, reader, subscriber] = clients
     for (const value of [1, 2]) await writer!.invoke({ f: 'enqueue', value }, never)
 
-    const careless = await Connection.open(cluster.nodes[1]!)
-    expect(await careless.channel.get(QUEUE)).toMatchObject({ content: Buffer.from('1') })
+    const careless = await RabbitConnection.open(cluster.nodes[1]!)
+    expect(await careless.channel.get(QUEUE_NAME)).toMatchObject({ content: Buffer.from('1') })
     expect(await subscriber!.invoke(dequeue, never)).toBe(2)
     // The dequeue must not report an empty queue, because another client holds an unacknowledged message.
     await expect(reader!.invoke(dequeue, never)).rejects.toThrow('not acknowledged: 1')

@@ -22,7 +22,7 @@ import {
   type LockCall,
   monotonicMs,
 } from '../../harness/index.ts'
-import { connect, SERVER_PORT, strictOptions } from '../shared/redis.ts'
+import { connect, noRetryOptions, SERVER_PORT } from '../shared/redis.ts'
 
 /** The timeout of a request to one server, ms. It is short so that waiting for a dead server uses up little of the lease. */
 const ANSWER_LIMIT_MS = 50
@@ -31,7 +31,7 @@ const CONNECT_LIMIT_MS = 200
 /** Connects to one Redis server. @throws the driver's error if the server is unreachable */
 export const openServer = async (node: ClusterNode): Promise<Redis> => {
   const redis = new Redis({
-    ...strictOptions,
+    ...noRetryOptions,
     ...node.endpoint(SERVER_PORT),
     connectTimeout: CONNECT_LIMIT_MS,
     commandTimeout: ANSWER_LIMIT_MS,
@@ -53,18 +53,18 @@ return 0`
 export const openLock = async ({ cluster }: ClientContext): Promise<Client<LockCall>> => {
   const servers = cluster.nodes.map((node) => new Server(node))
   /** Maps each lock that this client holds to the random value that the client stored in it. */
-  const own = new Map<string, string>()
+  const heldValues = new Map<string, string>()
   return {
     invoke: async (call) => {
       const name = `lock:${call.key}`
       if (call.f === 'release') {
-        await release(servers, name, own.get(name))
-        own.delete(name)
+        await release(servers, name, heldValues.get(name))
+        heldValues.delete(name)
         return null
       }
       const value = randomUUID()
       await acquire(servers, name, value, call.value.ttlMs)
-      own.set(name, value)
+      heldValues.set(name, value)
       return call.value
     },
     close: async () => {

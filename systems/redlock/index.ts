@@ -5,15 +5,20 @@
  */
 import { defineSystem, type NodeSpec } from '../../harness/index.ts'
 import { DATA_FOLDER, servers } from '../shared/nodes.ts'
-import { ask, readClock, SERVER_PORT } from '../shared/redis.ts'
+import { queryAndClose, readClock, SERVER_PORT } from '../shared/redis.ts'
 import { openLock, openServer } from './clients.ts'
 
 const spec = (): NodeSpec => ({
   argv: [
     'redis-server',
-    '--port', String(SERVER_PORT),
-    '--bind', '0.0.0.0', '--protected-mode', 'no',
-    '--dir', DATA_FOLDER,
+    '--port',
+    String(SERVER_PORT),
+    '--bind',
+    '0.0.0.0',
+    '--protected-mode',
+    'no',
+    '--dir',
+    DATA_FOLDER,
   ],
   dataFolder: DATA_FOLDER,
 })
@@ -27,9 +32,9 @@ export default defineSystem({
   members: servers('r'),
   spec,
   ready: async ({ nodes }) => {
-    await Promise.all(nodes.map((node) => ask(openServer(node), (redis) => redis.ping())))
+    await Promise.all(nodes.map((node) => queryAndClose(openServer(node), (redis) => redis.ping())))
   },
-  wallTime: (node) => ask(openServer(node), readClock),
+  wallTime: (node) => queryAndClose(openServer(node), readClock),
   clients: { lock: openLock },
   claims: () => ({
     lock: {

@@ -13,16 +13,16 @@ import {
 } from '../../harness/index.ts'
 
 /** Executes one operation against the system. Driver errors are thrown as they are, without classification. */
-export type Perform<C extends Call> = (call: C, signal: AbortSignal) => Promise<C['value']>
+export type PerformCall<C extends Call> = (call: C, signal: AbortSignal) => Promise<C['value']>
 
 /**
  * Creates a client with its own connection. A timeout closes the connection, so that a later operation cannot receive a late
  * response.
  * @param classifyError turns an error into a `DefiniteError` if it proves that nothing happened
  */
-export const clientOn = <C extends Call>(
+export const createClient = <C extends Call>(
   connection: { close(): unknown },
-  perform: Perform<C>,
+  perform: PerformCall<C>,
   classifyError: (error: unknown) => unknown,
 ): Client<C> => ({
   invoke: async (call, signal) => {
@@ -43,7 +43,7 @@ export const clientOn = <C extends Call>(
 })
 
 /** The operations on registers that a system offers. */
-export interface Registers {
+export interface RegisterOperations {
   /** Returns null for a register that was never written. */
   read(key: string, signal: AbortSignal): Promise<number | null>
   write(key: string, value: number, signal: AbortSignal): Promise<unknown>
@@ -52,8 +52,8 @@ export interface Registers {
 }
 
 /** Adapts a system's read, write and compare-and-set to the calls of the register workload. */
-export const onRegisters =
-  (registers: Registers): Perform<RegisterCall> =>
+export const adaptRegisters =
+  (registers: RegisterOperations): PerformCall<RegisterCall> =>
   (call, signal) => {
     const key = String(call.key)
     switch (call.f) {
@@ -72,30 +72,30 @@ export const onRegisters =
   }
 
 /** The operations on one set that a system offers. */
-export interface Elements {
+export interface SetOperations {
   read(signal: AbortSignal): Promise<readonly number[]>
   add(element: number, signal: AbortSignal): Promise<unknown>
 }
 
 /** Adapts a system's read and add to the calls of the set workload. */
-export const onSet =
-  (elements: Elements): Perform<SetCall> =>
+export const adaptSet =
+  (elements: SetOperations): PerformCall<SetCall> =>
   (call, signal) =>
     call.f === 'read'
       ? elements.read(signal)
       : elements.add(call.value, signal).then(() => call.value)
 
 /** Wraps the read that precedes a conditional write. Its failure is definite, because nothing has been written yet. */
-export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
+export const readBeforeWrite = async <T>(read: Promise<T>): Promise<T> => {
   try {
     return await read
   } catch (error) {
-    throw new DefiniteError(`read: ${messageOf(error)}`, { cause: error })
+    throw new DefiniteError(`read: ${getErrorMessage(error)}`, { cause: error })
   }
 }
 
 /** Parses a register's value; returns null if it has none. @throws MalformedAnswer if the value is not an integer */
-export const integerOrNull = (found: unknown): number | null =>
+export const parseIntegerOrNull = (found: unknown): number | null =>
   found === undefined || found === null ? null : parseInteger(found)
 
 /** Parses an integer that a system returned, possibly as text. @throws MalformedAnswer for any other value */
@@ -115,5 +115,5 @@ export const parseJson = (text: string): unknown => {
   }
 }
 
-export const messageOf = (error: unknown): string =>
+export const getErrorMessage = (error: unknown): string =>
   error instanceof Error ? error.message : String(error)

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { type Cluster, type CommandCall, DefiniteError, type Json } from '../../harness/index.ts'
-import { openCommandsOn } from './commands.ts'
+import { createCommandClient } from './commands.ts'
 
 const never = new AbortController().signal
 
 const openOn = (cluster: Cluster, answer: Json) => {
   const sent: Json[] = []
-  const client = openCommandsOn({ cluster }, { close: () => {} }, async (command) => {
+  const client = createCommandClient({ cluster }, { close: () => {} }, async (command) => {
     sent.push(command)
     return answer
   })

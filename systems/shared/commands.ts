@@ -7,26 +7,26 @@ import {
   DefiniteError,
   type Json,
 } from '../../harness/index.ts'
-import { clientOn } from './clients.ts'
+import { createClient } from './clients.ts'
 
 /** The responses that a plan has saved under a name (`as`). All clients of a cluster share them. */
-const answersOf = new WeakMap<Cluster, Map<string, Json>>()
+const savedAnswers = new WeakMap<Cluster, Map<string, Json>>()
 
 /**
  * Creates a client that fills in the placeholders of each command and sends it.
  * @param send returns the response as JSON. Its errors are indefinite (`info`), unless it throws a DefiniteError.
  */
-export const openCommandsOn = (
+export const createCommandClient = (
   { cluster }: Pick<ClientContext, 'cluster'>,
   connection: { close(): unknown },
   send: (command: Json, signal: AbortSignal) => Promise<Json>,
 ): Client<CommandCall> => {
-  const answers = answersOf.get(cluster) ?? new Map<string, Json>()
-  answersOf.set(cluster, answers)
-  return clientOn(
+  const answers = savedAnswers.get(cluster) ?? new Map<string, Json>()
+  savedAnswers.set(cluster, answers)
+  return createClient(
     connection,
     async ({ value }, signal) => {
-      const answer = await send(fillIn(value.send, answers), signal)
+      const answer = await send(fillPlaceholders(value.send, answers), signal)
       if (value.as !== undefined) answers.set(value.as, answer)
       return { ...value, answer }
     },
@@ -39,23 +39,23 @@ export const openCommandsOn = (
  * consists of a single placeholder becomes the value itself and keeps its type.
  * @throws DefiniteError if there is no such response
  */
-const fillIn = (command: Json, answers: ReadonlyMap<string, Json>): Json => {
+const fillPlaceholders = (command: Json, answers: ReadonlyMap<string, Json>): Json => {
   if (typeof command === 'string') {
-    const [whole] = /^\{\{[\w.]+\}\}$/.exec(command) ?? []
-    if (whole !== undefined) return find(whole.slice(2, -2), answers)
+    const [placeholder] = /^\{\{[\w.]+\}\}$/.exec(command) ?? []
+    if (placeholder !== undefined) return find(placeholder.slice(2, -2), answers)
     return command.replaceAll(/\{\{([\w.]+)\}\}/g, (_, path) => String(find(path, answers)))
   }
   if (typeof command !== 'object' || command === null) return command
-  if (Array.isArray(command)) return command.map((part) => fillIn(part, answers))
+  if (Array.isArray(command)) return command.map((part) => fillPlaceholders(part, answers))
   return Object.fromEntries(
-    Object.entries(command).map(([name, part]) => [name, fillIn(part, answers)]),
+    Object.entries(command).map(([name, part]) => [name, fillPlaceholders(part, answers)]),
   )
 }
 
 const find = (path: string, answers: ReadonlyMap<string, Json>): Json => {
-  const [name = '', ...places] = path.split('.')
-  const found = places.reduce<unknown>(
-    (value, place) => (value as Readonly<Record<string, unknown>> | undefined)?.[place],
+  const [name = '', ...fields] = path.split('.')
+  const found = fields.reduce<unknown>(
+    (value, field) => (value as Readonly<Record<string, unknown>> | undefined)?.[field],
     answers.get(name),
   )
   if (found === undefined) throw new DefiniteError(`there is no answer {{${path}}}`)

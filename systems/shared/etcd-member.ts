@@ -4,7 +4,7 @@ import type { Peer } from '../../harness/index.ts'
 export const CLIENT_PORT = 2379
 export const PEER_PORT = 2380
 
-export const memberArguments = (
+export const buildMemberFlags = (
   node: Peer,
   peers: readonly Peer[],
   folder: string,
@@ -15,7 +15,7 @@ export const memberArguments = (
   `--advertise-client-urls=http://${node.address}:${CLIENT_PORT}`,
   `--listen-peer-urls=http://0.0.0.0:${PEER_PORT}`,
   `--initial-advertise-peer-urls=${peerUrl(node)}`,
-  `--initial-cluster=${initialCluster(peers)}`,
+  `--initial-cluster=${formatInitialCluster(peers)}`,
   '--initial-cluster-state=new',
   '--enable-v2=false',
 ]
@@ -24,5 +24,5 @@ export const peerUrl = ({ address }: Pick<Peer, 'address'>): string =>
   `http://${address}:${PEER_PORT}`
 
 /** The value of the flag `--initial-cluster`. */
-export const initialCluster = (peers: readonly Pick<Peer, 'name' | 'address'>[]): string =>
+export const formatInitialCluster = (peers: readonly Pick<Peer, 'name' | 'address'>[]): string =>
   peers.map((peer) => `${peer.name}=${peerUrl(peer)}`).join(',')

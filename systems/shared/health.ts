@@ -1,15 +1,15 @@
 /** Helpers for readiness and leader checks. */
 import type { ClusterNode } from '../../harness/index.ts'
-import { messageOf } from './clients.ts'
+import { getErrorMessage } from './clients.ts'
 
-export interface Limits {
+export interface TimeoutOptions {
   readonly limitMs: number
   readonly signal?: AbortSignal
 }
 
 /** Runs `work` with a timeout. On timeout it calls `stop` and throws, even if the driver ignores the signal. */
 export const withTimeout = async <T>(
-  { limitMs, signal }: Limits,
+  { limitMs, signal }: TimeoutOptions,
   stop: () => void,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> => {
@@ -34,7 +34,7 @@ export const withTimeout = async <T>(
 /** Runs `work` on a new connection with a timeout, then closes the connection. */
 export const withConnection = async <C extends { close(): unknown }, T>(
   open: () => C | Promise<C>,
-  limits: Limits,
+  limits: TimeoutOptions,
   work: (connection: C, signal: AbortSignal) => Promise<T>,
 ): Promise<T> => {
   const opened = Promise.resolve(open())
@@ -52,11 +52,14 @@ export const withConnection = async <C extends { close(): unknown }, T>(
 }
 
 /** Adds the node's name to errors. */
-export const withName = async <T>({ name }: ClusterNode, answer: Promise<T>): Promise<T> => {
+export const prefixErrorsWithNode = async <T>(
+  { name }: ClusterNode,
+  answer: Promise<T>,
+): Promise<T> => {
   try {
     return await answer
   } catch (error) {
-    throw new Error(`${name}: ${messageOf(error)}`)
+    throw new Error(`${name}: ${getErrorMessage(error)}`)
   }
 }
 

@@ -65,7 +65,7 @@ export class HttpConnection {
 }
 
 /** Whether an error proves that the request was not sent: there was no connection. */
-export const neverConnected = (error: unknown): boolean => {
+export const isConnectFailure = (error: unknown): boolean => {
   if (!(error instanceof Error)) return false
   const { code, syscall } = error as NodeJS.ErrnoException
   return syscall === 'connect' || code === 'UND_ERR_CONNECT_TIMEOUT'

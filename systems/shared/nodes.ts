@@ -15,5 +15,5 @@ export const servers =
     }))
 
 /** Returns a node's position in the list of peers, counting from 1. */
-export const numberOf = (node: Peer, peers: readonly Peer[]): number =>
+export const getNodeNumber = (node: Peer, peers: readonly Peer[]): number =>
   peers.findIndex(({ name }) => name === node.name) + 1

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Cluster, QueueCall } from '../../harness/index.ts'
 import { MalformedAnswer } from '../../harness/index.ts'
-import { onQueue } from './queues.ts'
+import { adaptQueue } from './queues.ts'
 
 const never = new AbortController().signal
 const dequeue: QueueCall = { f: 'dequeue', value: null }
@@ -9,7 +9,7 @@ const dequeue: QueueCall = { f: 'dequeue', value: null }
 /** A fake queue with these messages, plus `held` messages that are delivered but unacknowledged. */
 const queueOf = (texts: string[], held = 0) => {
   const acknowledged: string[] = []
-  const perform = onQueue({} as Cluster, {
+  const perform = adaptQueue({} as Cluster, {
     enqueue: async (element) => texts.push(String(element)),
     receive: async () => {
       const text = texts.shift()

@@ -1,9 +1,9 @@
 /** Helpers for queue clients. A system supplies enqueue, receive and count, and these helpers build a dequeue from them. */
 import { type Cluster, monotonicMs, type QueueCall } from '../../harness/index.ts'
-import { type Perform, parseInteger } from './clients.ts'
+import { type PerformCall, parseInteger } from './clients.ts'
 
 /** The operations that a queue offers. */
-export interface Queue {
+export interface QueueOperations {
   enqueue(element: number): Promise<unknown>
   /** Receives one message, which stays in the queue until it is acknowledged; undefined if none is ready. */
   receive(): Promise<{ readonly text: string; readonly acknowledge: () => void } | undefined>
@@ -12,8 +12,8 @@ export interface Queue {
 }
 
 /** Adapts a system's queue operations to the calls of the queue workload. */
-export const onQueue =
-  (cluster: Cluster, queue: Queue): Perform<QueueCall> =>
+export const adaptQueue =
+  (cluster: Cluster, queue: QueueOperations): PerformCall<QueueCall> =>
   async (call, signal) => {
     if (call.f === 'enqueue') {
       await queue.enqueue(call.value)

@@ -7,7 +7,7 @@ import type { WallTime } from '../../harness/index.ts'
 
 export const SERVER_PORT = 6379
 
-export const strictOptions = {
+export const noRetryOptions = {
   lazyConnect: true,
   disconnectTimeout: 1,
   retryStrategy: () => null,
@@ -38,7 +38,7 @@ export const connect = async (redis: Redis): Promise<void> => {
 }
 
 /** Runs one query on a new connection, then closes the connection. */
-export const ask = async <T>(
+export const queryAndClose = async <T>(
   opened: Promise<Redis>,
   question: (redis: Redis) => Promise<T>,
 ): Promise<T> => {

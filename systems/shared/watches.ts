@@ -11,10 +11,10 @@ import {
   type WatchNotice,
   type WatchValue,
 } from '../../harness/index.ts'
-import { type Perform, parseInteger } from './clients.ts'
+import { type PerformCall, parseInteger } from './clients.ts'
 
 /** An open watch, with the notifications that it received since the last call. */
-export class Watch {
+export class BufferedWatch {
   private notices: WatchNotice[] = []
   private end: { readonly compacted: number } | { readonly error: Error } | undefined
   private wake = (): void => {}
@@ -56,13 +56,13 @@ export class Watch {
     const { notices, next: from, start, end } = this
     if (notices.length === 0 && end !== undefined && 'error' in end) throw end.error
     this.notices = []
-    this.next = notices.reduce((most, [revision]) => Math.max(most, revision + 1), from)
+    this.next = notices.reduce((max, [revision]) => Math.max(max, revision + 1), from)
     return { start, from, notices, ...(end !== undefined && 'compacted' in end ? end : {}) }
   }
 }
 
 /** The operations that a system must supply for the watch workload. */
-export interface WatchedKeys {
+export interface WatchOperations {
   write(
     changes: readonly WatchedChange[],
     signal: AbortSignal,
@@ -70,7 +70,7 @@ export interface WatchedKeys {
   /** Returns the latest revision. */
   read(signal: AbortSignal): Promise<number>
   /** Opens a watch. @param from the first revision to report, or null to report only future changes */
-  open(from: number | null, progress: boolean, signal: AbortSignal): Promise<Watch>
+  open(from: number | null, progress: boolean, signal: AbortSignal): Promise<BufferedWatch>
   compact?(revision: number, signal: AbortSignal): Promise<unknown>
   /** Generates background load: performs one write to a key that is not watched. */
   load(signal: AbortSignal): Promise<unknown>
@@ -79,7 +79,7 @@ export interface WatchedKeys {
 /** The number of concurrent writes per client during a `load` call. */
 const PARALLEL = 100
 
-const load = async (keys: WatchedKeys, forMs: number, signal: AbortSignal): Promise<void> => {
+const load = async (keys: WatchOperations, forMs: number, signal: AbortSignal): Promise<void> => {
   const end = monotonicMs() + forMs
   const writeOn = async (): Promise<void> => {
     while (monotonicMs() < end && !signal.aborted) await keys.load(signal)
@@ -88,8 +88,8 @@ const load = async (keys: WatchedKeys, forMs: number, signal: AbortSignal): Prom
 }
 
 /** Adapts a system's watch operations to the calls of the watch workload. */
-export const onWatchedKeys = (keys: WatchedKeys): Perform<WatchCall> => {
-  let watch: Watch | undefined
+export const adaptWatches = (keys: WatchOperations): PerformCall<WatchCall> => {
+  let watch: BufferedWatch | undefined
   return async (call, signal) => {
     switch (call.f) {
       case 'write':
@@ -118,10 +118,10 @@ export const onWatchedKeys = (keys: WatchedKeys): Perform<WatchCall> => {
 }
 
 /** Encodes changes in a name, for systems whose notifications carry only a name: `[['a', 1], ['b', null]]` gives `a=1,b=,`. */
-export const nameOf = (changes: readonly WatchedChange[]): string =>
+export const encodeChanges = (changes: readonly WatchedChange[]): string =>
   changes.map(([key, value]) => `${key}=${value ?? ''},`).join('')
 
-/** The inverse of `nameOf`. Ignores any suffix after the last comma. */
+/** The inverse of `encodeChanges`. Ignores any suffix after the last comma. */
 export const decodeChanges = (name: string): readonly WatchedChange[] =>
   name
     .split(',')

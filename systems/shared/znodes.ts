@@ -14,14 +14,14 @@ import {
   type WatchedRegisterCall,
 } from '../../harness/index.ts'
 import {
-  clientOn,
-  integerOrNull,
-  messageOf,
-  onRegisters,
-  onSet,
-  type Perform,
+  adaptRegisters,
+  adaptSet,
+  createClient,
+  getErrorMessage,
+  type PerformCall,
   parseInteger,
-  readFirst,
+  parseIntegerOrNull,
+  readBeforeWrite,
 } from './clients.ts'
 
 export interface CreateMode {
@@ -48,8 +48,8 @@ export interface ZnodeSession {
   ): Promise<{ readonly text: string; readonly version: number } | undefined>
   getChildren(path: string): Promise<readonly string[]>
   sync(path: string): Promise<unknown>
-  /** Returns when a watch fires, or after `mostMs`. */
-  awaitChange(mostMs: number): Promise<unknown>
+  /** Returns when a watch fires, or after `maxMs`. */
+  awaitChange(maxMs: number): Promise<unknown>
   /** Ends the session. */
   end(): Promise<unknown>
   close(): unknown
@@ -82,7 +82,7 @@ export const recipeOptions = {
 const REGISTERS = '/register'
 const SET = '/set'
 const LOCKS = '/lock'
-export const recipeParents: readonly string[] = [REGISTERS, SET, LOCKS]
+export const recipeParentPaths: readonly string[] = [REGISTERS, SET, LOCKS]
 
 const SESSION_MS = 10_000
 /** How long a client waits for a lock, ms. */
@@ -90,27 +90,27 @@ const LOCK_WAIT_MS = 1000
 
 const start = (session: ZnodeSession, timeoutMs: number): Promise<unknown> =>
   session.start(timeoutMs).catch((error: unknown) => {
-    throw new DefiniteError(messageOf(error))
+    throw new DefiniteError(getErrorMessage(error))
   })
 
 /** Returns a function that opens a client. Each client runs `recipe` on its own session, which starts at the first operation. */
 export const recipeClient =
   <S extends ZnodeSession, C extends Call>(
     driver: ZnodeDriver<S>,
-    recipe: (session: S, context: ClientContext) => Perform<C>,
+    recipe: (session: S, context: ClientContext) => PerformCall<C>,
   ) =>
   async (context: ClientContext): Promise<Client<C>> => {
     let current: AbortSignal
     let isStarted = false
     const session = driver.createSession(context, () => current)
     const perform = recipe(session, context)
-    const invoke: Perform<C> = async (call, signal) => {
+    const invoke: PerformCall<C> = async (call, signal) => {
       current = signal
       if (!isStarted) await start(session, SESSION_MS)
       isStarted = true
       return perform(call, signal)
     }
-    return clientOn(session, invoke, driver.classifyError)
+    return createClient(session, invoke, driver.classifyError)
   }
 
 /** Writes a register, and creates its znode if needed. Retrying is safe, because a rejected setData or create has no effect. */
@@ -125,12 +125,12 @@ const registers = (session: ZnodeSession, { options }: ClientContext) => {
     if (options.reads !== 'plain') await session.sync(REGISTERS)
     return session.getData(`${REGISTERS}/${key}`)
   }
-  return onRegisters({
-    read: async (key) => integerOrNull((await read(key))?.text),
+  return adaptRegisters({
+    read: async (key) => parseIntegerOrNull((await read(key))?.text),
     write: (key, value) => write(session, key, value),
     compareAndSet: async (key, from, to) => {
-      const znode = await readFirst(read(key))
-      const saw = integerOrNull(znode?.text)
+      const znode = await readBeforeWrite(read(key))
+      const saw = parseIntegerOrNull(znode?.text)
       if (
         saw === from &&
         !(await session.setData(`${REGISTERS}/${key}`, String(to), znode!.version))
@@ -142,7 +142,7 @@ const registers = (session: ZnodeSession, { options }: ClientContext) => {
 }
 
 const elements = (session: ZnodeSession, { options }: ClientContext) =>
-  onSet({
+  adaptSet({
     read: async () => {
       if (options.reads !== 'plain') await session.sync(SET)
       return (await session.getChildren(SET)).map(parseInteger)
@@ -152,13 +152,13 @@ const elements = (session: ZnodeSession, { options }: ClientContext) =>
 
 /** Registers whose reads skip `sync`. Creating a session is a write, so a new session sees all that the previous session saw. */
 const plainRegisters =
-  (session: ZnodeSession): Perform<ReadWriteCall> =>
+  (session: ZnodeSession): PerformCall<ReadWriteCall> =>
   async ({ f, key, value }) =>
     f === 'write'
       ? write(session, key, value)
-      : integerOrNull((await session.getData(`${REGISTERS}/${key}`))?.text)
+      : parseIntegerOrNull((await session.getData(`${REGISTERS}/${key}`))?.text)
 
-const watchedRegisters = (session: ZnodeSession): Perform<WatchedRegisterCall> => {
+const watchedRegisters = (session: ZnodeSession): PerformCall<WatchedRegisterCall> => {
   const counts = new Map<string, number>()
   session.onChange = (path) => void counts.set(path, (counts.get(path) ?? 0) + 1)
   return async ({ f, key, value }) => {
@@ -181,7 +181,7 @@ const lockClient =
   async (context: ClientContext): Promise<Client<LockCall>> => {
     let current: AbortSignal
     let session: ZnodeSession | undefined
-    const perform: Perform<LockCall> = async ({ f, key, value }, signal) => {
+    const perform: PerformCall<LockCall> = async ({ f, key, value }, signal) => {
       current = signal
       if (f === 'release' && session === undefined) throw new DefiniteError('the lock is not held')
       await session?.end()
@@ -195,7 +195,7 @@ const lockClient =
       await perform({ f: 'release', value: null }, signal)
       throw new Refused({ ...value, notifications: more.notifications })
     }
-    return clientOn({ close: () => session?.close() }, perform, driver.classifyError)
+    return createClient({ close: () => session?.close() }, perform, driver.classifyError)
   }
 
 /**
@@ -220,24 +220,28 @@ const acquire = async (
   const path = `${LOCKS}/${lock}`
   let notifications = 0
   session.onChange = () => void notifications++
-  const own =
+  const ownZnode =
     options.recipe === 'herd'
       ? undefined
       : await session.create(path, '', { ephemeral: true, sequential: true })
   const findBlocker = async (): Promise<string | undefined> => {
-    if (own === undefined)
+    if (ownZnode === undefined)
       return (await session.create(path, '', { ephemeral: true })) ? undefined : path
     const queue = (await session.getChildren(LOCKS)).map((name) => `${LOCKS}/${name}`)
-    if (!queue.includes(own)) throw new Error('session expired')
+    if (!queue.includes(ownZnode)) throw new Error('session expired')
     return queue
-      .filter((other) => other.startsWith(path) && other < own)
+      .filter((other) => other.startsWith(path) && other < ownZnode)
       .sort()
       .at(-1)
   }
   while (cluster.uptimeMs() < end) {
     const blocker = await findBlocker()
     if (blocker === undefined)
-      return { isHeld: true, notifications, ...(own && { token: Number(own.slice(-10)) }) }
+      return {
+        isHeld: true,
+        notifications,
+        ...(ownZnode && { token: Number(ownZnode.slice(-10)) }),
+      }
     const before = notifications
     if ((await session.getData(blocker, true)) && notifications === before)
       await session.awaitChange(Math.max(1, end - cluster.uptimeMs()))

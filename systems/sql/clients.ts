@@ -9,11 +9,11 @@ import type {
   OptionValues,
   System,
 } from '../../harness/index.ts'
-import { clientOn } from '../shared/clients.ts'
-import type { Connection, Operation, Session } from './connection.ts'
+import { createClient } from '../shared/clients.ts'
+import type { Connection, SqlDataType, SqlSession } from './connection.ts'
 import type { Dialect } from './dialect.ts'
-import { bank } from './types/bank.ts'
-import { predicate } from './types/predicate.ts'
+import { bankInSql } from './types/bank.ts'
+import { predicateInSql } from './types/predicate.ts'
 import { register, set } from './types/register.ts'
 import { listsAsRows, listsAsText, rwRegister } from './types/transactions.ts'
 
@@ -21,12 +21,12 @@ import { listsAsRows, listsAsText, rwRegister } from './types/transactions.ts'
  * Returns a client factory for each data type.
  * @param open opens a client's connection, or separate connections for writing and reading
  */
-export const clientsOf = <O extends Options = Options>(
+export const createSqlClients = <O extends Options = Options>(
   dialectOf: (options: OptionValues) => Dialect,
-  open: (context: ClientContext<O>) => Promise<Connection | Session>,
+  open: (context: ClientContext<O>) => Promise<Connection | SqlSession>,
 ) => {
   const client =
-    <C extends Call>(operationOf: (options: OptionValues) => Operation<C>) =>
+    <C extends Call>(operationOf: (options: OptionValues) => SqlDataType<C>) =>
     async (context: ClientContext<O>): Promise<Client<C>> => {
       const opened = await open(context)
       const session = 'reads' in opened ? opened : { writes: opened, reads: opened }
@@ -35,7 +35,7 @@ export const clientsOf = <O extends Options = Options>(
         session.reads.close()
       }
       // Pass errors through. Each operation classifies its own errors, because only it knows whether COMMIT was sent.
-      return clientOn({ close }, operationOf(context.options)(session), (error) => error)
+      return createClient({ close }, operationOf(context.options)(session), (error) => error)
     }
   return {
     register: client((options) => register(dialectOf(options))),
@@ -44,13 +44,13 @@ export const clientsOf = <O extends Options = Options>(
       options.lists === 'rows' ? listsAsRows : listsAsText(dialectOf(options)),
     ),
     'rw-register': client((options) => rwRegister(dialectOf(options))),
-    bank: client((options) => bank(dialectOf(options))),
-    predicate: client(() => predicate),
+    bank: client((options) => bankInSql(dialectOf(options))),
+    predicate: client(() => predicateInSql),
   }
 }
 
 /** The `lists` option, which selects how an SQL database stores the lists of list-append. */
-export const lists = {
+export const listsOption = {
   type: 'choice',
   summary: 'storage of a list: one row of text, or one row for each element',
   choices: ['text', 'rows'],
@@ -58,7 +58,7 @@ export const lists = {
 } as const satisfies Option
 
 /** Maps each data type to its consistency claim. All transactional data types share the claim `transactions`. */
-export const claimsOf = ({
+export const buildSqlClaims = ({
   register,
   set,
   transactions,

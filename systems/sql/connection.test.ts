@@ -1,7 +1,7 @@
 /** Checks the outcome of a transaction for each step at which it can fail. */
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../harness/index.ts'
-import { alone, type Connection, transaction } from './connection.ts'
+import { type Connection, runAutocommit, runTransaction } from './connection.ts'
 
 const statement = { name: 'any', text: 'SELECT 1' }
 const lost = new Error('Connection terminated unexpectedly')
@@ -25,7 +25,7 @@ const failing = (step: 'run' | 'begin' | 'commit' | 'never', error?: unknown) =>
 }
 
 const outcomeOf = (connection: Connection): Promise<unknown> =>
-  transaction(connection, () => connection.run(statement)).catch((thrown: unknown) => thrown)
+  runTransaction(connection, () => connection.run(statement)).catch((thrown: unknown) => thrown)
 
 describe('a transaction', () => {
   it.each(['begin', 'run'] as const)(
@@ -51,16 +51,16 @@ describe('a transaction', () => {
   it('fails definitely when the client aborts it', async () => {
     const { connection, steps } = failing('never')
     const poor = new DefiniteError('a1 has 3, less than 5')
-    await expect(transaction(connection, () => Promise.reject(poor))).rejects.toBe(poor)
+    await expect(runTransaction(connection, () => Promise.reject(poor))).rejects.toBe(poor)
     expect(steps).toEqual(['begin', 'close'])
   })
 })
 
 describe('a statement outside a transaction', () => {
   it('is indefinite when its connection breaks, and fails definitely when the server rejects it', async () => {
-    await expect(alone(failing('run', lost).connection, statement)).rejects.toBe(lost)
-    await expect(alone(failing('run', refused).connection, statement)).rejects.toBeInstanceOf(
-      DefiniteError,
-    )
+    await expect(runAutocommit(failing('run', lost).connection, statement)).rejects.toBe(lost)
+    await expect(
+      runAutocommit(failing('run', refused).connection, statement),
+    ).rejects.toBeInstanceOf(DefiniteError)
   })
 })

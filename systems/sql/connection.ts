@@ -4,7 +4,7 @@
  * definite only for the errors that each database lists in its `errors.ts`.
  */
 import { type Call, DefiniteError } from '../../harness/index.ts'
-import { messageOf, type Perform } from '../shared/clients.ts'
+import { getErrorMessage, type PerformCall } from '../shared/clients.ts'
 
 /**
  * The connect timeout, ms. It is shorter than the operation timeout, so that a failed connect is reported as `fail`. A much
@@ -34,16 +34,16 @@ export interface Connection {
 }
 
 /** The connections of a client: for writing, and for transactions that only read. */
-export interface Session {
+export interface SqlSession {
   readonly writes: Connection
   readonly reads: Connection
 }
 
 /** Implements one data type in SQL: given a client's connections, it returns the function that executes calls. */
-export type Operation<C extends Call> = (session: Session) => Perform<C>
+export type SqlDataType<C extends Call> = (session: SqlSession) => PerformCall<C>
 
 /** Executes a single statement without a transaction. @throws DefiniteError when it certainly changed nothing */
-export const alone = async (
+export const runAutocommit = async (
   connection: Connection,
   statement: Statement,
   values: readonly (string | number)[] = [],
@@ -56,7 +56,7 @@ export const alone = async (
 }
 
 /** Runs `work` in one transaction. @throws DefiniteError when it certainly was not committed */
-export const transaction = async <T>(
+export const runTransaction = async <T>(
   connection: Connection,
   work: () => Promise<T>,
 ): Promise<T> => {
@@ -68,7 +68,7 @@ export const transaction = async <T>(
     // Closing the connection releases the locks of the transaction.
     connection.close()
     if (error instanceof DefiniteError) throw error
-    throw new DefiniteError(messageOf(error), { cause: error })
+    throw new DefiniteError(getErrorMessage(error), { cause: error })
   }
   try {
     await connection.commit()

@@ -17,7 +17,7 @@ export interface Dialect {
   readonly clock: Statement
 }
 
-export const tables: readonly string[] = [
+export const createTableStatements: readonly string[] = [
   'CREATE TABLE registers (id varchar(64) PRIMARY KEY, value bigint NOT NULL)',
   'CREATE TABLE elements (value bigint PRIMARY KEY)',
   'CREATE TABLE lists (id bigint PRIMARY KEY, value text NOT NULL)',

@@ -1,6 +1,11 @@
 /** Asks the servers of SQL databases whether they accept writes, and for their time. */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, type Limits, withConnection, withName } from '../shared/health.ts'
+import {
+  findPrimaries,
+  prefixErrorsWithNode,
+  type TimeoutOptions,
+  withConnection,
+} from '../shared/health.ts'
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 
@@ -8,24 +13,29 @@ import type { Dialect } from './dialect.ts'
 export const READY_LIMIT_MS = 1500
 const PRIMARY_LIMIT_MS = 300
 
-export const healthOf = (
+export const createHealthChecks = (
   { isWritable, clock }: Dialect,
   open: (node: ClusterNode, limitMs: number) => Promise<Connection>,
 ) => {
-  const on = <T>(
+  const withNode = <T>(
     node: ClusterNode,
-    limits: Limits,
+    limits: TimeoutOptions,
     work: (connection: Connection) => Promise<T>,
   ): Promise<T> =>
-    withName(
+    prefixErrorsWithNode(
       node,
       withConnection(() => open(node, limits.limitMs), limits, work),
     )
   /** Runs a query on a new connection and returns the first row. Errors are prefixed with the node's name. */
-  const ask = async (node: ClusterNode, question: Statement, limits: Limits): Promise<Row> =>
-    (await on(node, limits, (connection) => connection.run(question)))[0] ?? []
+  const ask = async (
+    node: ClusterNode,
+    question: Statement,
+    limits: TimeoutOptions,
+  ): Promise<Row> =>
+    (await withNode(node, limits, (connection) => connection.run(question)))[0] ?? []
   /** Whether a server accepts writes. @throws if the server does not answer */
-  const isPrimary = (node: ClusterNode, limits: Limits) => on(node, limits, isWritable)
+  const isPrimary = (node: ClusterNode, limits: TimeoutOptions) =>
+    withNode(node, limits, isWritable)
   const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
     const [ms] = await ask(node, clock, { limitMs: PRIMARY_LIMIT_MS, signal })
     return { ms: Number(ms), withinMs: 0 }

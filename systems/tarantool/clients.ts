@@ -10,22 +10,25 @@ import type {
   RwRegisterOperation,
   SetCall,
 } from '../../harness/index.ts'
-import { clientOn, onRegisters, onSet, type Perform } from '../shared/clients.ts'
-import { Connection, classifyError, type Operation } from './connection.ts'
+import { adaptRegisters, adaptSet, createClient, type PerformCall } from '../shared/clients.ts'
+import { classifyError, TarantoolConnection, type TxnOperation } from './connection.ts'
 
 const OPEN_LIMIT_MS = 1000
 
 /** Performs a transaction, which may go to a replica if it only reads. */
-type Transact = (operations: readonly Operation[], isRead?: boolean) => Promise<readonly unknown[]>
+type Transact = (
+  operations: readonly TxnOperation[],
+  isRead?: boolean,
+) => Promise<readonly unknown[]>
 
 const open = async <C extends Call>(
   { cluster, node, options }: ClientContext,
-  performOn: (transact: Transact) => Perform<C>,
+  performOn: (transact: Transact) => PerformCall<C>,
 ): Promise<Client<C>> => {
   const limits = { limitMs: OPEN_LIMIT_MS }
-  const primary = await Connection.open(cluster.nodes[0]!, limits)
+  const primary = await TarantoolConnection.open(cluster.nodes[0]!, limits)
   const openReader = () =>
-    Connection.open(node, limits).catch((error: unknown) => {
+    TarantoolConnection.open(node, limits).catch((error: unknown) => {
       primary.close()
       throw error
     })
@@ -36,15 +39,15 @@ const open = async <C extends Call>(
   const isConfirmed = options.reads === 'confirmed'
   const transact: Transact = (operations, isRead = false) =>
     (isRead ? reader : primary).transact(isConfirmed, operations)
-  return clientOn({ close }, performOn(transact), classifyError)
+  return createClient({ close }, performOn(transact), classifyError)
 }
 
 export const openRegister = (context: ClientContext): Promise<Client<RegisterCall>> =>
   open(context, (transact) => {
-    const one = async (isRead: boolean, ...operation: Operation): Promise<number | null> =>
+    const one = async (isRead: boolean, ...operation: TxnOperation): Promise<number | null> =>
       (await transact([operation], isRead))[0] as number | null
     const keyOf = (key: string): string => `register/${key}`
-    return onRegisters({
+    return adaptRegisters({
       read: (key) => one(true, 'r', keyOf(key)),
       write: (key, value) => one(false, 'w', keyOf(key), value),
       compareAndSet: (key, from, to) => one(false, 'cas', keyOf(key), from, to),
@@ -53,7 +56,7 @@ export const openRegister = (context: ClientContext): Promise<Client<RegisterCal
 
 export const openSet = (context: ClientContext): Promise<Client<SetCall>> =>
   open(context, (transact) =>
-    onSet({
+    adaptSet({
       read: async () => (await transact([['elements']], true))[0] as readonly number[],
       add: (element) => transact([['add', element]]),
     }),
@@ -82,7 +85,7 @@ export const openRwRegister = (context: ClientContext): Promise<Client<RwRegiste
 const transactionOf = (
   type: string,
   value: (ListAppendCall | RwRegisterCall)['value'],
-): [operations: readonly Operation[], isRead: boolean] => [
+): [operations: readonly TxnOperation[], isRead: boolean] => [
   value.map(([kind, key, written]) => [kind, `${type}/${key}`, written]),
   value.every(([kind]) => kind === 'r'),
 ]

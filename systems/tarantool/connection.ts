@@ -1,16 +1,16 @@
 /** A connection to one instance, without retries and queues. */
 import Driver from 'tarantool-driver'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
-import { type Limits, withTimeout } from '../shared/health.ts'
+import { type TimeoutOptions, withTimeout } from '../shared/health.ts'
 import { PORT } from './nodes.ts'
 
 /** One operation of a transaction: its name and arguments. */
-export type Operation = readonly [name: string, ...values: unknown[]]
+export type TxnOperation = readonly [name: string, ...values: unknown[]]
 
-export class Connection {
+export class TarantoolConnection {
   private constructor(private readonly driver: Driver) {}
 
-  static async open(node: ClusterNode, limits: Limits): Promise<Connection> {
+  static async open(node: ClusterNode, limits: TimeoutOptions): Promise<TarantoolConnection> {
     const driver = new Driver({
       ...node.endpoint(PORT),
       lazyConnect: true,
@@ -18,7 +18,7 @@ export class Connection {
       retryStrategy: null,
     })
     driver.on('error', () => {})
-    const connection = new Connection(driver)
+    const connection = new TarantoolConnection(driver)
     await withTimeout(
       limits,
       () => connection.close(),
@@ -30,7 +30,7 @@ export class Connection {
   /** Runs a transaction and returns the result of each operation. @throws the driver's error, which has a message but no code */
   async transact(
     isConfirmed: boolean,
-    operations: readonly Operation[],
+    operations: readonly TxnOperation[],
   ): Promise<readonly unknown[]> {
     const [seen] = await this.driver.eval('return transact(...)', isConfirmed, operations)
     return seen as readonly unknown[]

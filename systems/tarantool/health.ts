@@ -1,7 +1,7 @@
 /** Tarantool is ready when all instances follow each other, and the primary commits a synchronous transaction. */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, withConnection, withName } from '../shared/health.ts'
-import { Connection } from './connection.ts'
+import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
+import { TarantoolConnection } from './connection.ts'
 
 const READY_LIMIT_MS = 1000
 const STATUS_LIMIT_MS = 300
@@ -45,9 +45,9 @@ export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal)
 const ask = <T>(
   node: ClusterNode,
   limits: { readonly limitMs: number; readonly signal: AbortSignal },
-  question: (connection: Connection) => Promise<T>,
+  question: (connection: TarantoolConnection) => Promise<T>,
 ): Promise<T> =>
-  withName(
+  prefixErrorsWithNode(
     node,
-    withConnection(() => Connection.open(node, limits), limits, question),
+    withConnection(() => TarantoolConnection.open(node, limits), limits, question),
   )

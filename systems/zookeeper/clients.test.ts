@@ -9,13 +9,13 @@ import {
 } from '../../harness/index.ts'
 import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
 import { clients } from './clients.ts'
-import { Frames, operations, Reader, Writer } from './protocol.ts'
+import { FrameSplitter, JuteReader, JuteWriter, opcodes } from './protocol.ts'
 
 const never = new AbortController().signal
 const read: RegisterCall = { f: 'read', key: 1, value: null }
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 const compareAndSet: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
-const { create, getData, setData, sync } = operations
+const { create, getData, setData, sync } = opcodes
 
 describe("ZooKeeper's client", () => {
   it('reports a request as indefinite when the connection breaks, and does not retry it', async () => {
@@ -54,7 +54,7 @@ describe("ZooKeeper's client", () => {
     await synced.close()
     const plain = await clients.register({ ...context, options: { reads: 'plain' } })
     expect(await plain.invoke(read, never)).toBeNull()
-    expect(requests.slice(2)).toEqual([operations.closeSession, getData])
+    expect(requests.slice(2)).toEqual([opcodes.closeSession, getData])
     await plain.close()
   })
 
@@ -101,24 +101,25 @@ interface Request {
   readonly operation: number
 }
 
-const answer = (xid: number, code: number, body = new Writer()): Buffer => {
-  const head = new Writer().int(xid).long(0n).int(code).frame().subarray(4)
+const answer = (xid: number, code: number, body = new JuteWriter()): Buffer => {
+  const head = new JuteWriter().int(xid).long(0n).int(code).frame().subarray(4)
   const all = Buffer.concat([head, body.frame().subarray(4)])
-  return new Writer().bytes(all).frame().subarray(4)
+  return new JuteWriter().bytes(all).frame().subarray(4)
 }
 
 /** A znode's stat, as setData returns it. */
-const stat = (version: number, before = new Writer()): Writer =>
+const stat = (version: number, before = new JuteWriter()): JuteWriter =>
   before.long(1n).long(1n).long(1n).long(1n).int(version)
 
 /** A znode's data and stat, as getData returns them. */
-const znode = (text: string, version: number): Writer => stat(version, new Writer().text(text))
+const znode = (text: string, version: number): JuteWriter =>
+  stat(version, new JuteWriter().text(text))
 
 /** Answers requests in order. A number is a result code (0 for success), and a Writer is the body of a success. */
-const answering = (...answers: readonly (number | Writer)[]) => {
+const answering = (...answers: readonly (number | JuteWriter)[]) => {
   const left = [...answers]
   return ({ xid, operation }: Request, socket: Socket): void => {
-    if (operation === operations.closeSession) return
+    if (operation === opcodes.closeSession) return
     const next = left.shift()!
     socket.write(typeof next === 'number' ? answer(xid, next) : answer(xid, 0, next))
   }
@@ -131,17 +132,17 @@ const serve = async (
 ): Promise<{ readonly context: ClientContext; readonly requests: readonly number[] }> => {
   const requests: number[] = []
   const server = createServer((socket) => {
-    const frames = new Frames()
+    const frames = new FrameSplitter()
     let greeted = false
     socket.on('data', (chunk: Buffer) => {
       for (const message of frames.take(chunk)) {
         if (!greeted) {
           greeted = true
-          const session = new Writer().int(0).int(10_000).long(1n).bytes(Buffer.alloc(16))
+          const session = new JuteWriter().int(0).int(10_000).long(1n).bytes(Buffer.alloc(16))
           if (greeting === 'welcome') socket.write(session.bool(false).frame())
           continue
         }
-        const fields = new Reader(message)
+        const fields = new JuteReader(message)
         const request = { xid: fields.int(), operation: fields.int() }
         requests.push(request.operation)
         behaviour(request, socket)

@@ -3,31 +3,31 @@ import { randomUUID } from 'node:crypto'
 import type { ClientContext } from '../../harness/index.ts'
 import {
   type CreateMode,
-  recipeParents,
+  recipeParentPaths,
   type ZnodeSession,
   znodeClients,
 } from '../shared/znodes.ts'
 import { classifyError } from './errors.ts'
-import { Session } from './session.ts'
+import { ZooKeeperSession } from './session.ts'
 import {
-  create,
+  createZnode,
   getChildren,
   getData,
+  ignoreError,
   NO_NODE,
   NODE_EXISTS,
   setData,
   sync,
-  unless,
 } from './tree.ts'
-import { LOADED, WATCHED } from './watch.ts'
+import { LOAD_PATH, WATCH_PATH } from './watch.ts'
 
 /** The znodes that must exist before clients start. */
-export const parents: readonly string[] = [...recipeParents, WATCHED, LOADED]
+export const parentPaths: readonly string[] = [...recipeParentPaths, WATCH_PATH, LOAD_PATH]
 
 class RecipeSession implements ZnodeSession {
   readonly name = randomUUID().slice(0, 8)
   onChange: ZnodeSession['onChange'] = () => {}
-  private session: Session | undefined
+  private session: ZooKeeperSession | undefined
   private waiting = new AbortController()
   private readonly fired: string[] = []
   private isClosed = false
@@ -35,7 +35,7 @@ class RecipeSession implements ZnodeSession {
   constructor(private readonly context: ClientContext) {}
 
   async start(timeoutMs: number): Promise<void> {
-    this.session = await Session.open(this.context.node, timeoutMs)
+    this.session = await ZooKeeperSession.open(this.context.node, timeoutMs)
     if (this.isClosed) this.session.close()
     this.session.onChange = (path) => {
       this.fired.push(path)
@@ -53,17 +53,17 @@ class RecipeSession implements ZnodeSession {
   }
 
   create = (path: string, text: string, mode?: CreateMode) =>
-    unless(NODE_EXISTS, create(this.session!, path, text, mode))
+    ignoreError(NODE_EXISTS, createZnode(this.session!, path, text, mode))
   setData = async (path: string, text: string, version?: number) =>
-    (await unless(NO_NODE, setData(this.session!, path, text, version))) !== undefined
+    (await ignoreError(NO_NODE, setData(this.session!, path, text, version))) !== undefined
   getData = (path: string, watch?: boolean) => getData(this.session!, path, watch)
   getChildren = (path: string) => getChildren(this.session!, path)
   sync = (path: string) => sync(this.session!, path)
   end = async () => this.close()
 
-  async awaitChange(mostMs: number): Promise<void> {
+  async awaitChange(maxMs: number): Promise<void> {
     this.waiting = new AbortController()
-    if (this.fired.length === 0) await this.context.cluster.sleep(mostMs, this.waiting.signal)
+    if (this.fired.length === 0) await this.context.cluster.sleep(maxMs, this.waiting.signal)
     this.reportChanges()
   }
 

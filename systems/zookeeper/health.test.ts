@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest'
-import { parseMode, unready } from './health.ts'
+import { findUnreadyReason, parseMode } from './health.ts'
 
-const said = (...modes: readonly (string | undefined)[]) =>
+const withModes = (...modes: readonly (string | undefined)[]) =>
   modes.map((mode, n) => ({ name: `z${n + 1}`, mode }))
 
 describe('an ensemble of ZooKeeper', () => {
   it('is ready when one leads and the others follow', () => {
-    expect(unready(said('follower', 'leader', 'follower'))).toBeUndefined()
+    expect(findUnreadyReason(withModes('follower', 'leader', 'follower'))).toBeUndefined()
   })
 
   it.each([
-    [said('follower', undefined, 'leader'), 'z2 neither leads nor follows'],
-    [said('follower', 'follower', 'follower'), 'nobody leads'],
-    [said('leader', 'follower', 'leader'), 'z1, z3 leads'],
-    [said('leader', 'follower', 'observer'), 'the mode of z3 is observer'],
+    [withModes('follower', undefined, 'leader'), 'z2 neither leads nor follows'],
+    [withModes('follower', 'follower', 'follower'), 'nobody leads'],
+    [withModes('leader', 'follower', 'leader'), 'z1, z3 leads'],
+    [withModes('leader', 'follower', 'observer'), 'the mode of z3 is observer'],
   ])('is not ready: $1', (states, reason) => {
-    expect(unready(states)).toBe(reason)
+    expect(findUnreadyReason(states)).toBe(reason)
   })
 })
 

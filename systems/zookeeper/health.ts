@@ -9,12 +9,12 @@
  */
 import { connect } from 'node:net'
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, withConnection, withName } from '../shared/health.ts'
+import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
-import { parents } from './clients.ts'
+import { parentPaths } from './clients.ts'
 import { CLIENT_PORT } from './nodes.ts'
-import { Session } from './session.ts'
-import { create, NO_NODE, NODE_EXISTS, setData, sync, unless } from './tree.ts'
+import { ZooKeeperSession } from './session.ts'
+import { createZnode, ignoreError, NO_NODE, NODE_EXISTS, setData, sync } from './tree.ts'
 
 /** The znode that is written to learn the leader's time. */
 const TIME_PATH = '/time'
@@ -22,14 +22,14 @@ const TIME_LIMIT_MS = 2000
 
 /** Reads the leader's clock from the timestamp of a write. Undefined for followers, which do not expose theirs. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
-  if ((await modeOf(node, signal)) !== 'leader') return undefined
+  if ((await readMode(node, signal)) !== 'leader') return undefined
   const ms = await withConnection(
-    () => Session.open(node),
+    () => ZooKeeperSession.open(node),
     { limitMs: TIME_LIMIT_MS, signal },
     async (session) => {
-      const written = await unless(NO_NODE, setData(session, TIME_PATH, ''))
+      const written = await ignoreError(NO_NODE, setData(session, TIME_PATH, ''))
       if (written !== undefined) return written
-      await create(session, TIME_PATH, '')
+      await createZnode(session, TIME_PATH, '')
       return setData(session, TIME_PATH, '')
     },
   )
@@ -42,34 +42,36 @@ const MODE_LIMIT_MS = 300
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
   const { nodes } = cluster
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
-  const modes = await Promise.all(nodes.map((node) => withName(node, modeOf(node, limit))))
-  const reason = unready(nodes.map(({ name }, index) => ({ name, mode: modes[index] })))
+  const modes = await Promise.all(
+    nodes.map((node) => prefixErrorsWithNode(node, readMode(node, limit))),
+  )
+  const reason = findUnreadyReason(nodes.map(({ name }, index) => ({ name, mode: modes[index] })))
   if (reason !== undefined) throw new Error(reason)
-  await Promise.all(nodes.map((node) => withName(node, checkServing(node, signal))))
+  await Promise.all(nodes.map((node) => prefixErrorsWithNode(node, checkServing(node, signal))))
   await Promise.all(nodes.map(({ name }) => cluster.exec(name, ['sync', '-f', DATA_FOLDER])))
 }
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(MODE_LIMIT_MS)])
-  return findPrimaries(nodes, async (node) => (await modeOf(node, limit)) === 'leader')
+  return findPrimaries(nodes, async (node) => (await readMode(node, limit)) === 'leader')
 }
 
 /** Returns the reason why the ensemble is not ready, or undefined if it is ready. A server that is not serving has no `mode`. */
-export const unready = (
-  said: readonly { readonly name: string; readonly mode: string | undefined }[],
+export const findUnreadyReason = (
+  servers: readonly { readonly name: string; readonly mode: string | undefined }[],
 ): string | undefined => {
-  const idle = said.find(({ mode }) => mode === undefined)
+  const idle = servers.find(({ mode }) => mode === undefined)
   if (idle !== undefined) return `${idle.name} neither leads nor follows`
-  const leaders = said.filter(({ mode }) => mode === 'leader').map(({ name }) => name)
+  const leaders = servers.filter(({ mode }) => mode === 'leader').map(({ name }) => name)
   if (leaders.length !== 1) return `${leaders.join(', ') || 'nobody'} leads`
-  const other = said.find(({ mode }) => mode !== 'leader' && mode !== 'follower')
+  const other = servers.find(({ mode }) => mode !== 'leader' && mode !== 'follower')
   return other === undefined ? undefined : `the mode of ${other.name} is ${other.mode}`
 }
 
 /** The mode in the answer to `srvr`; undefined while the server does not serve. */
 export const parseMode = (answer: string): string | undefined => /^Mode: (\w+)$/m.exec(answer)?.[1]
 
-const modeOf = async (node: ClusterNode, limit: AbortSignal): Promise<string | undefined> =>
+const readMode = async (node: ClusterNode, limit: AbortSignal): Promise<string | undefined> =>
   parseMode(await askState(node, limit))
 
 /** Sends `srvr` and returns what the server answers before it closes the connection. */
@@ -85,10 +87,11 @@ const askState = (node: ClusterNode, limit: AbortSignal): Promise<string> =>
 
 const checkServing = (node: ClusterNode, signal: AbortSignal): Promise<void> =>
   withConnection(
-    () => Session.open(node),
+    () => ZooKeeperSession.open(node),
     { limitMs: READY_LIMIT_MS, signal },
     async (session) => {
-      for (const parent of parents) await unless(NODE_EXISTS, create(session, parent, ''))
+      for (const parent of parentPaths)
+        await ignoreError(NODE_EXISTS, createZnode(session, parent, ''))
       await sync(session, '/')
     },
   )

@@ -4,7 +4,7 @@
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
-import { DATA_FOLDER, numberOf } from '../shared/nodes.ts'
+import { DATA_FOLDER, getNodeNumber } from '../shared/nodes.ts'
 import type { ZookeeperOptions } from './options.ts'
 
 export const CLIENT_PORT = 2181
@@ -28,7 +28,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: ZookeeperOptio
     'sh',
     '-c',
     // The file `myid` tells a server its number in the configuration.
-    `mkdir -p ${OWN_FOLDER} && echo ${numberOf(node, peers)} > ${OWN_FOLDER}/myid && exec "$@"`,
+    `mkdir -p ${OWN_FOLDER} && echo ${getNodeNumber(node, peers)} > ${OWN_FOLDER}/myid && exec "$@"`,
     'start',
     'java',
     // Several servers share a machine, so each uses little memory and one thread for garbage collection.
@@ -60,7 +60,7 @@ const configuration = (
     'admin.enableServer=false',
     ...peers.map(
       (peer) =>
-        `server.${numberOf(peer, peers)}=${peer.address}:${QUORUM_PORT}:${ELECTION_PORT};${CLIENT_PORT}`,
+        `server.${getNodeNumber(peer, peers)}=${peer.address}:${QUORUM_PORT}:${ELECTION_PORT};${CLIENT_PORT}`,
     ),
     '',
   ].join('\n')

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { Frames, Reader, Writer } from './protocol.ts'
+import { FrameSplitter, JuteReader, JuteWriter } from './protocol.ts'
 
-const message = new Writer()
+const message = new JuteWriter()
   .int(-2)
   .long(-3n)
   .text('zé')
@@ -11,9 +11,9 @@ const frame = message.text('a').text('').frame()
 
 describe("ZooKeeper's wire format", () => {
   it('round-trips through Writer and Reader', () => {
-    const [read, ...more] = new Frames().take(frame)
+    const [read, ...more] = new FrameSplitter().take(frame)
     expect(more).toEqual([])
-    const fields = new Reader(read!)
+    const fields = new JuteReader(read!)
     expect([fields.int(), fields.long(), fields.text()]).toEqual([-2, -3n, 'zé'])
     expect(fields.bytes()).toEqual(Buffer.from([7]))
     expect(fields.texts()).toEqual(['a', ''])
@@ -22,7 +22,7 @@ describe("ZooKeeper's wire format", () => {
   it('is reassembled from chunks of any size', () => {
     const stream = Buffer.concat([frame, frame, frame])
     for (const size of [1, 3, frame.length - 1, frame.length + 2, stream.length]) {
-      const frames = new Frames()
+      const frames = new FrameSplitter()
       const messages: Buffer[] = []
       for (let at = 0; at < stream.length; at += size)
         messages.push(...frames.take(stream.subarray(at, at + size)))
@@ -31,11 +31,11 @@ describe("ZooKeeper's wire format", () => {
   })
 
   it('decodes a length of -1 as an empty string', () => {
-    expect(new Reader(new Writer().int(-1).frame().subarray(4)).text()).toBe('')
+    expect(new JuteReader(new JuteWriter().int(-1).frame().subarray(4)).text()).toBe('')
   })
 
   it('rejects a truncated message', () => {
-    expect(() => new Reader(Buffer.from([0, 0, 0, 5, 1])).bytes()).toThrow(RangeError)
-    expect(() => new Reader(Buffer.alloc(3)).int()).toThrow(RangeError)
+    expect(() => new JuteReader(Buffer.from([0, 0, 0, 5, 1])).bytes()).toThrow(RangeError)
+    expect(() => new JuteReader(Buffer.alloc(3)).int()).toThrow(RangeError)
   })
 })

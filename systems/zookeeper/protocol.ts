@@ -4,7 +4,7 @@
  */
 
 /** Request opcodes. */
-export const operations = {
+export const opcodes = {
   create: 1,
   exists: 3,
   getData: 4,
@@ -25,7 +25,7 @@ export const PING_XID = -2
 export const WATCH_XID = -1
 
 /** Writes the fields of one message. */
-export class Writer {
+export class JuteWriter {
   private readonly parts: Buffer[] = []
 
   int(value: number): this {
@@ -67,7 +67,7 @@ export class Writer {
 }
 
 /** Reads the fields of one message. @throws RangeError when it is too short */
-export class Reader {
+export class JuteReader {
   private at = 0
 
   constructor(private readonly message: Buffer) {}
@@ -99,7 +99,7 @@ export class Reader {
 }
 
 /** Splits a stream of bytes into messages. */
-export class Frames {
+export class FrameSplitter {
   private rest: Buffer = Buffer.alloc(0)
 
   /** Adds received bytes and returns the messages that are complete. */

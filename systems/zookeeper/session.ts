@@ -6,7 +6,7 @@
 import { connect, type Socket } from 'node:net'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { CLIENT_PORT } from './nodes.ts'
-import { Frames, operations, PING_XID, Reader, WATCH_XID, Writer } from './protocol.ts'
+import { FrameSplitter, JuteReader, JuteWriter, opcodes, PING_XID, WATCH_XID } from './protocol.ts'
 
 /** The timeout for opening a session. It is long because creating a session is a write, which needs a majority. */
 const OPEN_LIMIT_MS = 1000
@@ -25,12 +25,12 @@ export class ZooKeeperError extends Error {
 /** A request that awaits its response. */
 interface Pending {
   readonly xid: number
-  readonly resolve: (answer: Reader) => void
+  readonly resolve: (answer: JuteReader) => void
   readonly reject: (error: Error) => void
 }
 
-export class Session {
-  private readonly frames = new Frames()
+export class ZooKeeperSession {
+  private readonly frames = new FrameSplitter()
   /** The unanswered requests, oldest first. ZooKeeper answers them in this order. */
   private readonly pending: Pending[] = []
   private xid = 0
@@ -52,8 +52,8 @@ export class Session {
   }
 
   /** Opens a session with one server. @throws if the server grants no session in time */
-  static async open(node: ClusterNode, sessionMs = SESSION_MS): Promise<Session> {
-    const session = new Session(connect(node.endpoint(CLIENT_PORT)))
+  static async open(node: ClusterNode, sessionMs = SESSION_MS): Promise<ZooKeeperSession> {
+    const session = new ZooKeeperSession(connect(node.endpoint(CLIENT_PORT)))
     const late = new Error(`no session in ${OPEN_LIMIT_MS} ms`)
     const timer = setTimeout(() => session.socket.destroy(late), OPEN_LIMIT_MS)
     try {
@@ -68,12 +68,12 @@ export class Session {
    * Sends one request. The server executes the requests of a session in order. @throws DefiniteError when the request was
    * not sent; ZooKeeperError when ZooKeeper refuses it; another error when the connection closes before the answer
    */
-  call(operation: number, payload: (request: Writer) => Writer): Promise<Reader> {
+  call(operation: number, payload: (request: JuteWriter) => JuteWriter): Promise<JuteReader> {
     if (!this.socket.writable) return Promise.reject(new DefiniteError('not connected'))
     const xid = ++this.xid
     return new Promise((resolve, reject) => {
       this.pending.push({ xid, resolve, reject })
-      this.socket.write(payload(new Writer().int(xid).int(operation)).frame())
+      this.socket.write(payload(new JuteWriter().int(xid).int(operation)).frame())
     })
   }
 
@@ -85,20 +85,25 @@ export class Session {
     }
     if (this.socket.writable)
       this.socket.write(
-        new Writer()
+        new JuteWriter()
           .int(++this.xid)
-          .int(operations.closeSession)
+          .int(opcodes.closeSession)
           .frame(),
       )
     this.socket.destroySoon()
   }
 
   private async greet(sessionMs: number): Promise<void> {
-    const answer = new Promise<Reader>((resolve, reject) => {
+    const answer = new Promise<JuteReader>((resolve, reject) => {
       this.opened = { resolve, reject }
     })
-    const nobody = new Writer().int(0).long(0n).int(sessionMs).long(0n).bytes(Buffer.alloc(16))
-    this.socket.write(nobody.bool(false).frame())
+    const connectRequest = new JuteWriter()
+      .int(0)
+      .long(0n)
+      .int(sessionMs)
+      .long(0n)
+      .bytes(Buffer.alloc(16))
+    this.socket.write(connectRequest.bool(false).frame())
     const greeting = await answer
     greeting.int()
     const timeoutMs = greeting.int()
@@ -106,7 +111,7 @@ export class Session {
       this.socket.destroy()
       throw new Error('ZooKeeper gave no session')
     }
-    const ping = new Writer().int(PING_XID).int(operations.ping).frame()
+    const ping = new JuteWriter().int(PING_XID).int(opcodes.ping).frame()
     this.pings = setInterval(() => this.socket.write(ping), timeoutMs / 3)
     this.pings.unref()
   }
@@ -114,15 +119,15 @@ export class Session {
   private receive(chunk: Buffer): void {
     for (const message of this.frames.take(chunk)) {
       if (this.opened === undefined) {
-        this.settle(new Reader(message))
+        this.settle(new JuteReader(message))
         continue
       }
-      this.opened.resolve(new Reader(message))
+      this.opened.resolve(new JuteReader(message))
       this.opened = undefined
     }
   }
 
-  private settle(answer: Reader): void {
+  private settle(answer: JuteReader): void {
     const xid = answer.int()
     answer.long()
     const code = answer.int()

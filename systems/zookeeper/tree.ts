@@ -1,7 +1,7 @@
-/** Operations on znodes. They throw what `Session.call` throws. */
+/** Operations on znodes. They throw what `ZooKeeperSession.call` throws. */
 import type { CreateMode } from '../shared/znodes.ts'
-import { operations, type Writer } from './protocol.ts'
-import { type Session, ZooKeeperError } from './session.ts'
+import { type JuteWriter, opcodes } from './protocol.ts'
+import { ZooKeeperError, type ZooKeeperSession } from './session.ts'
 
 export const NO_NODE = -101
 export const NODE_EXISTS = -110
@@ -10,15 +10,15 @@ export const NODE_EXISTS = -110
 const ALL = 31
 
 /** Creates a znode. @returns its path */
-export const create = async (
-  session: Session,
+export const createZnode = async (
+  session: ZooKeeperSession,
   path: string,
   text: string,
   { ephemeral, sequential }: CreateMode = {},
 ): Promise<string> => {
   const flags = (ephemeral ? EPHEMERAL : 0) | (sequential ? SEQUENTIAL : 0)
   return (
-    await session.call(operations.create, (request) => newZnode(request, path, text).int(flags))
+    await session.call(opcodes.create, (request) => newZnode(request, path, text).int(flags))
   ).text()
 }
 
@@ -28,15 +28,18 @@ const EPHEMERAL = 1
 const SEQUENTIAL = 2
 
 /** Creates a sequential znode. @returns the zxid of its creation */
-export const createSequential = async (session: Session, path: string): Promise<number> => {
-  const answer = await session.call(operations.create2, (request) =>
+export const createSequential = async (
+  session: ZooKeeperSession,
+  path: string,
+): Promise<number> => {
+  const answer = await session.call(opcodes.create2, (request) =>
     newZnode(request, path, '').int(SEQUENTIAL),
   )
   answer.text()
   return Number(answer.long())
 }
 
-const newZnode = (request: Writer, path: string, text: string): Writer =>
+const newZnode = (request: JuteWriter, path: string, text: string): JuteWriter =>
   request.text(path).text(text).int(1).int(ALL).text('world').text('anyone')
 
 /**
@@ -44,11 +47,11 @@ const newZnode = (request: Writer, path: string, text: string): Writer =>
  * @param watches whether to set a one-time watch
  */
 export const getZxids = async (
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
   watches = false,
 ): Promise<{ readonly created: number; readonly children: number }> => {
-  const stat = await session.call(operations.exists, (request) => request.text(path).bool(watches))
+  const stat = await session.call(opcodes.exists, (request) => request.text(path).bool(watches))
   const created = Number(stat.long())
   // Skips mzxid, ctime, mtime, three versions, the ephemeral owner, the data length and the number of children.
   for (let field = 0; field < 3; field++) stat.long()
@@ -59,21 +62,21 @@ export const getZxids = async (
 }
 
 /** Watches a znode and all below it until the session ends. Needs ZooKeeper 3.6. */
-export const addWatch = (session: Session, path: string): Promise<unknown> =>
-  session.call(operations.addWatch, (request) => request.text(path).int(RECURSIVE))
+export const addWatch = (session: ZooKeeperSession, path: string): Promise<unknown> =>
+  session.call(opcodes.addWatch, (request) => request.text(path).int(RECURSIVE))
 
 /** The mode of a persistent watch that includes children. */
 const RECURSIVE = 1
 
 /** Reads a znode's data and version from the session's server; undefined if the znode does not exist. */
 export const getData = async (
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
   watches = false,
 ): Promise<{ readonly text: string; readonly version: number } | undefined> => {
-  const answer = await unless(
+  const answer = await ignoreError(
     NO_NODE,
-    session.call(operations.getData, (request) => request.text(path).bool(watches)),
+    session.call(opcodes.getData, (request) => request.text(path).bool(watches)),
   )
   if (answer === undefined) return undefined
   const text = answer.text()
@@ -87,12 +90,12 @@ export const getData = async (
  * @returns the leader's time of the write, ms since 1970
  */
 export const setData = async (
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
   text: string,
   version = -1,
 ): Promise<number> => {
-  const stat = await session.call(operations.setData, (request) =>
+  const stat = await session.call(opcodes.setData, (request) =>
     request.text(path).text(text).int(version),
   )
   // Skips czxid, mzxid and ctime.
@@ -101,15 +104,18 @@ export const setData = async (
 }
 
 /** Reads the names of a znode's children from the session's server. */
-export const getChildren = async (session: Session, path: string): Promise<readonly string[]> =>
-  (await session.call(operations.getChildren, (request) => request.text(path).bool(false))).texts()
+export const getChildren = async (
+  session: ZooKeeperSession,
+  path: string,
+): Promise<readonly string[]> =>
+  (await session.call(opcodes.getChildren, (request) => request.text(path).bool(false))).texts()
 
 /** Waits until the session's server has caught up with the leader. */
-export const sync = (session: Session, path: string): Promise<unknown> =>
-  session.call(operations.sync, (request) => request.text(path))
+export const sync = (session: ZooKeeperSession, path: string): Promise<unknown> =>
+  session.call(opcodes.sync, (request) => request.text(path))
 
 /** Awaits a request. Returns undefined instead of throwing if the request fails with the error `code`. */
-export const unless = async <T>(code: number, answer: Promise<T>): Promise<T | undefined> => {
+export const ignoreError = async <T>(code: number, answer: Promise<T>): Promise<T | undefined> => {
   try {
     return await answer
   } catch (error) {

@@ -5,50 +5,50 @@
  * current revision.
  */
 import type { Client, ClientContext, WatchCall } from '../../harness/index.ts'
-import { clientOn } from '../shared/clients.ts'
-import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../shared/watches.ts'
+import { createClient } from '../shared/clients.ts'
+import { adaptWatches, BufferedWatch, decodeChanges, encodeChanges } from '../shared/watches.ts'
 import { classifyError } from './errors.ts'
-import { Session } from './session.ts'
+import { ZooKeeperSession } from './session.ts'
 import { addWatch, createSequential, getZxids, setData, sync } from './tree.ts'
 
-export const WATCHED = '/watch'
-export const LOADED = '/load'
+export const WATCH_PATH = '/watch'
+export const LOAD_PATH = '/load'
 
 export const openWatch = async (context: ClientContext): Promise<Client<WatchCall>> => {
-  const session = await Session.open(context.node)
+  const session = await ZooKeeperSession.open(context.node)
   // A session can watch a path only once, so each watch has its own session.
-  const watching = new Set<Session>()
+  const watching = new Set<ZooKeeperSession>()
   const close = (): void => {
     for (const one of [session, ...watching]) one.close()
   }
-  const perform = onWatchedKeys({
+  const perform = adaptWatches({
     write: async (changes) => ({
       changes,
-      revision: await createSequential(session, `${WATCHED}/${nameOf(changes)}`),
+      revision: await createSequential(session, `${WATCH_PATH}/${encodeChanges(changes)}`),
     }),
     read: async () => {
       const [, { children }] = await Promise.all([
-        sync(session, WATCHED),
-        getZxids(session, WATCHED),
+        sync(session, WATCH_PATH),
+        getZxids(session, WATCH_PATH),
       ])
       return children
     },
     open: async () => {
-      const own = await Session.open(context.node)
-      watching.add(own)
-      return startWatch(own, context.options.watches === 'mixed')
+      const watchSession = await ZooKeeperSession.open(context.node)
+      watching.add(watchSession)
+      return startWatch(watchSession, context.options.watches === 'mixed')
     },
-    load: () => setData(session, LOADED, ''),
+    load: () => setData(session, LOAD_PATH, ''),
   })
-  return clientOn({ close }, perform, classifyError)
+  return createClient({ close }, perform, classifyError)
 }
 
 /**
  * Sets the watch, then reads the zxid of the latest change. The watch starts after that zxid, and ignores notifications of
  * earlier transactions.
  */
-const startWatch = async (session: Session, isMixed: boolean): Promise<Watch> => {
-  let begin = (_: { readonly watch: Watch; readonly from: number }): void => {}
+const startWatch = async (session: ZooKeeperSession, isMixed: boolean): Promise<BufferedWatch> => {
+  let begin = (_: { readonly watch: BufferedWatch; readonly from: number }): void => {}
   const begun = new Promise<Parameters<typeof begin>[0]>((resolve) => {
     begin = resolve
   })
@@ -56,15 +56,15 @@ const startWatch = async (session: Session, isMixed: boolean): Promise<Watch> =>
   session.onClose = fail
   session.onChange = (path) => {
     // Ignore notifications for the parent znode. They come from the extra one-time watch of `watches=mixed`.
-    if (path === WATCHED) return
+    if (path === WATCH_PATH) return
     getZxids(session, path).then(async ({ created }) => {
       const { watch, from } = await begun
-      if (created >= from) watch.report(created, decodeChanges(path.slice(WATCHED.length + 1)))
+      if (created >= from) watch.report(created, decodeChanges(path.slice(WATCH_PATH.length + 1)))
     }, fail)
   }
-  await addWatch(session, WATCHED)
-  const from = (await getZxids(session, WATCHED, isMixed)).children + 1
-  const watch = new Watch(from, () => session.close())
+  await addWatch(session, WATCH_PATH)
+  const from = (await getZxids(session, WATCH_PATH, isMixed)).children + 1
+  const watch = new BufferedWatch(from, () => session.close())
   begin({ watch, from })
   return watch
 }

@@ -22,26 +22,31 @@ import {
   type Target,
   UsageError,
 } from '../../../harness/index.ts'
-import { EndedProgram, type Message, Program, quoted } from './program.ts'
+import {
+  ClientProgram,
+  ProgramExitedError,
+  type ProgramMessage,
+  quoteTruncated,
+} from './program.ts'
 
 /** The protocol version. */
 const VERSION = 1
 /** The operation timeout if the caller sets none, ms. */
-const USUAL_MS = 3000
+const DEFAULT_TIMEOUT_MS = 3000
 /** The pause between readiness checks, ms. Each check starts a program. */
 const PAUSE_MS = 300
 /** The timeout of a leader query, ms. */
 const ASK_MS = 1000
 
-const start = async (target: Target, dataType: string): Promise<Program> => {
-  const { argument, node, cluster, timeoutMs = USUAL_MS } = target
+const start = async (target: Target, dataType: string): Promise<ClientProgram> => {
+  const { argument, node, cluster, timeoutMs = DEFAULT_TIMEOUT_MS } = target
   const { tunnel } = cluster
   const describe = async ({ name, endpoint }: ClusterNode) => {
     const own = endpoint(0)
     return { name, ...(tunnel ? { ...(await tunnel.forward(own)), address: own.host } : own) }
   }
   const [first, ...nodes] = await Promise.all([node, ...cluster.nodes].map(describe))
-  const program = new Program(argument, node.name)
+  const program = new ClientProgram(argument, node.name)
   try {
     await program.init({
       type: 'init',
@@ -62,13 +67,13 @@ const start = async (target: Target, dataType: string): Promise<Program> => {
 }
 
 /** Parses the value of an `ok` response; undefined if it is invalid for the operation. */
-type Read = (call: Call, value: unknown) => unknown
+type ParseValue = (call: Call, value: unknown) => unknown
 
-const opened =
-  (dataType: string, read: Read): OpenTarget =>
+const createOpener =
+  (dataType: string, read: ParseValue): OpenTarget =>
   async (target) => {
     const program = await start(target, dataType)
-    const patienceMs = target.timeoutMs ?? USUAL_MS
+    const graceMs = target.timeoutMs ?? DEFAULT_TIMEOUT_MS
     let id = 0
     let open = 0
     let isClosing = false
@@ -77,21 +82,23 @@ const opened =
         if (signal.aborted) throw new DefiniteError('aborted before anything was sent')
         id++
         open++
-        let patience: NodeJS.Timeout | undefined
+        let hangTimer: NodeJS.Timeout | undefined
         const late = (): void => {
-          const how = `did not answer ${quoted(JSON.stringify(request))} in time`
-          patience = setTimeout(() => program.break(how), patienceMs)
+          const how = `did not answer ${quoteTruncated(JSON.stringify(request))} in time`
+          hangTimer = setTimeout(() => program.break(how), graceMs)
         }
         const request = { id, f: call.f, ...keyOf(call), value: call.value as number }
         signal.addEventListener('abort', late, { once: true })
         try {
           const answer = await program.ask(request)
           if (answer.id !== request.id)
-            throw program.break(`answered ${quoted(JSON.stringify(answer))}: expected id ${id}`)
-          return completed(call, answer, read, program)
+            throw program.break(
+              `answered ${quoteTruncated(JSON.stringify(answer))}: expected id ${id}`,
+            )
+          return parseCompletion(call, answer, read, program)
         } finally {
           signal.removeEventListener('abort', late)
-          clearTimeout(patience)
+          clearTimeout(hangTimer)
           open--
           if (isClosing) program.close()
         }
@@ -108,33 +115,40 @@ const keyOf = ({ key }: Call): { readonly key?: string | number } =>
   key === undefined ? {} : { key: typeof key === 'number' ? key : String(key) }
 
 /** Returns the value of an `ok` response. For any other response, throws the matching error. */
-const completed = (call: Call, answer: Message, read: Read, program: Program): unknown => {
+const parseCompletion = (
+  call: Call,
+  answer: ProgramMessage,
+  read: ParseValue,
+  program: ClientProgram,
+): unknown => {
   const { type, value, error } = answer
-  const said = typeof error === 'string' ? error : `${String(type)} without an error`
+  const errorMessage = typeof error === 'string' ? error : `${String(type)} without an error`
   switch (type) {
     case 'ok': {
       const found = read(call, value)
       if (found !== undefined) return found
-      throw program.break(`answered ${call.f} with ${quoted(JSON.stringify(answer))}`)
+      throw program.break(`answered ${call.f} with ${quoteTruncated(JSON.stringify(answer))}`)
     }
     case 'fail':
       if (call.f === 'cas' && 'saw' in answer) {
         const { saw } = answer
         if (!hasUnconvertedNumber(saw))
           throw new Refused([...(call.value as readonly number[]), saw])
-        throw program.break(`saw ${quoted(JSON.stringify(saw))}: expected a whole number or null`)
+        throw program.break(
+          `saw ${quoteTruncated(JSON.stringify(saw))}: expected a whole number or null`,
+        )
       }
       // A failed acquire without an error message means that another client holds the lock. Refused keeps the program
       // running.
       if (call.f === 'acquire' && error === undefined) throw new Refused(call.value)
-      throw new DefiniteError(said)
+      throw new DefiniteError(errorMessage)
     case 'malformed':
       throw new MalformedAnswer(value, typeof error === 'string' ? error : 'a valid answer')
     case 'info':
-      throw new Error(said)
+      throw new Error(errorMessage)
     default:
       throw program.break(
-        `answered ${quoted(JSON.stringify(answer))}: expected type ok, fail, info or malformed`,
+        `answered ${quoteTruncated(JSON.stringify(answer))}: expected type ok, fail, info or malformed`,
       )
   }
 }
@@ -146,32 +160,33 @@ const hasUnconvertedNumber = (value: unknown): boolean =>
     : typeof value === 'string' && /^-?\d+$/.test(value)
 
 /** Returns the value unchanged, or undefined if it contains a number sent as a string. The harness validates the value later. */
-const passOn = (value: unknown): unknown => (hasUnconvertedNumber(value) ? undefined : value)
+const rejectNumericStrings = (value: unknown): unknown =>
+  hasUnconvertedNumber(value) ? undefined : value
 
 /** Creates a parser that returns the response's value for the operation `reading`, and the invocation's value for all others. */
-const readFrom =
-  (reading: string): Read =>
+const createParser =
+  (reading: string): ParseValue =>
   ({ f, value: asked }, value) =>
-    f === reading ? passOn(value) : asked
+    f === reading ? rejectNumericStrings(value) : asked
 
 /** Parses a set response. A read of null is a bug in the client program, typically an empty (nil) list in Go. */
-const readSet: Read = (call, value) => readFrom('read')(call, value ?? undefined)
+const parseSet: ParseValue = (call, value) => createParser('read')(call, value ?? undefined)
 
 /** Parses a transaction response. It must repeat the micro-operations, with the value of each read filled in. */
-const readTransaction: Read = (call, value) => {
+const parseTransaction: ParseValue = (call, value) => {
   const asked = call.value as readonly (readonly unknown[])[]
   if (!Array.isArray(value) || value.length !== asked.length) return undefined
   const isRight = asked.every(
     ([f, key], nth) =>
       value[nth]?.[0] === f &&
       value[nth][1] === key &&
-      (f !== 'r' || passOn(value[nth][2]) !== undefined),
+      (f !== 'r' || rejectNumericStrings(value[nth][2]) !== undefined),
   )
   return isRight ? asked.map((step, nth) => (step[0] === 'r' ? value[nth] : step)) : undefined
 }
 
 /** Parses a lock response. The response to `acquire` may contain a fencing token. */
-const readLock: Read = ({ f, value: asked }, token = null) => {
+const parseLock: ParseValue = ({ f, value: asked }, token = null) => {
   if (f !== 'acquire' || token === null) return asked
   return Number.isSafeInteger(token) ? { ...(asked as object), token } : undefined
 }
@@ -179,7 +194,7 @@ const readLock: Read = ({ f, value: asked }, token = null) => {
 /** Caches one client per node for leader queries. A client is closed after `IDLE_MS` without a query. */
 const observers = new Map<string, { readonly client: Client; readonly timer: NodeJS.Timeout }>()
 const IDLE_MS = 1500
-const openObserver = opened('leader', (_, value) =>
+const openObserver = createOpener('leader', (_, value) =>
   typeof value === 'boolean' ? value : undefined,
 )
 
@@ -207,15 +222,15 @@ export default {
   summary: 'a client program of your own, in any language, that speaks JSON lines',
   argument: { name: 'COMMAND', required: true },
   clients: {
-    register: opened('register', readFrom('read')) as OpenTarget<RegisterCall>,
-    'read-write': opened('read-write', readFrom('read')) as OpenTarget<ReadWriteCall>,
-    set: opened('set', readSet) as OpenTarget<SetCall>,
-    'list-append': opened('list-append', readTransaction) as OpenTarget<ListAppendCall>,
-    'rw-register': opened('rw-register', readTransaction) as OpenTarget<RwRegisterCall>,
-    queue: opened('queue', readFrom('dequeue')) as OpenTarget<QueueCall>,
-    lock: opened('lock', readLock) as OpenTarget<LockCall>,
+    register: createOpener('register', createParser('read')) as OpenTarget<RegisterCall>,
+    'read-write': createOpener('read-write', createParser('read')) as OpenTarget<ReadWriteCall>,
+    set: createOpener('set', parseSet) as OpenTarget<SetCall>,
+    'list-append': createOpener('list-append', parseTransaction) as OpenTarget<ListAppendCall>,
+    'rw-register': createOpener('rw-register', parseTransaction) as OpenTarget<RwRegisterCall>,
+    queue: createOpener('queue', createParser('dequeue')) as OpenTarget<QueueCall>,
+    lock: createOpener('lock', parseLock) as OpenTarget<LockCall>,
   },
-  openOther: (type) => opened(type, (call, value = call.value) => value),
+  openOther: (type) => createOpener(type, (call, value = call.value) => value),
   isPrimary,
   isLeaderOptional: true,
   ready: async (target) => {
@@ -224,7 +239,7 @@ export default {
       program.close()
     } catch (error) {
       await wait(PAUSE_MS)
-      throw error instanceof EndedProgram ? new Error(error.message) : error
+      throw error instanceof ProgramExitedError ? new Error(error.message) : error
     }
   },
 } satisfies Protocol

@@ -24,18 +24,21 @@ const QUOTED_LENGTH = 200
 /** How much of standard error is kept, in characters. */
 const KEPT_ERRORS = 8192
 
-export type Message = Readonly<Record<string, unknown>>
+export type ProgramMessage = Readonly<Record<string, unknown>>
 
 /** Thrown when the program exits. While the system is starting, an exit may only mean that the program could not connect. */
-export class EndedProgram extends BrokenClient {}
+export class ProgramExitedError extends BrokenClient {}
 
-export class Program {
+export class ClientProgram {
   private readonly child
   private unread = ''
   private errors = ''
   /** The pending request, which the next line of output answers. */
   private waiting:
-    | { readonly resolve: (message: Message) => void; readonly reject: (error: Error) => void }
+    | {
+        readonly resolve: (message: ProgramMessage) => void
+        readonly reject: (error: Error) => void
+      }
     | undefined
   private broken: BrokenClient | undefined
   private closed = false
@@ -70,15 +73,17 @@ export class Program {
   /** Tells the program where to connect. @throws the program's `init_error`, or BrokenClient if it violates the protocol */
   async init(message: Readonly<Record<string, Json>>): Promise<void> {
     const how = `did not answer init within ${INIT_MS / 1000} s`
-    const patience = setTimeout(() => this.break(how), INIT_MS)
-    const answer = await this.ask(message).finally(() => clearTimeout(patience))
+    const timer = setTimeout(() => this.break(how), INIT_MS)
+    const answer = await this.ask(message).finally(() => clearTimeout(timer))
     if (answer.type === 'init_ok') return
     if (answer.type === 'init_error') throw new Error(String(answer.error ?? 'init_error'))
-    throw this.break(`answered init with ${quoted(JSON.stringify(answer))}: expected init_ok`)
+    throw this.break(
+      `answered init with ${quoteTruncated(JSON.stringify(answer))}: expected init_ok`,
+    )
   }
 
   /** Sends a request and waits for the response. Only one request may be pending at a time. @throws BrokenClient */
-  async ask(message: Readonly<Record<string, Json>>): Promise<Message> {
+  async ask(message: Readonly<Record<string, Json>>): Promise<ProgramMessage> {
     if (this.broken !== undefined) throw this.broken
     return new Promise((resolve, reject) => {
       this.waiting = { resolve, reject }
@@ -102,8 +107,8 @@ export class Program {
     if (this.closed) return
     this.closed = true
     this.child.stdin.end()
-    const patience = setTimeout(() => killTree(this.child), END_MS)
-    void this.child.finally(() => clearTimeout(patience))
+    const timer = setTimeout(() => killTree(this.child), END_MS)
+    void this.child.finally(() => clearTimeout(timer))
   }
 
   private read(text: string): void {
@@ -117,14 +122,14 @@ export class Program {
   }
 
   private take(line: string): void {
-    const message = parsed(line)
+    const message = parseMessage(line)
     const { waiting } = this
     if (message === undefined) {
-      this.break(`printed ${quoted(line)}: expected one JSON object a line`)
+      this.break(`printed ${quoteTruncated(line)}: expected one JSON object a line`)
       return
     }
     if (waiting === undefined) {
-      if (!this.closed) this.break(`printed ${quoted(line)} when nothing was asked`)
+      if (!this.closed) this.break(`printed ${quoteTruncated(line)} when nothing was asked`)
       return
     }
     this.waiting = undefined
@@ -133,7 +138,7 @@ export class Program {
 
   private ended(code: number | undefined, signal: string | undefined): void {
     if (this.closed && this.waiting === undefined) return
-    this.break(`ended with ${signal ?? `exit code ${code}`}`, EndedProgram)
+    this.break(`ended with ${signal ?? `exit code ${code}`}`, ProgramExitedError)
   }
 
   private lastErrors(): readonly string[] {
@@ -143,15 +148,15 @@ export class Program {
   }
 }
 
-const parsed = (line: string): Message | undefined => {
+const parseMessage = (line: string): ProgramMessage | undefined => {
   try {
     const value: unknown = JSON.parse(line)
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-    return isObject ? (value as Message) : undefined
+    return isObject ? (value as ProgramMessage) : undefined
   } catch {
     return undefined
   }
 }
 
-export const quoted = (text: string): string =>
+export const quoteTruncated = (text: string): string =>
   JSON.stringify(text.length > QUOTED_LENGTH ? `${text.slice(0, QUOTED_LENGTH)}…` : text)

@@ -37,17 +37,17 @@ const targetOf = (argument: string, timeoutMs = 200): Target => {
 }
 
 /** A shell client program that runs `init` at startup and `answer` for each request. */
-const answering = (answer: string, init = says({ type: 'init_ok' })): string =>
+const answering = (answer: string, init = printJson({ type: 'init_ok' })): string =>
   `read -r init; ${init}; while read -r request; do ${answer}; done`
 
 /** A shell command that prints a message. */
-const says = (message: object): string => `echo '${JSON.stringify(message)}'`
+const printJson = (message: object): string => `echo '${JSON.stringify(message)}'`
 
 const read: RegisterCall = { f: 'read', key: 1, value: null }
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
 /** Runs one operation with a timeout of `ms`, and returns its value or error. */
-const ended = async (command: string, call: RegisterCall, ms = 60_000): Promise<unknown> => {
+const runOperation = async (command: string, call: RegisterCall, ms = 60_000): Promise<unknown> => {
   const client = await stdio.clients.register(targetOf(command, 2000))
   const outcome = client.invoke(call, AbortSignal.timeout(ms)).catch((error: unknown) => error)
   // Close without waiting for the operation, as the harness does after a timeout.
@@ -82,7 +82,7 @@ describe('a client program', () => {
     async (type, f, value, right, wrong) => {
       const invoke = async (answer: unknown) => {
         const client = await stdio.clients[type](
-          targetOf(answering(says({ id: 1, type: 'ok', value: answer }))),
+          targetOf(answering(printJson({ id: 1, type: 'ok', value: answer }))),
         )
         return client.invoke({ f, value } as never, never).finally(() => client.close())
       }
@@ -93,7 +93,9 @@ describe('a client program', () => {
 
   test('can return any value that it read, or report the value as malformed', async () => {
     const read = async (answer: object) => {
-      const client = await stdio.clients.register(targetOf(answering(says({ id: 1, ...answer }))))
+      const client = await stdio.clients.register(
+        targetOf(answering(printJson({ id: 1, ...answer }))),
+      )
       return client.invoke({ f: 'read', value: null }, never).finally(() => client.close())
     }
     expect(await read({ type: 'ok', value: 'rubbish' })).toBe('rubbish')
@@ -101,9 +103,9 @@ describe('a client program', () => {
   })
 
   test.each([true, false])('can answer a leader query with %s', async (value) => {
-    expect(await stdio.isPrimary(targetOf(answering(says({ id: 1, type: 'ok', value }))))).toBe(
-      value,
-    )
+    expect(
+      await stdio.isPrimary(targetOf(answering(printJson({ id: 1, type: 'ok', value })))),
+    ).toBe(value)
   })
 
   test('receives the node addresses in its init message', async () => {
@@ -121,20 +123,20 @@ describe('a client program', () => {
   })
 
   test('receives each request as one line of JSON', async () => {
-    const error = await ended(answering('echo "$request" >&2; exit 1'), write)
+    const error = await runOperation(answering('echo "$request" >&2; exit 1'), write)
     expect(JSON.parse((error as Error).message.split('\n')[1]!)).toEqual({ id: 1, ...write })
   })
 
   test('reports an operation as ok, fail or info', async () => {
-    const reply = (message: object) => answering(says({ id: 1, ...message }))
-    expect(await ended(reply({ type: 'ok', value: 7 }), read)).toBe(7)
-    expect(await ended(reply({ type: 'ok', value: null }), read)).toBeNull()
-    expect(await ended(reply({ type: 'ok' }), write)).toBe(5)
-    const failed = await ended(reply({ type: 'fail', error: 'no quorum' }), write)
+    const reply = (message: object) => answering(printJson({ id: 1, ...message }))
+    expect(await runOperation(reply({ type: 'ok', value: 7 }), read)).toBe(7)
+    expect(await runOperation(reply({ type: 'ok', value: null }), read)).toBeNull()
+    expect(await runOperation(reply({ type: 'ok' }), write)).toBe(5)
+    const failed = await runOperation(reply({ type: 'fail', error: 'no quorum' }), write)
     expect(failed).toEqual(new DefiniteError('no quorum'))
-    const unsure = await ended(reply({ type: 'info', error: 'reset' }), write)
+    const unsure = await runOperation(reply({ type: 'info', error: 'reset' }), write)
     expect(unsure).toEqual(new Error('reset'))
-    const refused = await ended(reply({ type: 'fail', saw: 6 }), {
+    const refused = await runOperation(reply({ type: 'fail', saw: 6 }), {
       ...write,
       f: 'cas',
       value: [1, 2],
@@ -143,20 +145,24 @@ describe('a client program', () => {
   })
 
   test('that cannot connect is not considered broken', async () => {
-    const command = answering(':', says({ type: 'init_error', error: 'refused' }))
+    const command = answering(':', printJson({ type: 'init_error', error: 'refused' }))
     const error = await stdio.clients.register(targetOf(command)).catch((error) => error)
     expect(error).toEqual(new Error('refused'))
   })
 
   test.each([
     ['prints garbage', 'echo Traceback: boom', /printed "Traceback: boom": expected one JSON/],
-    ['answers with the wrong request ID', says({ id: 99, type: 'ok' }), /expected id 1/],
+    ['answers with the wrong request ID', printJson({ id: 99, type: 'ok' }), /expected id 1/],
     [
       'answers with an unknown type',
-      says({ id: 1, type: 'done' }),
+      printJson({ id: 1, type: 'done' }),
       /expected type ok, fail, info or malformed/,
     ],
-    ['returns a number as a string', says({ id: 1, type: 'ok', value: '7' }), /answered read with/],
+    [
+      'returns a number as a string',
+      printJson({ id: 1, type: 'ok', value: '7' }),
+      /answered read with/,
+    ],
     [
       'prints to stderr and exits',
       'echo out of cheese >&2; exit 3',
@@ -165,7 +171,7 @@ describe('a client program', () => {
     ['dies of a signal', 'kill -SEGV $$', /ended with (SIGSEGV|exit code 139)\n/],
     [
       'sends a response without a request',
-      `${says({ id: 1, type: 'ok', value: 1 })}; ${says({ id: 1 })}`,
+      `${printJson({ id: 1, type: 'ok', value: 1 })}; ${printJson({ id: 1 })}`,
       /when nothing was asked|expected id 2/,
     ],
   ])('that %s is reported as broken', async (_, answer, message) => {
@@ -180,23 +186,23 @@ describe('a client program', () => {
   })
 
   test('that answers init incorrectly is reported as broken', async () => {
-    const command = answering(':', says({ type: 'hello' }))
+    const command = answering(':', printJson({ type: 'hello' }))
     const error = await stdio.clients.register(targetOf(command)).catch((error) => error)
     expect(error).toBeInstanceOf(BrokenClient)
     expect(error.message).toMatch(/expected init_ok/)
   })
 
   test('is reported as broken if it hangs, but not if it is merely late', async () => {
-    const late = answering(`sleep 0.1; ${says({ id: 1, type: 'ok' })}`)
-    expect(await ended(late, write, 20)).toBe(5)
-    const hung = await ended(answering(':'), write, 20)
+    const late = answering(`sleep 0.1; ${printJson({ id: 1, type: 'ok' })}`)
+    expect(await runOperation(late, write, 20)).toBe(5)
+    const hung = await runOperation(answering(':'), write, 20)
     expect(hung).toBeInstanceOf(BrokenClient)
     expect((hung as Error).message).toMatch(/did not answer .* in time/)
   })
 
   test('is killed together with its child processes', async () => {
     const mark = `${process.pid}.${randomInt(1_000_000)}`
-    const hung = await ended(answering(`sleep 60.${mark} | cat`), write, 20)
+    const hung = await runOperation(answering(`sleep 60.${mark} | cat`), write, 20)
     expect(hung).toBeInstanceOf(BrokenClient)
     const left = () => execa('pgrep', ['-f', `sleep 60.${mark}`], { reject: false })
     await expect.poll(async () => (await left()).stdout).toBe('')

@@ -7,28 +7,29 @@ import type {
   RegisterCall,
   SetCall,
 } from '../../../harness/index.ts'
-import { registerOf, Session, setOf } from '../redis-sentinel/clients.ts'
-import { listAppendOf } from '../redis-sentinel/list-append.ts'
-import { logOf } from '../redis-sentinel/log.ts'
-import type { ServerContext } from '../redis-sentinel/options.ts'
+import { createRegisterClient, createSetClient, RedisSession } from '../redis-sentinel/clients.ts'
+import { createListAppendClient } from '../redis-sentinel/list-append.ts'
+import { createLogClient } from '../redis-sentinel/log.ts'
+import type { RedisClientContext } from '../redis-sentinel/options.ts'
 import { openCluster } from './connection.ts'
 
 /** Each of these keys hashes to a different shard. */
 export const SET_KEYS = ['set:0', 'set:1', 'set:2']
 
-export const openRegister = async (context: ServerContext): Promise<Client<RegisterCall>> =>
-  registerOf(await open(context))
+export const openRegister = async (context: RedisClientContext): Promise<Client<RegisterCall>> =>
+  createRegisterClient(await open(context))
 
-export const openSet = async (context: ServerContext): Promise<Client<SetCall>> =>
-  setOf(await open(context), SET_KEYS)
+export const openSet = async (context: RedisClientContext): Promise<Client<SetCall>> =>
+  createSetClient(await open(context), SET_KEYS)
 
-export const openListAppend = async (context: ServerContext): Promise<Client<ListAppendCall>> =>
-  listAppendOf(await open(context), context)
+export const openListAppend = async (
+  context: RedisClientContext,
+): Promise<Client<ListAppendCall>> => createListAppendClient(await open(context), context)
 
-export const openLog = async (context: ServerContext): Promise<Client<LogCall>> =>
-  logOf(await open(context))
+export const openLog = async (context: RedisClientContext): Promise<Client<LogCall>> =>
+  createLogClient(await open(context))
 
-const open = async ({ cluster, options }: ServerContext): Promise<Session> => {
+const open = async ({ cluster, options }: RedisClientContext): Promise<RedisSession> => {
   const connection = await openCluster(cluster.nodes, options)
-  return new Session(connection, connection, Number(options.wait))
+  return new RedisSession(connection, connection, Number(options.wait))
 }

@@ -6,8 +6,8 @@ import { collectDefaults } from '../../../harness/define.ts'
 import { type ClusterNode, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
-import { type ServerContext, serverOptions } from '../redis-sentinel/options.ts'
-import { listenScripted, says } from '../testing/scripted-server.ts'
+import { type RedisClientContext, serverOptions } from '../redis-sentinel/options.ts'
+import { replyWith, startScriptedServer } from '../testing/scripted-server.ts'
 import { openRegister } from './clients.ts'
 
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
@@ -22,14 +22,14 @@ const HOST = '127.0.0.1'
 const serve = async (
   write: (socket: Socket) => void,
 ): Promise<{
-  readonly context: ServerContext
+  readonly context: RedisClientContext
   readonly commands: readonly (readonly string[])[]
 }> => {
-  const owner = await listenScripted(loopbacks[1], { cluster: () => {}, set: write })
-  const other = await listenScripted(loopbacks[0], {
+  const owner = await startScriptedServer(loopbacks[1], { cluster: () => {}, set: write })
+  const other = await startScriptedServer(loopbacks[0], {
     cluster: (socket) =>
-      says(`*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n${HOST}\r\n:${other.port}\r\n`)(socket),
-    set: says(`-MOVED 1 ${HOST}:${owner.port}\r\n`),
+      replyWith(`*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n${HOST}\r\n:${other.port}\r\n`)(socket),
+    set: replyWith(`-MOVED 1 ${HOST}:${owner.port}\r\n`),
   })
   const node: ClusterNode = {
     name: 'r1',
@@ -47,7 +47,7 @@ const writesTo = (commands: readonly string[]): number =>
   commands.filter((name) => name === 'set').length
 
 test('a client follows a redirect to the server that owns the key', async () => {
-  const { context, commands } = await serve(says('+OK\r\n'))
+  const { context, commands } = await serve(replyWith('+OK\r\n'))
   const client = await openRegister(context)
   expect(await client.invoke(write, never)).toBe(5)
   expect(commands.map(writesTo)).toEqual([1, 1])
@@ -63,7 +63,7 @@ test('a write whose connection closes is indefinite, and is not retried', async 
 })
 
 test('a write fails definitely if the server that owns the key is down', async () => {
-  const { context } = await serve(says('+OK\r\n'))
+  const { context } = await serve(replyWith('+OK\r\n'))
   const client = await openRegister(context)
   await loopbacks[1].stop()
   expect(await failureOf(client, write)).toBeInstanceOf(DefiniteError)

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net'
 import { Cluster, type Command, type RedisOptions } from 'ioredis'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
 import { withTimeout } from '../../shared/health.ts'
-import { SERVER_PORT, strictOptions } from '../../shared/redis.ts'
+import { noRetryOptions, SERVER_PORT } from '../../shared/redis.ts'
 
 /** The timeout for connecting to the cluster. It leaves time to try a second server if the first does not answer. */
 const OPEN_LIMIT_MS = 1500
@@ -75,7 +75,7 @@ export const openCluster = async (
       slotsRefreshTimeout: CONNECT_LIMIT_MS,
       scaleReads: reads === 'replica' ? 'slave' : 'master',
       redisOptions: {
-        ...strictOptions,
+        ...noRetryOptions,
         ...login,
         connectTimeout: CONNECT_LIMIT_MS,
         // A server that is still loading its data refuses commands.

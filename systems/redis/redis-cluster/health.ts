@@ -6,7 +6,7 @@ import type { Redis } from 'ioredis'
 import type { Cluster, System } from '../../../harness/index.ts'
 import { findPrimaries } from '../../shared/health.ts'
 import { readClock, SERVER_PORT } from '../../shared/redis.ts'
-import { ask } from '../redis-sentinel/connection.ts'
+import { queryNode } from '../redis-sentinel/connection.ts'
 import { parseRole } from '../redis-sentinel/health.ts'
 
 const READY_LIMIT_MS = 500
@@ -16,8 +16,8 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
   const limits = { limitMs: READY_LIMIT_MS, signal }
   const views = await Promise.all(
     nodes.map((node) =>
-      ask(node, SERVER_PORT, limits, async (redis) => {
-        const reason = unready(await listOf(redis), nodes.length)
+      queryNode(node, SERVER_PORT, limits, async (redis) => {
+        const reason = findUnreadyReason(await readClusterNodes(redis), nodes.length)
         if (reason !== undefined) throw new Error(reason)
         const role = parseRole((await redis.call('ROLE')) as unknown[])
         if (role.role === 'slave' && role.link !== 'connected')
@@ -26,7 +26,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
         await redis.get('ready').catch((error: Error) => {
           if (!error.message.startsWith('MOVED')) throw error
         })
-        return owners(await listOf(redis))
+        return serializeSlotOwners(await readClusterNodes(redis))
       }),
     ),
   )
@@ -41,17 +41,17 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
  */
 export const primaries: NonNullable<System['primaries']> = ({ nodes }, signal) =>
   findPrimaries(nodes, (node) =>
-    ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, async (redis) => {
-      const own = (await listOf(redis)).find(({ flags }) => flags.includes('myself'))
+    queryNode(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, async (redis) => {
+      const own = (await readClusterNodes(redis)).find(({ flags }) => flags.includes('myself'))
       return own?.slots.some((range) => /^0(-|$)/.test(range)) === true
     }),
   )
 
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
-  ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
+  queryNode(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
 
 /** One line of CLUSTER NODES. */
-interface Known {
+interface ClusterNodeEntry {
   readonly id: string
   readonly flags: readonly string[]
   readonly link: string
@@ -59,7 +59,7 @@ interface Known {
   readonly slots: readonly string[]
 }
 
-export const parseList = (text: string): readonly Known[] =>
+export const parseClusterNodes = (text: string): readonly ClusterNodeEntry[] =>
   text
     .trim()
     .split('\n')
@@ -69,7 +69,10 @@ export const parseList = (text: string): readonly Known[] =>
     })
 
 /** Checks a server's CLUSTER NODES output. Returns the reason why the server is not ready, or undefined if it is ready. */
-export const unready = (list: readonly Known[], expected: number): string | undefined => {
+export const findUnreadyReason = (
+  list: readonly ClusterNodeEntry[],
+  expected: number,
+): string | undefined => {
   if (list.length !== expected) return `knows ${list.length} of ${expected} servers`
   const lost = list.filter(
     ({ flags, link }) =>
@@ -80,11 +83,11 @@ export const unready = (list: readonly Known[], expected: number): string | unde
 }
 
 /** Serializes the slot assignment canonically, so that the servers' views can be compared. */
-const owners = (list: readonly Known[]): string =>
+const serializeSlotOwners = (list: readonly ClusterNodeEntry[]): string =>
   list
     .flatMap(({ id, slots }) => (slots.length === 0 ? [] : [[id, ...slots].join(' ')]))
     .toSorted()
     .join()
 
-const listOf = async (redis: Redis): Promise<readonly Known[]> =>
-  parseList((await redis.cluster('NODES')) as string)
+const readClusterNodes = async (redis: Redis): Promise<readonly ClusterNodeEntry[]> =>
+  parseClusterNodes((await redis.cluster('NODES')) as string)

@@ -25,7 +25,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: ClusterOptions
       `exec $(command -v valkey-server || command -v redis-server) ${CONFIGURATION}`,
   ],
   files: {
-    [FIRST_LIST]: clusterList(node, peers),
+    [FIRST_LIST]: renderNodesConf(node, peers),
     [CONFIGURATION]: `${serverConfiguration(options).join('\n')}\n`,
   },
   dataFolder: DATA_FOLDER,
@@ -52,7 +52,7 @@ const serverConfiguration = ({
 ]
 
 /** Renders the `nodes.conf` of `node`. The first `SHARDS` peers are the primaries. */
-export const clusterList = (node: Peer, peers: readonly Peer[]): string => {
+export const renderNodesConf = (node: Peer, peers: readonly Peer[]): string => {
   const lines = peers.map((peer, at) => {
     const shard = at % SHARDS
     const isPrimary = at < SHARDS
@@ -62,7 +62,8 @@ export const clusterList = (node: Peer, peers: readonly Peer[]): string => {
       [...(peer.name === node.name ? ['myself'] : []), isPrimary ? 'master' : 'slave'].join(),
       isPrimary ? '-' : idOf(peers[shard]!),
       // The times of the last ping and the last pong. Zero means never.
-      0, 0,
+      0,
+      0,
       // The epoch of the shard's configuration.
       shard + 1,
       'connected',

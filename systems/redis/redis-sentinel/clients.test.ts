@@ -5,9 +5,9 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { collectDefaults } from '../../../harness/define.ts'
 import { DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
-import { type Behaviour, listenScripted, says } from '../testing/scripted-server.ts'
+import { type CommandHandlers, replyWith, startScriptedServer } from '../testing/scripted-server.ts'
 import { openRegister } from './clients.ts'
-import { type ServerContext, serverOptions } from './options.ts'
+import { type RedisClientContext, serverOptions } from './options.ts'
 
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
@@ -47,7 +47,7 @@ describe("Redis' client", () => {
   })
 
   it('reports a rejected command as a definite failure', async () => {
-    const { context } = await serve({ set: says("-READONLY You can't write\r\n") })
+    const { context } = await serve({ set: replyWith("-READONLY You can't write\r\n") })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).toBeInstanceOf(DefiniteError)
     await client.close()
@@ -58,14 +58,17 @@ describe("Redis' client", () => {
     // The write was executed, even though the server has since become a replica.
     ['the server refuses to wait', '-READONLY You are a replica\r\n'],
   ])('reports a write as indefinite when %s', async (_, reply) => {
-    const { context } = await serve({ set: says('+OK\r\n'), wait: says(reply) }, { wait: 2 })
+    const { context } = await serve(
+      { set: replyWith('+OK\r\n'), wait: replyWith(reply) },
+      { wait: 2 },
+    )
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
     await client.close()
   })
 
   it('reports the actual value when a compare-and-set fails', async () => {
-    const { context } = await serve({ eval: says('*2\r\n:0\r\n$1\r\n7\r\n') })
+    const { context } = await serve({ eval: replyWith('*2\r\n:0\r\n$1\r\n7\r\n') })
     const client = await openRegister(context)
     const error = await failureOf(client, { f: 'cas', key: 1, value: [5, 6] })
     expect(error).toBeInstanceOf(Refused)
@@ -74,7 +77,7 @@ describe("Redis' client", () => {
   })
 
   it('fails to open when the primary that Sentinel reports is a replica or does not respond', async () => {
-    const replica = await serve({ info: says('$12\r\nrole:slave\r\n\r\n') })
+    const replica = await serve({ info: replyWith('$12\r\nrole:slave\r\n\r\n') })
     await expect(openRegister(replica.context)).rejects.toThrow()
     await loopback.stop()
     const silent = await serve({ info: () => {} })
@@ -86,7 +89,7 @@ const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
 interface Served {
-  readonly context: ServerContext
+  readonly context: RedisClientContext
   /** The names of the commands received, in order. */
   readonly commands: readonly string[]
   readonly sockets: ReadonlySet<Socket>
@@ -94,10 +97,10 @@ interface Served {
 
 /** Starts one fake server that acts as both Sentinel and primary. `behaviour` overrides individual commands. */
 const serve = async (
-  behaviour: Behaviour,
-  options: Partial<ServerContext['options']> = {},
+  behaviour: CommandHandlers,
+  options: Partial<RedisClientContext['options']> = {},
 ): Promise<Served> => {
-  const { port, commands } = await listenScripted(loopback, { ...defaults, ...behaviour })
+  const { port, commands } = await startScriptedServer(loopback, { ...defaults, ...behaviour })
   const endpoint = (): { host: string; port: number } => ({ host: '127.0.0.1', port })
   const node = { name: 'r1', role: 'server', serves: true, address: '198.18.0.10', endpoint }
   const cluster = clusterOf([node, { ...node, name: 's1', role: 'sentinel', serves: false }])
@@ -105,7 +108,7 @@ const serve = async (
   return { context: { cluster, node, options: all }, commands, sockets: loopback.sockets }
 }
 
-const defaults: Behaviour = {
-  sentinel: says('*2\r\n$11\r\n198.18.0.10\r\n$4\r\n6379\r\n'),
-  info: says('$13\r\nrole:master\r\n\r\n'),
+const defaults: CommandHandlers = {
+  sentinel: replyWith('*2\r\n$11\r\n198.18.0.10\r\n$4\r\n6379\r\n'),
+  info: replyWith('$13\r\nrole:master\r\n\r\n'),
 }

@@ -13,21 +13,21 @@ import {
   type SetCall,
 } from '../../../harness/index.ts'
 import {
-  integerOrNull,
-  onRegisters,
-  onSet,
-  type Perform,
+  adaptRegisters,
+  adaptSet,
+  type PerformCall,
   parseInteger,
+  parseIntegerOrNull,
 } from '../../shared/clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
 import { classifyError } from './errors.ts'
-import type { ServerContext } from './options.ts'
+import type { RedisClientContext } from './options.ts'
 
-export const openRegister = async (context: ServerContext): Promise<Client<RegisterCall>> =>
-  registerOf(await open(context))
+export const openRegister = async (context: RedisClientContext): Promise<Client<RegisterCall>> =>
+  createRegisterClient(await openSession(context))
 
-export const openSet = async (context: ServerContext): Promise<Client<SetCall>> =>
-  setOf(await open(context))
+export const openSet = async (context: RedisClientContext): Promise<Client<SetCall>> =>
+  createSetClient(await openSession(context))
 
 const COMPARE_AND_SET = `#!lua
 local saw = redis.call('GET', KEYS[1])
@@ -38,17 +38,17 @@ end
 return {0, saw}`
 
 /** Creates a register client on a session's connections. */
-export const registerOf = (session: Session): Client<RegisterCall> => {
+export const createRegisterClient = (session: RedisSession): Client<RegisterCall> => {
   const keyOf = (key: string): string => `register:${key}`
-  const registers = onRegisters({
-    read: (key) => reply(session.reader.get(keyOf(key)), integerOrNull),
+  const registers = adaptRegisters({
+    read: (key) => handleReply(session.reader.get(keyOf(key)), parseIntegerOrNull),
     write: (key, value) =>
-      reply(session.primary.set(keyOf(key), String(value)), () => session.replicated(value)),
+      handleReply(session.primary.set(keyOf(key), String(value)), () => session.replicated(value)),
     compareAndSet: (key, from, to) => {
       const script = [COMPARE_AND_SET, 1, keyOf(key), String(from), String(to)] as const
-      return reply(session.primary.eval(...script), (answer) => {
+      return handleReply(session.primary.eval(...script), (answer) => {
         const [swapped, text] = answer as [number, string | null]
-        const saw = integerOrNull(text)
+        const saw = parseIntegerOrNull(text)
         return swapped === 1 ? session.replicated(saw) : saw
       })
     },
@@ -57,13 +57,16 @@ export const registerOf = (session: Session): Client<RegisterCall> => {
 }
 
 /** Creates a set client on a session's connections. @param keys the Redis keys across which the elements are spread */
-export const setOf = (session: Session, keys: readonly string[] = ['set']): Client<SetCall> => {
+export const createSetClient = (
+  session: RedisSession,
+  keys: readonly string[] = ['set'],
+): Client<SetCall> => {
   const membersOf = (key: string): Promise<readonly number[]> =>
-    reply(session.reader.smembers(key), (members) => members.map(parseInteger))
-  const elements = onSet({
+    handleReply(session.reader.smembers(key), (members) => members.map(parseInteger))
+  const elements = adaptSet({
     read: async () => (await Promise.all(keys.map(membersOf))).flat(),
     add: (element) =>
-      reply(session.primary.sadd(keys[element % keys.length]!, String(element)), () =>
+      handleReply(session.primary.sadd(keys[element % keys.length]!, String(element)), () =>
         session.replicated(element),
       ),
   })
@@ -71,16 +74,23 @@ export const setOf = (session: Session, keys: readonly string[] = ['set']): Clie
 }
 
 /** Awaits a command and passes its reply to `read`. @throws DefiniteError if the command certainly was not executed */
-export const reply = <R, T>(command: Promise<R>, read: (reply: R) => T | Promise<T>): Promise<T> =>
+export const handleReply = <R, T>(
+  command: Promise<R>,
+  read: (reply: R) => T | Promise<T>,
+): Promise<T> =>
   command.then(read, (error: unknown) => {
     throw classifyError(error)
   })
 
-export const open = async ({ cluster, node, options }: ServerContext): Promise<Session> => {
+export const openSession = async ({
+  cluster,
+  node,
+  options,
+}: RedisClientContext): Promise<RedisSession> => {
   const primary = await openPrimary(cluster, node)
-  if (options.reads !== 'replica') return new Session(primary, primary, Number(options.wait))
+  if (options.reads !== 'replica') return new RedisSession(primary, primary, Number(options.wait))
   try {
-    return new Session(primary, await openReplica(cluster, node), Number(options.wait))
+    return new RedisSession(primary, await openReplica(cluster, node), Number(options.wait))
   } catch (error) {
     primary.disconnect()
     throw error
@@ -91,34 +101,34 @@ export const open = async ({ cluster, node, options }: ServerContext): Promise<S
 const WAIT_LIMIT_MS = 500
 
 /** A connection to a single Redis server or to a Redis Cluster. */
-export type Connection = Redis | Cluster
+export type RedisConnection = Redis | Cluster
 
 /** A client's connections for writing and for reading. */
-export class Session {
+export class RedisSession {
   /** The signal that already has an abort listener. Usually all operations of a client share one signal. */
   private signal: AbortSignal | undefined
 
   constructor(
-    private readonly writes: Connection,
-    private readonly reads: Connection,
+    private readonly writes: RedisConnection,
+    private readonly reads: RedisConnection,
     private readonly wait: number,
   ) {}
 
   /** The connection for writes. @throws DefiniteError if it is not connected */
-  get primary(): Connection {
-    return connected(this.writes)
+  get primary(): RedisConnection {
+    return requireConnected(this.writes)
   }
 
   /** The connection for reads. @throws DefiniteError if it is not connected */
-  get reader(): Connection {
-    return connected(this.reads)
+  get reader(): RedisConnection {
+    return requireConnected(this.reads)
   }
 
   /**
    * Creates a client on these connections. A timeout closes them, so that a later operation cannot receive a late response.
    * It avoids async functions for speed: each one around a command costs about 5% of the operation's time.
    */
-  client<C extends Call>(perform: Perform<C>): Client<C> {
+  client<C extends Call>(perform: PerformCall<C>): Client<C> {
     return {
       invoke: (call, signal) => {
         try {
@@ -159,7 +169,7 @@ export class Session {
 }
 
 /** Checks the connection before sending a command. Afterwards, an error would not show whether the command had been sent. */
-const connected = (redis: Connection): Connection => {
+const requireConnected = (redis: RedisConnection): RedisConnection => {
   if (redis.status !== 'ready') throw new DefiniteError(`not connected (${redis.status})`)
   return redis
 }

@@ -1,11 +1,11 @@
 /** Sends space-separated commands to the client's own server, whatever its role. */
 import type { ClientContext, CommandCall, OpenClient } from '../../../harness/index.ts'
-import { openCommandsOn } from '../../shared/commands.ts'
+import { createCommandClient } from '../../shared/commands.ts'
 import { openServer } from './connection.ts'
 
 export const openCommands: OpenClient<CommandCall> = async (context: ClientContext) => {
   const redis = await openServer(context.node, {})
-  return openCommandsOn(context, { close: () => redis.disconnect() }, async (words) => {
+  return createCommandClient(context, { close: () => redis.disconnect() }, async (words) => {
     const [name = '', ...rest] = String(words).split(' ')
     return JSON.parse(JSON.stringify((await redis.call(name, ...rest)) ?? null))
   })

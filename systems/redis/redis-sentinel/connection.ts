@@ -1,15 +1,15 @@
 /** Connections to the primary, to a replica, or to a given server or Sentinel. */
 import { Redis, type RedisOptions } from 'ioredis'
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
-import { type Limits, withName, withTimeout } from '../../shared/health.ts'
-import { connect, SERVER_PORT, strictOptions } from '../../shared/redis.ts'
+import { prefixErrorsWithNode, type TimeoutOptions, withTimeout } from '../../shared/health.ts'
+import { connect, noRetryOptions, SERVER_PORT } from '../../shared/redis.ts'
 import { PRIMARY_NAME, SENTINEL_PORT } from './nodes.ts'
 
 /** The timeout for finding the primary, connecting and checking its role. It leaves time to skip Sentinels that do not answer. */
 const OPEN_LIMIT_MS = 1500
 const CONNECT_LIMIT_MS = 400
 
-const strict = { ...strictOptions, connectTimeout: CONNECT_LIMIT_MS }
+const strict = { ...noRetryOptions, connectTimeout: CONNECT_LIMIT_MS }
 
 /**
  * Connects to the primary that a Sentinel reports, and verifies its role. Clients of different nodes ask different Sentinels
@@ -19,7 +19,7 @@ export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis>
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const sentinels = cluster.nodes.filter(({ role }) => role === 'sentinel')
   const first = servers.findIndex(({ name }) => name === node.name) % sentinels.length
-  return opened({
+  return openChecked({
     ...strict,
     sentinels: rotated(sentinels, first).map((sentinel) => sentinel.endpoint(SENTINEL_PORT)),
     name: PRIMARY_NAME,
@@ -37,7 +37,7 @@ export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis>
 export const openServer = (
   node: ClusterNode,
   login: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'>,
-): Promise<Redis> => opened({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
+): Promise<Redis> => openChecked({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
 
 /** Connects to the first server that is a replica, starting with the client's own node. */
 export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
@@ -45,7 +45,7 @@ export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<
   const own = servers.findIndex(({ name }) => name === node.name)
   for (const server of rotated(servers, own)) {
     try {
-      return await opened({ ...strict, ...server.endpoint(SERVER_PORT) }, async (redis) => {
+      return await openChecked({ ...strict, ...server.endpoint(SERVER_PORT) }, async (redis) => {
         if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
       })
     } catch {
@@ -56,10 +56,10 @@ export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<
 }
 
 /** Queries one node on a new connection. This works even while the node is loading its data. */
-export const ask = async <T>(
+export const queryNode = async <T>(
   node: ClusterNode,
   port: number,
-  limits: Limits,
+  limits: TimeoutOptions,
   question: (redis: Redis) => Promise<T>,
 ): Promise<T> => {
   const redis = new Redis({ ...strict, ...node.endpoint(port), enableReadyCheck: false })
@@ -68,11 +68,11 @@ export const ask = async <T>(
     await connect(redis)
     return question(redis)
   })
-  return withName(node, answer.finally(close))
+  return prefixErrorsWithNode(node, answer.finally(close))
 }
 
 /** Opens a connection and runs `check` on it. Closes the connection if either step fails. */
-const opened = async (
+const openChecked = async (
   // ioredis derives the types of replies from this option.
   options: RedisOptions & { readonly replyMapping: 'legacy' },
   check = async (_: Redis): Promise<void> => {},

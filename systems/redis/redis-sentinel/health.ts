@@ -7,7 +7,7 @@ import type { Redis } from 'ioredis'
 import type { Cluster, ClusterNode, System } from '../../../harness/index.ts'
 import { findPrimaries } from '../../shared/health.ts'
 import { readClock, SERVER_PORT } from '../../shared/redis.ts'
-import { ask } from './connection.ts'
+import { queryNode } from './connection.ts'
 import { PRIMARY_NAME, SENTINEL_PORT } from './nodes.ts'
 
 const READY_LIMIT_MS = 500
@@ -16,10 +16,14 @@ const ROLE_LIMIT_MS = 300
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
   const limits = { limitMs: READY_LIMIT_MS, signal }
   const [views, roles] = await Promise.all([
-    all(withRole(cluster, 'sentinel'), (node) => ask(node, SENTINEL_PORT, limits, sentinelView)),
-    all(withRole(cluster, 'server'), (node) => ask(node, SERVER_PORT, limits, servingRole)),
+    queryAll(withRole(cluster, 'sentinel'), (node) =>
+      queryNode(node, SENTINEL_PORT, limits, sentinelView),
+    ),
+    queryAll(withRole(cluster, 'server'), (node) =>
+      queryNode(node, SERVER_PORT, limits, servingRole),
+    ),
   ])
-  const reason = unready(views, roles)
+  const reason = findUnreadyReason(views, roles)
   if (reason !== undefined) throw new Error(reason)
 }
 
@@ -27,14 +31,14 @@ export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readon
   const limits = { limitMs: ROLE_LIMIT_MS, signal }
   return findPrimaries(
     withRole(cluster, 'server'),
-    async (node) => (await ask(node, SERVER_PORT, limits, role)).role === 'master',
+    async (node) => (await queryNode(node, SERVER_PORT, limits, role)).role === 'master',
   )
 }
 
 /** Reads a server's clock. Returns undefined for Sentinels, which do not report their time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) =>
   node.role === 'server'
-    ? ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
+    ? queryNode(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
     : undefined
 
 /** What a Sentinel knows about the primary. */
@@ -58,7 +62,7 @@ export interface NodeReport<T> {
 }
 
 /** Returns the reason why the cluster is not ready, or undefined if it is ready. */
-export const unready = (
+export const findUnreadyReason = (
   views: readonly NodeReport<SentinelView>[],
   roles: readonly NodeReport<ServerRole>[],
 ): string | undefined => {
@@ -119,7 +123,7 @@ const servingRole = async (redis: Redis): Promise<ServerRole> => {
 const withRole = ({ nodes }: Cluster, wanted: string): readonly ClusterNode[] =>
   nodes.filter((node) => node.role === wanted)
 
-const all = <T>(
+const queryAll = <T>(
   nodes: readonly ClusterNode[],
   question: (node: ClusterNode) => Promise<T>,
 ): Promise<readonly NodeReport<T>[]> =>

@@ -10,21 +10,22 @@ import type {
   ListAppendOperation,
 } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
-import { type Connection, open, reply, type Session } from './clients.ts'
-import type { ServerContext } from './options.ts'
+import { handleReply, openSession, type RedisConnection, type RedisSession } from './clients.ts'
+import type { RedisClientContext } from './options.ts'
 
-export const openListAppend = async (context: ServerContext): Promise<Client<ListAppendCall>> =>
-  listAppendOf(await open(context), context)
+export const openListAppend = async (
+  context: RedisClientContext,
+): Promise<Client<ListAppendCall>> => createListAppendClient(await openSession(context), context)
 
 /** Creates a list-append client on a session's connections. */
-export const listAppendOf = (
-  session: Session,
+export const createListAppendClient = (
+  session: RedisSession,
   { options }: ClientContext,
 ): Client<ListAppendCall> => {
   const execute = options.transactions === 'lua' ? script : multi
   return session.client(({ value }) => {
     const isRead = value.every(([kind]) => kind === 'r')
-    return reply(execute(isRead ? session.reader : session.primary, value), (answers) => {
+    return handleReply(execute(isRead ? session.reader : session.primary, value), (answers) => {
       const seen = value.map(
         (operation, at): ListAppendOperation =>
           operation[0] === 'r'
@@ -38,7 +39,7 @@ export const listAppendOf = (
 
 /** Executes operations as one transaction. @returns one reply per operation; for a read, the list */
 type Execute = (
-  redis: Connection,
+  redis: RedisConnection,
   operations: ListAppendCall['value'],
 ) => Promise<readonly unknown[]>
 

@@ -23,8 +23,8 @@ export const members = (nodes: number): readonly Member[] => [
 
 export const spec = (node: Peer, peers: readonly Peer[], options: SentinelOptions): NodeSpec =>
   node.role === 'sentinel'
-    ? started('sentinel', sentinelConf(node, peers, options))
-    : started('server', serverConf(node, peers, options))
+    ? buildSpec('sentinel', sentinelConf(node, peers, options))
+    : buildSpec('server', serverConf(node, peers, options))
 
 const serverConf = (
   node: Peer,
@@ -80,7 +80,7 @@ const runId = ({ name }: Peer): string => Buffer.from(name).toString('hex').padS
  * Starts Redis or Valkey, whichever the image has. The first start uses `conf`; later starts use the configuration as the
  * process last rewrote it.
  */
-const started = (program: string, conf: readonly string[]): NodeSpec => {
+const buildSpec = (program: string, conf: readonly string[]): NodeSpec => {
   const initial = `/etc/schism/${program}.conf`
   const own = `${DATA_FOLDER}/${program}.conf`
   return {

@@ -36,7 +36,7 @@ export const serverOptions = {
   },
 } as const satisfies Options
 
-export type ServerContext = ClientContext<typeof serverOptions>
+export type RedisClientContext = ClientContext<typeof serverOptions>
 
 export const sentinelOptions = {
   ...serverOptions,

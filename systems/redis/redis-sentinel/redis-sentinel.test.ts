@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { OptionValues, Peer } from '../../../harness/index.ts'
 import {
+  findUnreadyReason,
   type NodeReport,
   parseRole,
   parseSentinelView,
   type ServerRole,
-  unready,
 } from './health.ts'
 import system from './index.ts'
 
@@ -107,7 +107,7 @@ describe('Redis with Sentinel', () => {
   const roles = [primary, follower('r2'), follower('r3')]
 
   it('is ready when all Sentinels and servers agree', () => {
-    expect(unready(views, roles)).toBeUndefined()
+    expect(findUnreadyReason(views, roles)).toBeUndefined()
   })
 
   it.each([
@@ -116,7 +116,9 @@ describe('Redis with Sentinel', () => {
     [{ replicas: 1 }, 's2 knows 1 of 2 replicas'],
     [{ otherSentinels: 0 }, 's2 knows 0 of 2 other Sentinels'],
   ])('is not ready when a Sentinel reports %j', (change, reason) => {
-    expect(unready([views[0]!, said('s2', { ...view, ...change }), views[2]!], roles)).toBe(reason)
+    expect(
+      findUnreadyReason([views[0]!, said('s2', { ...view, ...change }), views[2]!], roles),
+    ).toBe(reason)
   })
 
   it.each<[ServerRole, string]>([
@@ -130,7 +132,7 @@ describe('Redis with Sentinel', () => {
       "r2's link to the primary: connect",
     ],
   ])('is not ready when a replica reports %j', (role, reason) => {
-    expect(unready(views, [primary, said('r2', role), follower('r3')])).toBe(reason)
+    expect(findUnreadyReason(views, [primary, said('r2', role), follower('r3')])).toBe(reason)
   })
 
   it.each<[ServerRole, string]>([
@@ -140,7 +142,9 @@ describe('Redis with Sentinel', () => {
       'r1 should be the primary and is a replica',
     ],
   ])('is not ready when the primary reports %j', (role, reason) => {
-    expect(unready(views, [said('r1', role), follower('r2'), follower('r3')])).toBe(reason)
+    expect(findUnreadyReason(views, [said('r1', role), follower('r2'), follower('r3')])).toBe(
+      reason,
+    )
   })
 })
 

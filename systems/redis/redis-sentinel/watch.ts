@@ -5,10 +5,10 @@
 
 import type { Client, WatchCall } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
-import { decodeChanges, nameOf, onWatchedKeys, Watch } from '../../shared/watches.ts'
-import { open, reply } from './clients.ts'
+import { adaptWatches, BufferedWatch, decodeChanges, encodeChanges } from '../../shared/watches.ts'
+import { handleReply, openSession } from './clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
-import type { ServerContext } from './options.ts'
+import type { RedisClientContext } from './options.ts'
 
 const REVISION = 'revision'
 const WATCHED = 'watch:'
@@ -22,22 +22,23 @@ local revision = redis.call('INCR', KEYS[1])
 redis.call('SET', '${WATCHED}' .. revision .. ':' .. ARGV[1], '', 'PX', ${KEEP_MS})
 return revision`
 
-export const openWatch = async (context: ServerContext): Promise<Client<WatchCall>> => {
-  const session = await open(context)
-  const watches = new Set<Watch>()
+export const openWatch = async (context: RedisClientContext): Promise<Client<WatchCall>> => {
+  const session = await openSession(context)
+  const watches = new Set<BufferedWatch>()
   const client = session.client(
-    onWatchedKeys({
+    adaptWatches({
       write: (changes) =>
-        reply(session.primary.eval(WRITE, 1, REVISION, nameOf(changes)), (revision) =>
+        handleReply(session.primary.eval(WRITE, 1, REVISION, encodeChanges(changes)), (revision) =>
           session.replicated({ changes, revision: parseInteger(revision) }),
         ),
-      read: () => reply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
+      read: () =>
+        handleReply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
       open: async () => {
         const watch = await startWatch(context)
         watches.add(watch)
         return watch
       },
-      load: () => reply(session.primary.set('load', ''), () => {}),
+      load: () => handleReply(session.primary.set('load', ''), () => {}),
     }),
   )
   return {
@@ -50,11 +51,15 @@ export const openWatch = async (context: ServerContext): Promise<Client<WatchCal
 }
 
 /** Reads the current revision and subscribes. Changes between those two steps are missed, which Redis's guarantees allow. */
-const startWatch = async ({ cluster, node, options }: ServerContext): Promise<Watch> => {
+const startWatch = async ({
+  cluster,
+  node,
+  options,
+}: RedisClientContext): Promise<BufferedWatch> => {
   const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
   try {
     await redis.config('SET', 'notify-keyspace-events', 'K$')
-    const watch = new Watch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () =>
+    const watch = new BufferedWatch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () =>
       redis.disconnect(),
     )
     redis.on('pmessage', (_: string, channel: string) => {

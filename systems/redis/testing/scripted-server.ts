@@ -3,25 +3,25 @@ import { createServer, type Socket } from 'node:net'
 import type { Loopback } from '../../../harness/testing/loopback.ts'
 
 /** Maps a command name to its handler. */
-export type Behaviour = Readonly<Record<string, (socket: Socket) => void>>
+export type CommandHandlers = Readonly<Record<string, (socket: Socket) => void>>
 
-export const says =
+export const replyWith =
   (reply: string) =>
   (socket: Socket): void => {
     socket.write(reply)
   }
 
 /** Starts a server that answers OK to unscripted commands. @returns its port, and the names of the commands received, in order */
-export const listenScripted = async (
+export const startScriptedServer = async (
   loopback: Loopback,
-  behaviour: Behaviour,
+  behaviour: CommandHandlers,
 ): Promise<{ readonly port: number; readonly commands: readonly string[] }> => {
   const commands: string[] = []
   const server = createServer((socket) => {
     socket.on('data', (chunk) => {
-      for (const command of namesIn(chunk.toString())) {
+      for (const command of parseCommandNames(chunk.toString())) {
         commands.push(command)
-        const act = behaviour[command] ?? says('+OK\r\n')
+        const act = behaviour[command] ?? replyWith('+OK\r\n')
         act(socket)
       }
     })
@@ -30,7 +30,7 @@ export const listenScripted = async (
 }
 
 /** Extracts the command names from RESP text. Each command is an array whose first string is the name. */
-const namesIn = (text: string): string[] =>
+const parseCommandNames = (text: string): string[] =>
   text
     .split(/(?:^|\r\n)\*\d+\r\n/)
     .filter((array) => array !== '')

@@ -10,7 +10,7 @@ import type {
   Json,
   ReadWriteCall,
 } from '../../../harness/index.ts'
-import { onSet, type Perform } from '../../shared/clients.ts'
+import { adaptSet, type PerformCall } from '../../shared/clients.ts'
 import { Connections } from '../shared/client.ts'
 import type { Command } from '../shared/store.ts'
 import { ID_LIST_KEY } from './replica.ts'
@@ -79,7 +79,7 @@ class Session {
 }
 
 const sessionClient =
-  <C extends Call>(perform: (session: Session) => Perform<C>) =>
+  <C extends Call>(perform: (session: Session) => PerformCall<C>) =>
   async (context: ClientContext): Promise<Client<C>> => {
     const session = new Session(context)
     return { invoke: perform(session), close: () => session.connections.close() }
@@ -94,7 +94,7 @@ export const clients = {
     return (await done) as number | null
   }),
   set: sessionClient((session) =>
-    onSet({
+    adaptSet({
       read: async (signal) => ((await session.read('set', signal)) ?? []) as readonly number[],
       add: (value, signal) => session.write({ f: 'append', key: 'set', value }, signal),
     }),

@@ -16,7 +16,7 @@ import {
   type NodeConnection,
   Refused,
 } from '../../../harness/index.ts'
-import { onRegisters, onSet, type Perform } from '../../shared/clients.ts'
+import { adaptRegisters, adaptSet, type PerformCall } from '../../shared/clients.ts'
 import { findPrimaries } from '../../shared/health.ts'
 import type { Request, Result, Command as StoreCommand } from './store.ts'
 
@@ -31,7 +31,9 @@ const RETRY_MS = 30
  */
 export const retryingClient =
   <C extends Call, Command extends { readonly f: string } = StoreCommand>(
-    perform: (execute: (command: Command, signal: AbortSignal) => Promise<Result>) => Perform<C>,
+    perform: (
+      execute: (command: Command, signal: AbortSignal) => Promise<Result>,
+    ) => PerformCall<C>,
     reads: 'last-node' | 'own-node' = 'last-node',
   ) =>
   async (context: ClientContext): Promise<Client<C>> => {
@@ -46,7 +48,7 @@ type Execute = (command: StoreCommand, signal: AbortSignal) => Promise<Result>
 const performOnRegisters = (execute: Execute) => {
   const ask = async (command: StoreCommand, signal: AbortSignal) =>
     (await execute(command, signal)).value as number | null
-  return onRegisters({
+  return adaptRegisters({
     read: (key, signal) => ask({ f: 'read', key: `register/${key}` }, signal),
     write: (key, value, signal) => ask({ f: 'write', key: `register/${key}`, value }, signal),
     compareAndSet: (key, from, to, signal) =>
@@ -58,7 +60,7 @@ export const openRegister = retryingClient(performOnRegisters)
 export const openRegisterWithLocalReads = retryingClient(performOnRegisters, 'own-node')
 
 export const openSet = retryingClient((execute: Execute) =>
-  onSet({
+  adaptSet({
     read: async (signal) =>
       ((await execute({ f: 'read', key: 'set' }, signal)).value ?? []) as readonly number[],
     add: (value, signal) => execute({ f: 'append', key: 'set', value }, signal),

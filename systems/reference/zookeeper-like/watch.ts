@@ -10,8 +10,8 @@ import {
   type WatchNotice,
   type WatchValue,
 } from '../../../harness/index.ts'
-import type { Perform } from '../../shared/clients.ts'
-import { decodeChanges, nameOf } from '../../shared/watches.ts'
+import type { PerformCall } from '../../shared/clients.ts'
+import { decodeChanges, encodeChanges } from '../../shared/watches.ts'
 import type { ReconnectingSession } from './session.ts'
 
 const WATCHED = '/watch'
@@ -19,7 +19,7 @@ const WATCHED = '/watch'
 export const performWatches = (
   session: ReconnectingSession,
   { cluster }: ClientContext,
-): Perform<WatchCall> => {
+): PerformCall<WatchCall> => {
   let open:
     | { readonly connection: string | undefined; readonly start: number; next: number }
     | undefined
@@ -51,7 +51,7 @@ export const performWatches = (
     }
     const { revision } = await session.write({
       f: 'create',
-      path: `${WATCHED}/${nameOf(value.changes)}`,
+      path: `${WATCHED}/${encodeChanges(value.changes)}`,
       text: '',
       sequential: true,
     })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
 import { Connection } from '../mariadb/connection.ts'
-import { balance, lostUpdate, openAccounts } from '../testing/schedules.ts'
+import { openAccounts, readBalance, runLostUpdate } from '../testing/schedules.ts'
 import system from './index.ts'
 
 describe('Galera', () => {
@@ -16,12 +16,12 @@ describe('Galera', () => {
     const [first, second, witness] = [await open(0), await open(1), await open(1)]
     await openAccounts(first, 'x', 'y')
     const isThere = (value: number) => () =>
-      expect.poll(() => balance(witness, 'x'), { timeout: 30_000, interval: 10 }).toBe(value)
+      expect.poll(() => readBalance(witness, 'x'), { timeout: 30_000, interval: 10 }).toBe(value)
     await isThere(1)()
     // Wait a little after the write becomes visible. Until Galera has finished applying it, it still conflicts with local
     // writes.
     const isApplied = () => isThere(2)().then(() => setTimeout(500))
-    expect(await lostUpdate(first, second, isApplied)).toBe('both')
+    expect(await runLostUpdate(first, second, isApplied)).toBe('both')
     await isThere(3)()
   })
 
@@ -35,7 +35,7 @@ describe('Galera', () => {
     await first.commit()
     const refusal = await second.commit().catch((error: unknown) => error)
     expect(second.classifyError(refusal)).toBeInstanceOf(DefiniteError)
-    expect(await balance(first, 'x')).toBe(10)
+    expect(await readBalance(first, 'x')).toBe(10)
   })
 
   it('rejects reads on an isolated node with a definite error', async () => {

@@ -6,7 +6,7 @@
 
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
-import { claimsOf, clientsOf } from '../clients.ts'
+import { buildSqlClaims, createSqlClients } from '../clients.ts'
 import type { Statement } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { Connection } from '../mariadb/connection.ts'
@@ -17,7 +17,7 @@ import { membership } from './membership.ts'
 import { spec } from './nodes.ts'
 import { galeraOptions } from './options.ts'
 
-const picture: Statement = {
+const statusQuery: Statement = {
   name: 'picture',
   text: `SELECT
     max(CASE WHEN variable_name = 'wsrep_cluster_status' THEN variable_value END),
@@ -30,7 +30,10 @@ const picture: Statement = {
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   await Promise.all(
     nodes.map(async (node) => {
-      const [status, size, state] = await ask(node, picture, { limitMs: READY_LIMIT_MS, signal })
+      const [status, size, state] = await ask(node, statusQuery, {
+        limitMs: READY_LIMIT_MS,
+        signal,
+      })
       if (status !== 'Primary' || Number(size) < nodes.length || state !== 'Synced')
         throw new Error(
           `${node.name} is ${state} in a component that is ${status}, of ${size} nodes`,
@@ -44,13 +47,13 @@ const transactions: Claim = {
   says: '"between Serializable and Repeatable Read" (Galera Cluster, Isolation levels, as the Jepsen report of 2026-03-16 quotes it)',
 }
 
-const current: Claim = {
+const noStaleReads: Claim = {
   model: 'linearizable',
   says: '"No replica lag", "No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',
 }
 
 /** Checks only the "no lost transactions" claim, so that Galera's known stale reads do not mask a lost transaction. */
-const kept: Claim = {
+const noLostTransactions: Claim = {
   model: 'eventual',
   says: '"No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',
 }
@@ -68,9 +71,9 @@ export default defineSystem({
   readyMs: 180_000,
   wallTime,
   membership,
-  clients: clientsOf(
+  clients: createSqlClients(
     () => dialect,
     ({ node }) => Connection.open(node),
   ),
-  claims: () => claimsOf({ register: current, set: kept, transactions }),
+  claims: () => buildSqlClaims({ register: noStaleReads, set: noLostTransactions, transactions }),
 })

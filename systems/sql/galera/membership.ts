@@ -4,15 +4,15 @@
  * row once it is ready. Only nodes in the primary component can report the members.
  */
 import type { ClusterNode, MemberList, MembershipProtocol } from '../../../harness/index.ts'
-import type { Limits } from '../../shared/health.ts'
+import type { TimeoutOptions } from '../../shared/health.ts'
 import type { Statement } from '../connection.ts'
 import { ask } from '../mariadb/health.ts'
 
 const LIMIT_MS = 900
 
-export const joinersTable = 'CREATE TABLE joiners (name varchar(64) PRIMARY KEY)'
+export const createJoinersTable = 'CREATE TABLE joiners (name varchar(64) PRIMARY KEY)'
 
-const listed: Statement = {
+const membersQuery: Statement = {
   name: 'members',
   text: `SELECT
     (SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'wsrep_cluster_status'),
@@ -22,22 +22,22 @@ const listed: Statement = {
 
 export const membership: MembershipProtocol = {
   view: async (via, _nodes, signal) => {
-    const [status, members, joiners] = await ask(via, listed, limits(signal))
+    const [status, members, joiners] = await ask(via, membersQuery, limits(signal))
     if (status !== 'Primary') throw new Error(`${via.name} is in a component that is ${status}`)
-    return memberList(String(members ?? ''), String(joiners ?? ''))
+    return parseMemberList(String(members ?? ''), String(joiners ?? ''))
   },
   add: async (via, { name }, signal) => {
-    await tell(via, `INSERT IGNORE INTO joiners VALUES ('${name}')`, signal)
+    await execute(via, `INSERT IGNORE INTO joiners VALUES ('${name}')`, signal)
   },
   remove: async (via, node, signal) => {
-    await tell(via, `DELETE FROM joiners WHERE name = '${node.name}'`, signal)
-    await tell(node, 'SHUTDOWN', signal)
+    await execute(via, `DELETE FROM joiners WHERE name = '${node.name}'`, signal)
+    await execute(node, 'SHUTDOWN', signal)
   },
   joining: () => Promise.resolve({}),
 }
 
 /** Parses `name=uuid,…` and `name,…`. A node that is still joining is pending, even if Galera already lists it. */
-export const memberList = (members: string, joiners: string): MemberList => {
+export const parseMemberList = (members: string, joiners: string): MemberList => {
   const identities = Object.fromEntries(
     members.split(',').flatMap((member) => {
       const [name, identity] = member.split('=')
@@ -52,8 +52,8 @@ export const memberList = (members: string, joiners: string): MemberList => {
   }
 }
 
-const tell = async (node: ClusterNode, text: string, signal: AbortSignal): Promise<void> => {
+const execute = async (node: ClusterNode, text: string, signal: AbortSignal): Promise<void> => {
   await ask(node, { name: 'change', text }, limits(signal))
 }
 
-const limits = (signal: AbortSignal): Limits => ({ limitMs: LIMIT_MS, signal })
+const limits = (signal: AbortSignal): TimeoutOptions => ({ limitMs: LIMIT_MS, signal })

@@ -10,14 +10,14 @@
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
 import {
+  buildInitDataScript,
+  buildServerFlags,
   DATABASE,
-  firstStatements,
-  makeData,
   OWN_FOLDER,
-  settings,
+  setupSql,
   USER,
 } from '../mariadb/nodes.ts'
-import { joinersTable } from './membership.ts'
+import { createJoinersTable } from './membership.ts'
 import type { GaleraOptions } from './options.ts'
 
 const START = '/etc/schism/start.sh'
@@ -32,7 +32,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
     node.name,
     node.address,
     peers.map(({ address }) => address).join(' '),
-    ...settings(options),
+    ...buildServerFlags(options),
     '--binlog-format=ROW',
     '--innodb-autoinc-lock-mode=2',
     '--wsrep-on=ON',
@@ -46,7 +46,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
     '--wsrep-sst-method=rsync',
     `--wsrep-sync-wait=${options['sync-wait']}`,
   ],
-  files: { [START]: start, [TABLES]: `${firstStatements}${joinersTable};\n` },
+  files: { [START]: start, [TABLES]: `${setupSql}${createJoinersTable};\n` },
   dataFolder: DATA_FOLDER,
   // A node exits if it cannot join the others, and relies on systemd to restart it.
   isSupervised: true,
@@ -102,7 +102,7 @@ done
 if [ -n "$begin" ]; then
   if [ ! -d $data ]; then
     new=$data.new
-${makeData(TABLES)}
+${buildInitDataScript(TABLES)}
     mv $new $data
     sync -f ${DATA_FOLDER}
   fi

@@ -1,6 +1,6 @@
 /** The options of Galera. */
 import type { Options, OptionValues } from '../../../harness/index.ts'
-import { lists } from '../clients.ts'
+import { listsOption } from '../clients.ts'
 import { serverOptions } from '../mariadb/options.ts'
 
 export const galeraOptions = {
@@ -12,7 +12,7 @@ export const galeraOptions = {
     choices: ['0', '1', '7', '15'],
     default: '0',
   },
-  lists,
+  lists: listsOption,
 } as const satisfies Options
 
 export type GaleraOptions = OptionValues<typeof galeraOptions>

@@ -1,20 +1,20 @@
 import { testErrorClassification } from '../testing/outcomes.ts'
 import { classifyError } from './errors.ts'
 
-const said = (errno: number, sqlState = 'HY000'): Error =>
+const serverError = (errno: number, sqlState = 'HY000'): Error =>
   Object.assign(new Error(`error ${errno}`), { errno, sqlState })
 
 testErrorClassification({
   database: 'MariaDB',
   classifyError,
   definite: [
-    said(1213, '40001'),
-    said(1205),
-    said(1020),
-    said(1047, '08S01'),
-    said(1062, '23000'),
-    said(1290),
-    said(1114),
+    serverError(1213, '40001'),
+    serverError(1205),
+    serverError(1020),
+    serverError(1047, '08S01'),
+    serverError(1062, '23000'),
+    serverError(1290),
+    serverError(1114),
     new Error("Can't add new command when connection is in closed state"),
   ],
   indefinite: [
@@ -23,11 +23,11 @@ testErrorClassification({
       fatal: true,
     }),
     Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET', errno: -104 }),
-    said(1053, '08S01'),
-    said(1180),
-    said(1317, '70100'),
-    said(1927, '70100'),
-    said(1105),
+    serverError(1053, '08S01'),
+    serverError(1180),
+    serverError(1317, '70100'),
+    serverError(1927, '70100'),
+    serverError(1105),
     // This has the number of a definite error, but no SQLSTATE. It did not come from the server, so it is indefinite.
     Object.assign(new Error('somebody else'), { errno: 1213 }),
   ],

@@ -1,11 +1,11 @@
 /** Readiness check for MariaDB. It is ready when the first server accepts writes and all replicas are replicating. */
 import type { Cluster } from '../../../harness/index.ts'
 import type { Statement } from '../connection.ts'
-import { healthOf, READY_LIMIT_MS } from '../health.ts'
+import { createHealthChecks, READY_LIMIT_MS } from '../health.ts'
 import { Connection } from './connection.ts'
 import { dialect } from './dialect.ts'
 
-const { ask, isPrimary, primaries, wallTime } = healthOf(dialect, (node, limitMs) =>
+const { ask, isPrimary, primaries, wallTime } = createHealthChecks(dialect, (node, limitMs) =>
   Connection.open(node, limitMs),
 )
 

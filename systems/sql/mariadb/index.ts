@@ -4,7 +4,7 @@
  */
 
 import { type Claim, defineSystem } from '../../../harness/index.ts'
-import { claimsOf, clientsOf, lists } from '../clients.ts'
+import { buildSqlClaims, createSqlClients, listsOption } from '../clients.ts'
 import { Connection } from './connection.ts'
 import { dialect } from './dialect.ts'
 import { primaries, ready, wallTime } from './health.ts'
@@ -13,7 +13,7 @@ import { image, members, spec, version, versions } from './nodes.ts'
 import { serverOptions } from './options.ts'
 
 /** Clients write to the first server. Read-only transactions may go to a replica, preferably the client's own node. */
-const clients = clientsOf(
+const clients = createSqlClients(
   () => dialect,
   async ({ cluster, node, options }) => {
     const [primary, ...replicas] = cluster.nodes
@@ -70,7 +70,7 @@ export default defineSystem({
       choices: ['primary', 'replica'],
       default: 'primary',
     },
-    lists,
+    lists: listsOption,
   },
   members,
   spec,
@@ -84,8 +84,8 @@ export default defineSystem({
     const seen = options.reads === 'replica' ? replicas : durable
     const transactions = transactionClaim(options)
     if (durable.model !== 'best-effort')
-      return claimsOf({ register: seen, set: seen, transactions })
+      return buildSqlClaims({ register: seen, set: seen, transactions })
     const withoutLoss = options.reads === 'replica' ? replicas.model : 'linearizable'
-    return claimsOf({ register: { ...durable, withoutLoss }, set: durable, transactions })
+    return buildSqlClaims({ register: { ...durable, withoutLoss }, set: durable, transactions })
   },
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
-import { lostUpdate, openAccounts, writeSkew } from '../testing/schedules.ts'
+import { openAccounts, runLostUpdate, runWriteSkew } from '../testing/schedules.ts'
 import { Connection } from './connection.ts'
 import system from './index.ts'
 
@@ -36,21 +36,21 @@ describe('MariaDB with a replica', () => {
   it('allows a lost update at repeatable read', async () => {
     const [first, second] = [await open(0), await open(0)]
     await openAccounts(first, 'x', 'y')
-    expect(await lostUpdate(first, second)).toBe('both')
+    expect(await runLostUpdate(first, second)).toBe('both')
   })
 
   it('prevents a lost update with innodb_snapshot_isolation, but allows write skew', async () => {
     const isolated = () => open(0, 'SET SESSION innodb_snapshot_isolation = ON')
-    const refusal = await lostUpdate(await isolated(), await isolated())
+    const refusal = await runLostUpdate(await isolated(), await isolated())
     expect(refusal).toBeInstanceOf(DefiniteError)
     expect(String(refusal)).toContain('1020: Record has changed since last read')
-    expect(await writeSkew(await isolated(), await isolated())).toBe('both')
+    expect(await runWriteSkew(await isolated(), await isolated())).toBe('both')
   })
 
   it('fails a write definitely at serializable if another open transaction has read the row', async () => {
     const serializable = 'SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE'
     const first = await open(0, serializable, 'SET SESSION innodb_lock_wait_timeout = 0')
-    const refusal = await lostUpdate(first, await open(0, serializable)).catch(
+    const refusal = await runLostUpdate(first, await open(0, serializable)).catch(
       (error: unknown) => error,
     )
     expect(first.classifyError(refusal)).toBeInstanceOf(DefiniteError)

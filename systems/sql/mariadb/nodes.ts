@@ -5,8 +5,8 @@
  */
 
 import type { Image, Member, NodeSpec, Peer } from '../../../harness/index.ts'
-import { DATA_FOLDER, numberOf, servers } from '../../shared/nodes.ts'
-import { tables } from '../dialect.ts'
+import { DATA_FOLDER, getNodeNumber, servers } from '../../shared/nodes.ts'
+import { createTableStatements } from '../dialect.ts'
 import type { ServerOptions } from './options.ts'
 
 export const version = '10.11'
@@ -41,21 +41,21 @@ export const spec = (node: Peer, peers: readonly Peer[], options: ServerOptions)
     argv: [
       'sh',
       START,
-      ...settings(options),
-      ...(peers.length === 1 ? [] : ['--log-bin', `--server-id=${numberOf(node, peers)}`]),
+      ...buildServerFlags(options),
+      ...(peers.length === 1 ? [] : ['--log-bin', `--server-id=${getNodeNumber(node, peers)}`]),
       ...(isReplica ? ['--read-only=ON', `--init-file=${FOLLOW}`] : []),
     ],
     files: {
       [START]: start,
-      [TABLES]: firstStatements,
-      ...(isReplica ? { [FOLLOW]: follow(primary!) } : {}),
+      [TABLES]: setupSql,
+      ...(isReplica ? { [FOLLOW]: buildReplicationSql(primary!) } : {}),
     },
     dataFolder: DATA_FOLDER,
   }
 }
 
 /** Returns the command-line flags that standalone MariaDB and Galera have in common. */
-export const settings = ({
+export const buildServerFlags = ({
   isolation,
   'snapshot-isolation': snapshotIsolation,
   flush,
@@ -79,7 +79,7 @@ export const settings = ({
 ]
 
 /** Shell commands that create a data folder at `$new` and flush it to the disk. */
-export const makeData = (tablesFile: string): string => `  rm -rf $new
+export const buildInitDataScript = (tablesFile: string): string => `  rm -rf $new
   mariadb-install-db --user=mysql --datadir=$new --skip-test-db --skip-name-resolve \\
     --auth-root-authentication-method=normal --innodb-log-file-size=32M > /dev/null
   mariadbd --user=mysql --datadir=$new --innodb-log-file-size=32M --bootstrap < ${tablesFile}
@@ -90,7 +90,7 @@ mkdir -p /run/mysqld
 chown mysql:mysql /run/mysqld
 if [ ! -d ${OWN_FOLDER} ]; then
   new=${OWN_FOLDER}.new
-${makeData(TABLES)}
+${buildInitDataScript(TABLES)}
   mv $new ${OWN_FOLDER}
   sync -f ${DATA_FOLDER}
 fi
@@ -101,17 +101,17 @@ exec mariadbd --user=mysql "$@"
  * The SQL that creates the user, the database and the tables. The user has no password, because the network is isolated.
  * REVOKE makes `--read-only` apply to this user as well.
  */
-export const firstStatements = `FLUSH PRIVILEGES;
+export const setupSql = `FLUSH PRIVILEGES;
 CREATE USER ${USER}@'%';
 GRANT ALL ON *.* TO ${USER}@'%';
 REVOKE READ ONLY ADMIN ON *.* FROM ${USER}@'%';
 CREATE DATABASE ${DATABASE};
 USE ${DATABASE};
-${tables.map((table) => `${table.replaceAll(/\s+/g, ' ')};`).join('\n')}
+${createTableStatements.map((table) => `${table.replaceAll(/\s+/g, ' ')};`).join('\n')}
 `
 
 /** The SQL that points a replica at its primary. The server runs it at every start, and needs one statement per line. */
-const follow = ({ address }: Peer): string => `STOP SLAVE;
+const buildReplicationSql = ({ address }: Peer): string => `STOP SLAVE;
 CHANGE MASTER TO MASTER_HOST='${address}', MASTER_USER='${USER}', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos;
 START SLAVE;
 `

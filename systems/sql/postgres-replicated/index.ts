@@ -5,20 +5,20 @@
 
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
-import { claimsOf } from '../clients.ts'
+import { buildSqlClaims } from '../clients.ts'
 import type { Statement } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { openCommands } from '../postgres/commands.ts'
 import { ask, primaries, wallTime } from '../postgres/health.ts'
 import { transactionClaim } from '../postgres/isolation.ts'
 import { image } from '../postgres/nodes.ts'
-import { pointVersions, REPLICATION, spec, version, versions } from './nodes.ts'
+import { pointVersions, REPLICATION_SETTING, spec, version, versions } from './nodes.ts'
 import { patroniOptions } from './options.ts'
 import { clients } from './sessions.ts'
 
-const picture: Statement = {
+const statusQuery: Statement = {
   name: 'picture',
-  text: `SELECT pg_is_in_recovery(), current_setting('${REPLICATION}', true),
+  text: `SELECT pg_is_in_recovery(), current_setting('${REPLICATION_SETTING}', true),
     count(*) FILTER (WHERE state = 'streaming')::int4,
     count(*) FILTER (WHERE state = 'streaming' AND sync_state <> 'async')::int4
     FROM pg_stat_replication`,
@@ -26,10 +26,10 @@ const picture: Statement = {
 
 /** Checks that one server accepts writes, that all others stream its log, and that synchronous commits have a standby. */
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
-  const pictures = await Promise.all(
-    nodes.map((node) => ask(node, picture, { limitMs: READY_LIMIT_MS, signal })),
+  const statuses = await Promise.all(
+    nodes.map((node) => ask(node, statusQuery, { limitMs: READY_LIMIT_MS, signal })),
   )
-  const leading = pictures.filter(([isStandby]) => isStandby === false)
+  const leading = statuses.filter(([isStandby]) => isStandby === false)
   if (leading.length !== 1)
     throw new Error(`${leading.length} servers take writes: there should be one`)
   const [, replication, standbys, awaited] = leading[0]!
@@ -54,7 +54,7 @@ const synchronous: Claim = {
 }
 
 /** The claim for transactions that read from standbys. A standby may make commits visible in another order than the primary. */
-const elsewhere: Claim = {
+const standbyReads: Claim = {
   model: 'read-committed',
   says: '"data on the standby is eventually consistent with the primary" (PostgreSQL 15, Hot Standby)',
 }
@@ -79,13 +79,13 @@ export default defineSystem({
     if (replication !== 'synchronous' || waits === 'some') {
       const register: Claim = { ...asynchronous, withoutLoss: 'linearizable-writes' }
       return {
-        ...claimsOf({ register, set: asynchronous, transactions: asynchronous }),
+        ...buildSqlClaims({ register, set: asynchronous, transactions: asynchronous }),
         commands: asynchronous,
       }
     }
-    const transactions = reads === 'primary' ? transactionClaim(isolation) : elsewhere
+    const transactions = reads === 'primary' ? transactionClaim(isolation) : standbyReads
     return {
-      ...claimsOf({ register: synchronous, set: synchronous, transactions }),
+      ...buildSqlClaims({ register: synchronous, set: synchronous, transactions }),
       commands: transactions,
     }
   },

@@ -4,9 +4,9 @@
  */
 
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
-import { CLIENT_PORT as ETCD_PORT, memberArguments } from '../../shared/etcd-member.ts'
+import { buildMemberFlags, CLIENT_PORT as ETCD_PORT } from '../../shared/etcd-member.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
-import { tables } from '../dialect.ts'
+import { createTableStatements } from '../dialect.ts'
 import { DEADLOCK_TIMEOUT, SERVER_PORT } from '../postgres/nodes.ts'
 import type { PatroniOptions } from './options.ts'
 
@@ -35,14 +35,14 @@ export const versions: Readonly<Record<string, Image>> = {
   '4.1.5+pg18.6': { packages: ['postgresql-18=18.6*', ...packages], release: 'sid' },
 }
 
-export const REPLICATION = 'schism.replication'
+export const REPLICATION_SETTING = 'schism.replication'
 
 export const spec = (node: Peer, peers: readonly Peer[], options: PatroniOptions): NodeSpec => ({
-  argv: ['sh', START, ...memberArguments(node, peers, `${DATA_FOLDER}/etcd`)],
+  argv: ['sh', START, ...buildMemberFlags(node, peers, `${DATA_FOLDER}/etcd`)],
   files: {
     [START]: start,
     [PATRONI]: JSON.stringify(patroni(node, peers, options), undefined, 1),
-    [TABLES]: tables.map((table) => `${table};\n`).join(''),
+    [TABLES]: createTableStatements.map((table) => `${table};\n`).join(''),
   },
   dataFolder: DATA_FOLDER,
   // Restart the node when it exits, because Patroni expects to run under a supervisor.
@@ -70,7 +70,7 @@ exec $as_postgres patroni ${PATRONI}
 `
 
 /** Patroni's timeouts, in seconds. Its documentation requires loop_wait + 2 · retry_timeout ≤ ttl. */
-const patience = (lease: number) => ({
+const patroniTimeouts = (lease: number) => ({
   ttl: lease,
   loop_wait: 1,
   retry_timeout: Math.max(1, Math.floor((lease - 1) / 2)),
@@ -78,7 +78,7 @@ const patience = (lease: number) => ({
 
 const bootstrap = (options: PatroniOptions): object => ({
   dcs: {
-    ...patience(options['lease-s']),
+    ...patroniTimeouts(options['lease-s']),
     maximum_lag_on_failover: 1048576,
     // In strict mode, a primary without standbys blocks commits instead of continuing alone.
     synchronous_mode: options.replication === 'synchronous',
@@ -124,7 +124,7 @@ const patroni = (node: Peer, peers: readonly Peer[], options: PatroniOptions): o
       // This is PostgreSQL's default. It is explicit because it determines which commits a failover may lose.
       synchronous_commit: 'on',
       // PostgreSQL ignores this custom setting. The readiness check reads it to learn the replication mode.
-      [REPLICATION]: options.replication,
+      [REPLICATION_SETTING]: options.replication,
     },
   },
 })

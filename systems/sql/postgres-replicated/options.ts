@@ -1,7 +1,7 @@
 /** The options of PostgreSQL with Patroni. */
 import type { Options, OptionValues } from '../../../harness/index.ts'
-import { lists } from '../clients.ts'
-import { writes } from '../postgres/dialect.ts'
+import { listsOption } from '../clients.ts'
+import { writesOption } from '../postgres/dialect.ts'
 import { isolation } from '../postgres/isolation.ts'
 
 export const patroniOptions = {
@@ -51,8 +51,8 @@ export const patroniOptions = {
     default: 10,
   },
   isolation,
-  writes,
-  lists,
+  writes: writesOption,
+  lists: listsOption,
 } as const satisfies Options
 
 export type PatroniOptions = OptionValues<typeof patroniOptions>

@@ -4,34 +4,34 @@
  */
 
 import type { ClusterNode } from '../../../harness/index.ts'
-import { clientsOf } from '../clients.ts'
+import { createSqlClients } from '../clients.ts'
 import { Connection, type ConnectionOptions } from '../postgres/connection.ts'
-import { dialect, dialectOf } from '../postgres/dialect.ts'
-import { levelOf } from '../postgres/isolation.ts'
+import { chooseDialect, dialect } from '../postgres/dialect.ts'
+import { getSqlIsolationLevel } from '../postgres/isolation.ts'
 import type { patroniOptions } from './options.ts'
 
 /** The connect timeout. It is short so that a client soon tries the next server if one is paused. */
 const CONNECT_LIMIT_MS = 1000
 
-export const clients = clientsOf<typeof patroniOptions>(
-  dialectOf,
+export const clients = createSqlClients<typeof patroniOptions>(
+  chooseDialect,
   async ({ cluster, node, options }) => {
     const own = cluster.nodes.findIndex(({ name }) => name === node.name)
     const nodes = [...cluster.nodes.slice(own), ...cluster.nodes.slice(0, own)]
-    const isolation = levelOf(options)
-    const habits: ConnectionOptions = {
+    const isolation = getSqlIsolationLevel(options)
+    const connectionOptions: ConnectionOptions = {
       limitMs: CONNECT_LIMIT_MS,
       isolation,
       cancelAfterMs: options['cancel-after-ms'],
       ...(options.warnings === 'ignored' ? { warnings: 'ignored' } : {}),
       ...(options.waits === 'some' && own % 2 === 1 ? { commit: 'local' } : {}),
     }
-    const writes = await openOne(nodes, 'primary', habits)
+    const writes = await connectToRole(nodes, 'primary', connectionOptions)
     if (options.reads === 'primary') return { writes, reads: writes }
     try {
       // Use repeatable read instead of serializable for reads, because a standby rejects serializable transactions.
       const weaker = {
-        ...habits,
+        ...connectionOptions,
         isolation: isolation === 'serializable' ? 'repeatable read' : isolation,
       }
       // With `reads=own`, never fall back to another node. Otherwise results would depend on which servers happened to be
@@ -39,7 +39,7 @@ export const clients = clientsOf<typeof patroniOptions>(
       const reads =
         options.reads === 'own'
           ? await Connection.open(node, weaker)
-          : await openOne(nodes, 'standby', weaker)
+          : await connectToRole(nodes, 'standby', weaker)
       return { writes, reads }
     } catch (error) {
       writes.close()
@@ -49,14 +49,14 @@ export const clients = clientsOf<typeof patroniOptions>(
 )
 
 /** Connects to the first server with the wanted role. */
-const openOne = async (
+const connectToRole = async (
   nodes: readonly ClusterNode[],
   wanted: 'primary' | 'standby',
-  habits: ConnectionOptions,
+  connectionOptions: ConnectionOptions,
 ): Promise<Connection> => {
   for (const node of nodes) {
     try {
-      const connection = await Connection.open(node, habits)
+      const connection = await Connection.open(node, connectionOptions)
       if ((await dialect.isWritable(connection)) === (wanted === 'primary')) return connection
       connection.close()
     } catch {

@@ -73,7 +73,7 @@ export class Connection implements SqlConnection {
     private readonly client: Client,
     private readonly socket: Socket,
     private readonly endpoint: Endpoint,
-    private readonly habits: ConnectionOptions,
+    private readonly options: ConnectionOptions,
   ) {
     // Ignore error events. Without a listener, Node would crash if the connection broke between two statements.
     client.on('error', () => {})
@@ -83,12 +83,12 @@ export class Connection implements SqlConnection {
   }
 
   /** Connects to a server. @throws the driver's error if it cannot connect */
-  static async open(node: ClusterNode, habits: ConnectionOptions = {}): Promise<Connection> {
-    const { limitMs = CONNECT_LIMIT_MS, isolation = 'read committed', login = superuser } = habits
+  static async open(node: ClusterNode, options: ConnectionOptions = {}): Promise<Connection> {
+    const { limitMs = CONNECT_LIMIT_MS, isolation = 'read committed', login = superuser } = options
     const settings = {
       default_transaction_isolation: isolation,
-      ...(habits.schema === undefined ? {} : { search_path: habits.schema }),
-      ...(habits.commit === undefined ? {} : { synchronous_commit: habits.commit }),
+      ...(options.schema === undefined ? {} : { search_path: options.schema }),
+      ...(options.commit === undefined ? {} : { synchronous_commit: options.commit }),
     }
     const endpoint = node.endpoint(SERVER_PORT)
     const socket = new GuardedSocket()
@@ -103,7 +103,7 @@ export class Connection implements SqlConnection {
       ssl: false,
       connectionTimeoutMillis: limitMs,
     })
-    const connection = new Connection(client, socket, endpoint, habits)
+    const connection = new Connection(client, socket, endpoint, options)
     try {
       await client.connect()
       return connection
@@ -117,7 +117,7 @@ export class Connection implements SqlConnection {
     { name, text }: Statement,
     values: readonly (string | number)[] = [],
   ): Promise<readonly Row[]> {
-    return (await this.query({ name, text: numbered(text), values: [...values] })).rows
+    return (await this.query({ name, text: numberPlaceholders(text), values: [...values] })).rows
   }
 
   async begin(): Promise<void> {
@@ -141,7 +141,7 @@ export class Connection implements SqlConnection {
 
   private async query(query: Omit<QueryArrayConfig, 'rowMode'>): Promise<QueryArrayResult> {
     this.warning = undefined
-    const { cancelAfterMs = 0 } = this.habits
+    const { cancelAfterMs = 0 } = this.options
     const timer =
       cancelAfterMs > 0
         ? setTimeout(() => cancel(this.client, this.endpoint), cancelAfterMs)
@@ -149,7 +149,7 @@ export class Connection implements SqlConnection {
     const result = await this.client
       .query({ ...query, rowMode: 'array' })
       .finally(() => clearTimeout(timer))
-    if (this.warning !== undefined && this.habits.warnings !== 'ignored')
+    if (this.warning !== undefined && this.options.warnings !== 'ignored')
       throw new Error(this.warning)
     return result
   }
@@ -162,7 +162,7 @@ export class Connection implements SqlConnection {
 const UNREPLICATED = 'might not have been replicated'
 
 /** Replaces `?` with PostgreSQL's numbered placeholders: $1, $2, … */
-const numbered = (text: string): string => {
+const numberPlaceholders = (text: string): string => {
   let number = 0
   return text.replaceAll('?', () => `$${++number}`)
 }

@@ -27,12 +27,12 @@ const merging: Dialect = {
     WHEN MATCHED THEN UPDATE SET ${column} = $1`,
 }
 
-export const writes = {
+export const writesOption = {
   type: 'choice',
   summary: 'statements that change rows: UPDATE and INSERT … ON CONFLICT, or MERGE (PostgreSQL 15)',
   choices: ['update', 'merge'],
   default: 'update',
 } as const satisfies Option
 
-export const dialectOf = (options: OptionValues): Dialect =>
+export const chooseDialect = (options: OptionValues): Dialect =>
   options.writes === 'merge' ? merging : dialect

@@ -1,10 +1,10 @@
 /** Readiness check for PostgreSQL. It is ready when all servers accept clients and at least one accepts writes. */
 import type { Cluster } from '../../../harness/index.ts'
-import { healthOf, READY_LIMIT_MS } from '../health.ts'
+import { createHealthChecks, READY_LIMIT_MS } from '../health.ts'
 import { Connection } from './connection.ts'
 import { dialect } from './dialect.ts'
 
-const { ask, isPrimary, primaries, wallTime } = healthOf(dialect, (node, limitMs) =>
+const { ask, isPrimary, primaries, wallTime } = createHealthChecks(dialect, (node, limitMs) =>
   Connection.open(node, { limitMs }),
 )
 

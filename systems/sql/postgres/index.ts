@@ -4,16 +4,16 @@
  */
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
-import { claimsOf, clientsOf, lists } from '../clients.ts'
+import { buildSqlClaims, createSqlClients, listsOption } from '../clients.ts'
 import { openCommands } from './commands.ts'
 import { Connection } from './connection.ts'
-import { dialectOf, writes } from './dialect.ts'
+import { chooseDialect, writesOption } from './dialect.ts'
 import { primaries, ready, wallTime } from './health.ts'
-import { isolation, levelOf, transactionClaim } from './isolation.ts'
+import { getSqlIsolationLevel, isolation, transactionClaim } from './isolation.ts'
 import { image, spec, version, versions } from './nodes.ts'
 
-export const clients = clientsOf(dialectOf, ({ node, options }) =>
-  Connection.open(node, { isolation: levelOf(options) }),
+export const clients = createSqlClients(chooseDialect, ({ node, options }) =>
+  Connection.open(node, { isolation: getSqlIsolationLevel(options) }),
 )
 
 /** The source of the linearizability claim. For single statements on one server, this quote implies linearizability. */
@@ -45,8 +45,8 @@ export default defineSystem({
       default: 'on',
     },
     isolation,
-    writes,
-    lists,
+    writes: writesOption,
+    lists: listsOption,
   },
   members: servers('p'),
   spec,
@@ -59,7 +59,11 @@ export default defineSystem({
     const says = `${durability[fsync === 'off' ? 'off' : 'on']}; ${freshness}`
     const single: Claim = { model: 'linearizable', says }
     return {
-      ...claimsOf({ register: single, set: single, transactions: transactionClaim(isolation) }),
+      ...buildSqlClaims({
+        register: single,
+        set: single,
+        transactions: transactionClaim(isolation),
+      }),
       commands: transactionClaim(isolation),
     }
   },

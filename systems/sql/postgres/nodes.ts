@@ -5,7 +5,7 @@
  */
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
-import { tables } from '../dialect.ts'
+import { createTableStatements } from '../dialect.ts'
 
 export const version = '15'
 
@@ -69,7 +69,8 @@ export const spec = (
   argv: [
     'sh',
     START,
-    '-D', OWN_FOLDER,
+    '-D',
+    OWN_FOLDER,
     ...settings({
       listen_addresses: '*',
       // Clients use TCP only.
@@ -119,4 +120,4 @@ exec $as_postgres $programs/postgres "$@"
 `
 
 /** The CREATE TABLE statements. Each is followed by an empty line, which ends a statement in single-user mode. */
-const tablesText = tables.map((table) => `${table};\n\n`).join('')
+const tablesText = createTableStatements.map((table) => `${table};\n\n`).join('')

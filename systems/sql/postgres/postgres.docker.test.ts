@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Client, DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
-import { lostUpdate, openAccounts, writeSkew } from '../testing/schedules.ts'
+import { openAccounts, runLostUpdate, runWriteSkew } from '../testing/schedules.ts'
 import { Connection } from './connection.ts'
 import system, { clients } from './index.ts'
 
@@ -32,15 +32,15 @@ describe('a PostgreSQL server', () => {
 
   it('prevents lost updates only from repeatable read up, and write skew only at serializable', async () => {
     const open = (isolation: string) => Connection.open(shared.cluster.nodes[0]!, { isolation })
-    const outcome = async (schedule: typeof lostUpdate, isolation: string): Promise<unknown> => {
+    const outcome = async (schedule: typeof runLostUpdate, isolation: string): Promise<unknown> => {
       const [first, second] = [await open(isolation), await open(isolation)]
       await openAccounts(first, 'x', 'y')
       return schedule(first, second).finally(() => first.close())
     }
-    expect(await outcome(lostUpdate, 'read committed')).toBe('both')
-    expect(await outcome(lostUpdate, 'repeatable read')).toBeInstanceOf(DefiniteError)
-    expect(await outcome(writeSkew, 'repeatable read')).toBe('both')
-    expect(await outcome(writeSkew, 'serializable')).toBeInstanceOf(DefiniteError)
+    expect(await outcome(runLostUpdate, 'read committed')).toBe('both')
+    expect(await outcome(runLostUpdate, 'repeatable read')).toBeInstanceOf(DefiniteError)
+    expect(await outcome(runWriteSkew, 'repeatable read')).toBe('both')
+    expect(await outcome(runWriteSkew, 'serializable')).toBeInstanceOf(DefiniteError)
   })
 
   it('lets exactly one concurrent compare-and-set win, and reports the winning value to the others', async () => {

@@ -17,7 +17,7 @@ export const openAccounts = async (
     )
 }
 
-export const balance = async (
+export const readBalance = async (
   connection: Connection,
   account: string,
 ): Promise<number | undefined> => {
@@ -30,7 +30,7 @@ export const balance = async (
  * @param meanwhile awaited before the second transaction writes
  * @returns 'both' if both commit, otherwise the second transaction's classified error
  */
-export const lostUpdate = (
+export const runLostUpdate = (
   first: Connection,
   second: Connection,
   meanwhile: () => Promise<unknown> = async () => {},
@@ -40,7 +40,7 @@ export const lostUpdate = (
  * G2-item, write skew: both transactions read x and y, then the first writes x and the second writes y.
  * @returns 'both' if both commit, otherwise the second transaction's classified error
  */
-export const writeSkew = (first: Connection, second: Connection): Promise<unknown> =>
+export const runWriteSkew = (first: Connection, second: Connection): Promise<unknown> =>
   concurrently(first, second, ['x', 'y'], async () => {})
 
 const concurrently = async (
@@ -51,8 +51,8 @@ const concurrently = async (
 ): Promise<unknown> => {
   for (const connection of [first, second]) {
     await connection.begin()
-    await balance(connection, 'x')
-    await balance(connection, 'y')
+    await readBalance(connection, 'x')
+    await readBalance(connection, 'y')
   }
   await first.run(write, [2, one])
   await first.commit()

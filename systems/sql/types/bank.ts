@@ -4,14 +4,14 @@
  */
 import { type BankCall, DefiniteError } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
-import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
+import { type Connection, runTransaction, type SqlDataType, type Statement } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
 const balance: Statement = { name: 'balance', text: 'SELECT balance FROM accounts WHERE id = ?' }
 
 const readAll: Statement = { name: 'balances', text: 'SELECT id, balance FROM accounts' }
 
-export const bank = ({ orNothing, update }: Dialect): Operation<BankCall> => {
+export const bankInSql = ({ orNothing, update }: Dialect): SqlDataType<BankCall> => {
   const open: Statement = {
     name: 'open',
     text: `INSERT INTO accounts (id, balance) VALUES (?, ?) ${orNothing}`,
@@ -21,20 +21,20 @@ export const bank = ({ orNothing, update }: Dialect): Operation<BankCall> => {
     (call) => {
       switch (call.f) {
         case 'open':
-          return transaction(writes, async () => {
+          return runTransaction(writes, async () => {
             for (const [account, amount] of Object.entries(call.value))
               await writes.run(open, [account, amount ?? 0])
             return call.value
           })
         case 'read':
-          return transaction(reads, async () => {
+          return runTransaction(reads, async () => {
             const rows = await reads.run(readAll)
             return Object.fromEntries(
               rows.map(([account, amount]) => [account, parseInteger(amount)]),
             )
           })
         case 'transfer':
-          return transaction(writes, async () => {
+          return runTransaction(writes, async () => {
             const { from, to, amount } = call.value
             const [has, other] = [await balanceOf(writes, from), await balanceOf(writes, to)]
             if (has < amount) throw new DefiniteError(`${from} has ${has}, less than ${amount}`)

@@ -4,7 +4,7 @@
  */
 import { DefiniteError, type PredicateCall } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
-import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
+import { type Connection, runTransaction, type SqlDataType, type Statement } from '../connection.ts'
 
 const select = (table: 'a' | 'b'): Statement => ({
   name: `rows-${table}`,
@@ -15,18 +15,18 @@ const insert = (table: 'a' | 'b'): Statement => ({
   text: `INSERT INTO rows_${table} (owner, id) VALUES (?, ?)`,
 })
 
-export const predicate: Operation<PredicateCall> =
+export const predicateInSql: SqlDataType<PredicateCall> =
   ({ reads, writes }) =>
   (call) => {
     const owner = Number(call.key)
     switch (call.f) {
       case 'scan':
-        return transaction(reads, async () => [
+        return runTransaction(reads, async () => [
           await rowsOf(reads, owner),
           await rowsOf(reads, owner),
         ])
       case 'insert':
-        return transaction(writes, async () => {
+        return runTransaction(writes, async () => {
           const { table, row, insertsFirst } = call.value
           if (insertsFirst) await writes.run(insert(table), [owner, row])
           const other = (await rowsOf(writes, owner)).find((found) => found !== row)

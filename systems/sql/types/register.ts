@@ -3,18 +3,18 @@
  * it is atomic at every isolation level.
  */
 import type { RegisterCall, SetCall } from '../../../harness/index.ts'
-import { integerOrNull, onRegisters, onSet, parseInteger } from '../../shared/clients.ts'
-import { alone, type Operation, type Statement, transaction } from '../connection.ts'
+import { adaptRegisters, adaptSet, parseInteger, parseIntegerOrNull } from '../../shared/clients.ts'
+import { runAutocommit, runTransaction, type SqlDataType, type Statement } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
 const insert: Statement = { name: 'add', text: 'INSERT INTO elements (value) VALUES (?)' }
 
 const selectAll: Statement = { name: 'read-all', text: 'SELECT value FROM elements' }
 
-export const set: Operation<SetCall> = ({ reads, writes }) =>
-  onSet({
-    read: async () => (await alone(reads, selectAll)).map(([value]) => parseInteger(value)),
-    add: (element) => alone(writes, insert, [element]),
+export const set: SqlDataType<SetCall> = ({ reads, writes }) =>
+  adaptSet({
+    read: async () => (await runAutocommit(reads, selectAll)).map(([value]) => parseInteger(value)),
+    add: (element) => runAutocommit(writes, insert, [element]),
   })
 
 const select: Statement = { name: 'read', text: 'SELECT value FROM registers WHERE id = ?' }
@@ -22,16 +22,16 @@ const select: Statement = { name: 'read', text: 'SELECT value FROM registers WHE
 /** Waits until no other transaction is writing the row, and reads its latest version. */
 const lock: Statement = { name: 'lock', text: `${select.text} FOR UPDATE` }
 
-export const register = ({ upsert, update }: Dialect): Operation<RegisterCall> => {
+export const register = ({ upsert, update }: Dialect): SqlDataType<RegisterCall> => {
   const set: Statement = { name: 'write', text: upsert('registers', 'value') }
   const change: Statement = { name: 'update', text: update('registers', 'value') }
   return ({ reads, writes }) =>
-    onRegisters({
-      read: async (key) => integerOrNull((await alone(reads, select, [key]))[0]?.[0]),
-      write: (key, value) => alone(writes, set, [key, value]),
+    adaptRegisters({
+      read: async (key) => parseIntegerOrNull((await runAutocommit(reads, select, [key]))[0]?.[0]),
+      write: (key, value) => runAutocommit(writes, set, [key, value]),
       compareAndSet: (key, from, to) =>
-        transaction(writes, async () => {
-          const saw = integerOrNull((await writes.run(lock, [key]))[0]?.[0])
+        runTransaction(writes, async () => {
+          const saw = parseIntegerOrNull((await writes.run(lock, [key]))[0]?.[0])
           if (saw === from) await writes.run(change, [to, key])
           return saw
         }),

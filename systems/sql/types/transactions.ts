@@ -5,8 +5,8 @@
  * exist yet.
  */
 import type { ListAppendCall, RwRegisterCall } from '../../../harness/index.ts'
-import { integerOrNull, parseInteger } from '../../shared/clients.ts'
-import { type Connection, type Operation, type Statement, transaction } from '../connection.ts'
+import { parseInteger, parseIntegerOrNull } from '../../shared/clients.ts'
+import { type Connection, runTransaction, type SqlDataType, type Statement } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
 
 interface Steps {
@@ -15,11 +15,11 @@ interface Steps {
 }
 
 const transactionOf =
-  <C extends ListAppendCall | RwRegisterCall>({ read, write }: Steps): Operation<C> =>
+  <C extends ListAppendCall | RwRegisterCall>({ read, write }: Steps): SqlDataType<C> =>
   ({ reads, writes }) =>
   ({ value }) => {
     const connection = value.every(([kind]) => kind === 'r') ? reads : writes
-    return transaction(connection, async () => {
+    return runTransaction(connection, async () => {
       const seen: unknown[] = []
       for (const step of value) {
         const [kind, key, argument] = step
@@ -33,17 +33,17 @@ const transactionOf =
     })
   }
 
-export const rwRegister = ({ upsert }: Dialect): Operation<RwRegisterCall> => {
+export const rwRegister = ({ upsert }: Dialect): SqlDataType<RwRegisterCall> => {
   const select: Statement = { name: 'r', text: 'SELECT value FROM txn_registers WHERE id = ?' }
   const set: Statement = { name: 'w', text: upsert('txn_registers', 'value') }
   return transactionOf({
     read: async (connection, register) =>
-      integerOrNull((await connection.run(select, [register]))[0]?.[0]),
+      parseIntegerOrNull((await connection.run(select, [register]))[0]?.[0]),
     write: (connection, register, value) => connection.run(set, [register, value]),
   })
 }
 
-export const listsAsText = ({ upsert }: Dialect): Operation<ListAppendCall> => {
+export const listsAsText = ({ upsert }: Dialect): SqlDataType<ListAppendCall> => {
   const select: Statement = { name: 'list', text: 'SELECT value FROM lists WHERE id = ?' }
   const append: Statement = {
     name: 'append',
@@ -70,7 +70,7 @@ const appendRow: Statement = {
     SELECT ?, coalesce(max(position), 0) + 1, ? FROM list_rows WHERE list = ?`,
 }
 
-export const listsAsRows: Operation<ListAppendCall> = transactionOf({
+export const listsAsRows: SqlDataType<ListAppendCall> = transactionOf({
   read: async (connection, list) =>
     (await connection.run(selectRows, [list])).map(([element]) => parseInteger(element)),
   write: (connection, list, element) => connection.run(appendRow, [list, element, list]),
