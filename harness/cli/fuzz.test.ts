@@ -23,7 +23,7 @@ import { planWorkload } from '../judge/plan-workload.ts'
 import { planRun } from '../run/plan.ts'
 import { makeRequest } from '../run/request.ts'
 import { mutatedArgv, mutatedData, mutatedText } from '../testing/mutations.ts'
-import { composeSystem } from '../user-systems/compose-system.ts'
+import { createComposeSystem } from '../user-systems/compose-system.ts'
 import { resolveSystem } from '../user-systems/resolve.ts'
 import type { Command } from './command.ts'
 import { commandsFor } from './commands.ts'
@@ -194,7 +194,7 @@ test('mutated compose files are accepted or refused, without a crash or a hang',
   }
   const more = ['.', 'c.yml', 'more.env/x', '/dev/zero', '/run:/x:ro', '${', '1-99999', 'a', 'b']
   await fuzz(800, mutatedData(project, more, stringify), (text) => {
-    composeSystem(
+    createComposeSystem(
       { compose: [write('c.yml', text)], services: ['a'], client: 'redis' },
       catalog,
       {},

@@ -270,14 +270,14 @@ describe('an invalid compose file is rejected with a precise message', () => {
     ['extends: {file: other.yml, service: x}', /^file:3:5: services\.a\.extends: no file at /],
     ['extends: b', /unknown service "b"/],
     ['extends: a', /a extends itself/],
-  ])('%s', (line, message) => {
+  ])('a service with the line %j is rejected', (line, message) => {
     expect(refusal(() => compose(`services:\n  a:\n    ${line}\n`).service('a'))).toMatch(message)
   })
 
   test.each([
     ['depends_on: [bb]', /^file:3:5: services\.a\.depends_on: unknown service "bb"/],
     ['links: ["c:cc"]', /services\.a\.links: unknown service "c"/],
-  ])('%s', (line, message) => {
+  ])('a service with the line %j is rejected', (line, message) => {
     const file = compose(`services:\n  a:\n    ${line}\n`)
     expect(refusal(() => selectServices(file, { services: ['a'], helpers: [] }))).toMatch(message)
   })

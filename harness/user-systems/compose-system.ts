@@ -49,7 +49,11 @@ export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
 }
 
 /** Builds a system from compose files. @throws UsageError that names the position in the file, or the invalid option */
-export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = process.env) => {
+export const createComposeSystem = (
+  asked: ComposeSystem,
+  catalog: Catalog,
+  shell = process.env,
+) => {
   const client = chooseClient(asked, catalog)
   const file = new ComposeProject(asked.compose, {
     shell,

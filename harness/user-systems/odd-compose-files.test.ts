@@ -9,7 +9,7 @@ import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../catalog.ts'
 import { ComposeProject } from '../compose/read.ts'
 import { UsageError } from '../errors.ts'
-import { composeSystem } from './compose-system.ts'
+import { createComposeSystem } from './compose-system.ts'
 
 const catalog = await loadCatalog(undefined, ['systems'])
 const folder = mkdtempSync(join(tmpdir(), 'schism-odd-compose-'))
@@ -26,7 +26,11 @@ write('more.env', 'B=2\n')
 const describeProject = (...texts: readonly string[]): string => {
   const compose = texts.map((text, place) => write(`c${place}.yml`, text))
   try {
-    const { system } = composeSystem({ compose, services: ['a'], client: 'redis' }, catalog, {})
+    const { system } = createComposeSystem(
+      { compose, services: ['a'], client: 'redis' },
+      catalog,
+      {},
+    )
     const members = [...system.members!(system.sizes.default), ...system.helpers!]
     const specs = members.map((member) => system.spec(member as never, members as never, {}))
     return JSON.stringify([specs, system.network!(members)])

@@ -107,13 +107,13 @@ test.each([
   ],
   ['does not answer init', 'return', ' -o init-ms=300', /^253 .*n0 did not answer init/],
   [
-    'answers in another form',
+    'sends a malformed reply',
     'delete answer.echo',
     '',
     /^1 .*malformed-answer: .*echo_ok.*expected another echo/,
   ],
   [
-    'is wrong and then crashes',
+    'gives a wrong answer and then crashes',
     'answer.echo = 1; if (requests > 5) throw 1',
     '',
     /^1 .*crash: n0 ended.*wrong-echo/,
@@ -130,7 +130,12 @@ test.each([
     '',
     /^253 .*"n0", as "src"/,
   ],
-  ['adds a field', 'answer.more = 1', '', /^0 .*extra field 'more', which Maelstrom would refuse/],
+  [
+    'adds an extra field to its reply',
+    'answer.more = 1',
+    '',
+    /^0 .*extra field 'more', which Maelstrom would refuse/,
+  ],
   [
     'refuses',
     'if (requests === 2) answer.type = "error"',

@@ -204,26 +204,30 @@ describe('services of a compose file', () => {
   })
 
   test.each<[string, Partial<ComposeSystem>, RegExp]>([
-    ['a file that is not there', { compose: ['none.yml'] }, /^none\.yml: cannot be read: ENOENT/],
+    ['a missing compose file', { compose: ['none.yml'] }, /^none\.yml: cannot be read: ENOENT/],
     [
       'an unknown service',
       { services: ['nod'] },
       /no service matches "nod"; did you mean "node1"\?/,
     ],
     ['an unknown client', { client: 'htpp' }, /^unknown client "htpp"; did you mean "http"\?/],
-    ['no command', { client: 'stdio' }, /^--client stdio: expected stdio:COMMAND/],
     [
-      'a word too many',
+      'a stdio client without a command',
+      { client: 'stdio' },
+      /^--client stdio: expected stdio:COMMAND/,
+    ],
+    [
+      'an unexpected client argument',
       { client: 'etcd:1' },
       /^--client etcd:…: the client etcd takes no argument/,
     ],
     [
-      'no ports',
+      'a service without ports',
       { services: ['none'] },
       /^three\.yml:7:3: services\.none: no port for the clients: .*--port 8080/,
     ],
     [
-      'ports to choose from',
+      'an ambiguous client port',
       { services: ['node3'] },
       /^three\.yml:5:3: services\.node3: several ports \(9000, 7000\): choose/,
     ],
@@ -275,9 +279,9 @@ describe('a system file', () => {
   })
 
   test.each([
-    ['that is not there', undefined, /^nothing\.ts: no such file/],
+    ['that does not exist', undefined, /^nothing\.ts: no such file/],
     [
-      'with a mistake',
+      'with an error in its code',
       'export default {\n  summary: "a" "b" }',
       /a-file\.ts:2:16: Expected `,` or `}` but found/,
     ],

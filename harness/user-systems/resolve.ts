@@ -94,9 +94,9 @@ const findSystem = async (
     return { ...addToCatalog(own, hidden, own.catalog), cluster: own.cluster, remarks: [] }
   }
   if (typeof given !== 'string') {
-    const { composeSystem } = await import('./compose-system.ts')
+    const { createComposeSystem } = await import('./compose-system.ts')
     const shell = { ...process.env, ...revealVariables(variables) }
-    const composed = composeSystem(mapPaths(given, at) as typeof given, catalog, shell)
+    const composed = createComposeSystem(mapPaths(given, at) as typeof given, catalog, shell)
     const added = addToCatalog(composed, hidden, catalog)
     const { source, remarks } = composed
     const spec = { ...added.spec, variables: hideVariables(composed.variables) }

@@ -104,11 +104,11 @@ describe('the index of a store', () => {
   })
 
   test.each([
-    ['cut off', (text: string) => text.slice(0, text.length / 2)],
+    ['truncated', (text: string) => text.slice(0, text.length / 2)],
     ['empty', () => ''],
-    ['of another version', (text: string) => text.replace('"version":1', '"version":2')],
-    ['with a row that is none', (text: string) => text.replace('"seed":45100', '"seed":"x"')],
-    ['no JSON', () => '\0\0\0'],
+    ['from another version', (text: string) => text.replace('"version":1', '"version":2')],
+    ['corrupted in one row', (text: string) => text.replace('"seed":45100', '"seed":"x"')],
+    ['not JSON', () => '\0\0\0'],
   ])('is rebuilt when its file is %s', (_, damage) => {
     keep('a', 'register')
     outcomes()

@@ -27,13 +27,16 @@ describe("Jepsen's EDN", () => {
 
   test.each([
     ['one map per line', register.join('\n')],
-    ['maps without line ends', register.join(' ')],
+    ['maps on a single line', register.join(' ')],
     ['one vector', `[${register.join('\n ')}]\n`],
     ['one list', `; a history\n(${register.join(',\n')}\n)`],
     ['records', register.map((line) => `#jepsen.history.Op${line}`).join('\n')],
     ['pretty-printed maps', register.join('\n').replaceAll(', ', ',\n  ')],
     ['comments', register.join('\n; the value is 3 { [\n')],
-    ['comments within', register.join('\n').replaceAll(', :value', ' ;"\n #_ #_ (1) 2 :value')],
+    [
+      'maps that contain comments',
+      register.join('\n').replaceAll(', :value', ' ;"\n #_ #_ (1) 2 :value'),
+    ],
     [
       'a vector between discarded forms',
       `#_ {:a 1} #_[2]\n[#_ 3 ${register.join('\n')} #_ 4] #_ [5]\n`,
@@ -42,8 +45,8 @@ describe("Jepsen's EDN", () => {
     ['maps that begin with a discarded form', register.join('\n').replaceAll('{', '{#_ :a ')],
     ['a vector with metadata and a tag', `^{:a 1} #^:b #my-app/history [${register.join('\n')}]`],
     ['a quoted list', `#!/usr/bin/env bb\n'(${register.join('\n')})`],
-    ['line ends of Windows', register.join('\r\n')],
-    ['a mark of byte order', `\ufeff${register.join('\n')}`],
+    ['lines with Windows line endings', register.join('\r\n')],
+    ['text with a byte order mark', `\ufeff${register.join('\n')}`],
   ])('is parsed when written as %s', (_, text) => {
     expect(detectFormat(text.replace('\ufeff', ''))).toBe('edn')
     expect(events(text)).toEqual(expected)
@@ -211,10 +214,13 @@ describe('independent keys', () => {
   test.each([
     ['a compare-and-set of plain values', line(0, 'invoke', 'cas', '[1 2]')],
     ['a compare-and-set of pairs', line(0, 'invoke', 'cas', '[[1 2] [3 4]]')],
-    ['one value that is no pair', `${keyed}\n${line(5, 'invoke', 'read', 'nil')}`],
-    ['writes of pairs, which may be pairs', line(0, 'invoke', 'write', '[1 2]')],
+    ['a history in which one value is not a pair', `${keyed}\n${line(5, 'invoke', 'read', 'nil')}`],
+    ['writes of pairs, which could be plain values', line(0, 'invoke', 'write', '[1 2]')],
     ['transactions of two operations', line(0, 'invoke', 'txn', '[[:r 1 nil] [:w 2 3]]')],
-    ['a key of its own', '{:type :invoke, :process 0, :f :read, :key 1, :value [2 nil]}'],
+    [
+      'an event that has a :key field',
+      '{:type :invoke, :process 0, :f :read, :key 1, :value [2 nil]}',
+    ],
   ])('are not inferred from %s', (_, text) => {
     const { history, notes } = read(text)
     expect(notes).toEqual([])
@@ -246,20 +252,20 @@ describe('the EDN reader rejects, with the location,', () => {
       '1:25: found "}": expected a value behind its key',
     ],
     [
-      'a key that is there twice',
+      'a duplicate key',
       '{:type :ok, :type :ok}',
       '1:1: field "type" twice: expected every key once',
     ],
-    ['a bracket of another kind', `${whole}\n{:type [1 }}`, '2:11: found "}": expected a value'],
-    ['a bracket too many', `${whole}\n }\n${whole}`, '2:2: found "}\\n{:type'],
-    ['what is no map', `${whole}\n 5 ${whole}`, '2:2: found "5 {:type'],
+    ['a mismatched closing bracket', `${whole}\n{:type [1 }}`, '2:11: found "}": expected a value'],
+    ['an extra closing bracket', `${whole}\n }\n${whole}`, '2:2: found "}\\n{:type'],
+    ['an event that is not a map', `${whole}\n 5 ${whole}`, '2:2: found "5 {:type'],
     [
-      'a word that is no value',
+      'a bare word that is not a valid value',
       '{:type :invoke, :process 0, :f :read, :value nul}',
       '1:46: found "nul": expected a value',
     ],
     [
-      'an octal number with a digit that is none',
+      'an octal number with an invalid digit',
       '{:type :invoke, :process 0, :f :read, :value 08}',
       '1:46: found "08": expected a number',
     ],
@@ -274,7 +280,7 @@ describe('the EDN reader rejects, with the location,', () => {
       '2:1: found the end of the file: expected "]"',
     ],
     [
-      'something behind the vector',
+      'text after the closing bracket',
       `[${whole}] {}`,
       `1:53: found "{}": expected the end of the file`,
     ],
@@ -282,28 +288,32 @@ describe('the EDN reader rejects, with the location,', () => {
     ['a tag without a value', '{:type #a}', '1:10: found "}": expected a value'],
     ['an escape that Clojure does not know', '{:type "\\q"}', '1:8: found'],
     [
-      'a type that is none',
+      'an unknown event type',
       '{:type :okay}',
       '1:1: field "type" is "okay": expected invoke, ok, fail or info',
     ],
     [
-      'a client with a name',
+      'a client process that is not an integer',
       '{:type :invoke, :process :a, :f :read}',
       '1:1: field "process" is "a": expected a whole number or nemesis',
     ],
-    ['no f', '{:type :invoke, :process 0, :value 1}', '1:1: no field "f"'],
+    ['an event without :f', '{:type :invoke, :process 0, :value 1}', '1:1: no field "f"'],
     [
       'a completion without an invocation',
       `{:type :ok, :process 0, :f :read}\n${whole}`,
       '1: process 0 completes read without an invocation',
     ],
     [
-      'a process that goes on after an info',
+      'a process that continues after an :info completion',
       [whole, whole.replace('invoke', 'info'), whole].join('\n'),
       '3: process 0 invokes read after an info: an indeterminate process never invokes again',
     ],
-    ['nesting without end', `{:type ${'['.repeat(300)}`, '1:264: nested more than 256 deep'],
-    ['tags without end', `{:type ${'#a '.repeat(300)} 1}`, '1:7'],
+    [
+      'brackets that are nested too deeply',
+      `{:type ${'['.repeat(300)}`,
+      '1:264: nested more than 256 deep',
+    ],
+    ['tags that are nested too deeply', `{:type ${'#a '.repeat(300)} 1}`, '1:7'],
     ['an empty vector', '[]', 'no event in 1 lines'],
   ])('%s', (_, text, says) => {
     expect(() => read(text, { format: 'edn' })).toThrow(FormatError)

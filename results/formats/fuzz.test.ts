@@ -69,8 +69,8 @@ describe('deep nesting', () => {
 
   test.each([
     ['metadata', `${'^:a '.repeat(50_000)}1`],
-    ['old metadata', `${'#^:a '.repeat(50_000)}1`],
-    ['keys in keys', `${'{'.repeat(24)}"a"${' 1}'.repeat(24)}`],
+    ['metadata in the old #^ syntax', `${'#^:a '.repeat(50_000)}1`],
+    ['maps nested in map keys', `${'{'.repeat(24)}"a"${' 1}'.repeat(24)}`],
   ])('is refused in EDN: %s', (_, value) => {
     expect(() => readHistoryFrom(ednWith(value), 'h')).toThrow(/^h:1:\d+: .*nested more than/)
   })

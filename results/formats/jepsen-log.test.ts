@@ -28,7 +28,7 @@ test.each([
       `2018-07-04 12:34:56,789{GMT}\tINFO\t[jepsen worker 3] jepsen.util: ${line}\n2018-07-04 12:34:57\tWARN\t[main] jepsen.db: 5 :left`,
   ],
   [
-    'what a run prints, with spaces for tabs',
+    'console output with spaces instead of tabs',
     (line: string) =>
       `INFO [2018-07-04 12:34:56,789] jepsen worker 3 - jepsen.util ${line.replaceAll('\t', ' ')}`,
   ],

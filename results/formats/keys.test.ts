@@ -125,7 +125,7 @@ describe('keys that are maps, lists or booleans', () => {
     ['[1 2]', '[2 1]', '[1 2]'],
     ['#{1 2}', '#{1 3}', '#{2 1}'],
     ['true', 'false', 'true'],
-  ])('%s and a different key name separate registers', (one, other, again) => {
+  ])('the keys %s and %s refer to separate registers', (one, other, again) => {
     const text = [
       ...['invoke', 'ok'].map(
         (type) => `{:type :${type}, :f :write, :value [${one} 1], :process 0}`,

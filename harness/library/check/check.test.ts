@@ -175,7 +175,7 @@ describe('a user-defined model', () => {
 describe.each([
   ['the built-in register', 'register' as const],
   ["a user's model", cell],
-])('%s', (_, model) => {
+])('%s as the model', (_, model) => {
   test.each([
     [new Date(1), new Date(1), new Date(2)],
     [new Map([[1, 1]]), new Map([[1, 1]]), new Map([[2, 2]])],
