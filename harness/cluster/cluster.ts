@@ -17,13 +17,13 @@ export interface ClusterRequest {
   readonly runId: string
   readonly systemName: string
   readonly system: System
-  /** An image reference that replaces the system's own, for all nodes or by node. */
+  /** An image reference that replaces the system's default image: one for all nodes, or `NODE=IMAGE,…`. */
   readonly image?: string
-  /** For all nodes or by node. Defaults to the system's default version. */
+  /** One version for all nodes, or `NODE=VERSION,…`. Defaults to the system's default version. */
   readonly version?: string
   readonly nodes: number
   readonly options: OptionValues
-  /** Fault → the abilities it needs. If this machine lacks one, the start fails before any node runs. */
+  /** Maps each planned fault to the abilities that it needs. If this machine lacks one, `up` fails before any node starts. */
   readonly needs?: Readonly<Record<string, readonly Ability[]>>
   /** Shows a progress message to the user. */
   readonly progress: (line: string) => void
@@ -41,7 +41,7 @@ export interface NodeWatch {
 export interface KeptNode {
   readonly node: string
   readonly address: string
-  /** The command that opens a shell in it. */
+  /** The command that opens a shell in the node's container. */
   readonly shell: string
 }
 
@@ -52,7 +52,7 @@ export interface ContainerAddress {
   readonly service?: string
   readonly isHelper: boolean
   readonly host: string
-  /** The TCP ports on which it listens now. */
+  /** The TCP ports on which the container is listening. */
   readonly ports: readonly number[]
 }
 
@@ -67,11 +67,11 @@ export interface Route {
 /** For users who drive a cluster from their own code. Covers helpers too. */
 export interface ContainerAccess {
   list(): Promise<readonly ContainerAddress[]>
-  /** The route to pass to `redirectSockets` in another process; undefined if containers are directly reachable. */
+  /** Returns the route for `redirectSockets` in another process, or undefined if the containers are directly reachable. */
   findRoute(): Route | undefined
   /** The last lines that a container has printed, across restarts. */
   readLog(name: string, lines: number): Promise<readonly string[]>
-  /** Same as `Cluster.exec`. */
+  /** Runs a command in a container and returns its output, like `Cluster.exec`. */
   exec(name: string, argv: readonly string[]): Promise<string>
   /** @throws EnvironmentError if this machine lacks what a fault needs */
   requireAbilities(fault: string, needs: readonly Ability[]): Promise<void>
@@ -93,17 +93,14 @@ export interface RunningCluster extends Cluster {
   readonly contact?: Contact
   /** Absent if the nodes are not containers. */
   readonly access?: ContainerAccess
-  /** For the report: engine, kernel, image and digest, subnet. */
+  /** Describes the environment for the report: engine, kernel, image and subnet. */
   readonly facts: Readonly<Record<string, string>>
   /**
    * Waits until the system is ready, polling every 50 ms.
    * @throws NotReady with the last log lines, after `deadlineMs` or when a node's process exits
    */
   awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
-  /**
-   * From now on, reports each process that exits on its own and each program that violates the protocol. Absent if schism
-   * does not run the processes.
-   */
+  /** Starts to report crashes and protocol violations of nodes to `observe`. Absent if schism does not run the nodes. */
   watchNodes?(observe: (observation: Observation) => void): NodeWatch
   /** The last lines that a node's current process has printed. */
   readOutput?(node: string): Promise<readonly string[]>
@@ -117,7 +114,7 @@ export interface RunningCluster extends Cluster {
   saveLogs(folder: string): Promise<void>
   /** Restarts all nodes as a new cluster, with empty data. Absent if nodes have state outside their data folders. */
   reset?(): Promise<void>
-  /** Instead of `down`: leaves the nodes running until `schism clean`. Absent if they end with this process. */
+  /** Leaves the nodes running until `schism clean`; call it instead of `down`. Absent if nodes cannot outlive this process. */
   keep?(): Promise<readonly KeptNode[]>
   /** Removes everything that this run created. Idempotent. @throws EnvironmentError naming what could not be removed */
   down(): Promise<void>
@@ -167,7 +164,7 @@ export interface Support {
   readonly name: string
   /** `missing` prevents all runs; `limited` only rules out some faults. */
   readonly state: 'ok' | 'limited' | 'missing'
-  /** One line: what was found and, if it is not ok, what to do. */
+  /** A one-line message with the result of the check, and the remedy if it failed. */
   readonly says: string
 }
 
@@ -179,7 +176,10 @@ export interface ClusterKind {
    * @throws EnvironmentError naming what could not be removed
    */
   clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
-  /** @param building if given, missing images are built first; abilities are tested only if the images exist */
+  /**
+   * Checks which requirements and abilities this machine has. Abilities can be tested only once the images exist.
+   * @param building if given, missing images are built first
+   */
   support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly Support[]>
 }
 

@@ -10,7 +10,7 @@ import { formatIpv4 } from '../addresses.ts'
 
 export interface HostAddresses {
   readonly nameServers: readonly string[]
-  /** Ranges and single addresses. */
+  /** The host's routes, as CIDR ranges or single addresses. */
   readonly routes: readonly string[]
 }
 
@@ -42,16 +42,16 @@ const contains = (outerText: string, innerText: string): boolean => {
   return inner.length >= outer.length && list.check(inner.address, inner.family)
 }
 
-/** These are ignored: the engine itself rejects an overlap with its networks, and the run then waits or picks another subnet. */
+/** Matches the engine's own bridges, whose routes are ignored. The engine detects overlaps with those by itself. */
 const ENGINE_BRIDGE = /^(docker0|docker_gwbridge|br-[0-9a-f]{12}|(cni-)?podman\d+)$/
 
-/** macOS and Windows have no /proc, so only the networks of their interfaces count as routes. */
+/** Reads this machine's routes and name servers. Without /proc (macOS, Windows), only its interfaces' networks are found. */
 export const readOwnAddresses = (): HostAddresses => {
   const { nameServers, routes } = readHostAddresses(readIfPresent, networkInterfaces())
   return { nameServers: [...nameServers, ...getServers()], routes }
 }
 
-/** @param read returns the text of a file, which is empty if the host has no such file */
+/** Collects a host's routes and name servers. @param read returns the text of a file on that host, or '' if it is missing */
 export const readHostAddresses = (
   read: (path: string) => string,
   interfaces: ReturnType<typeof networkInterfaces>,
@@ -73,7 +73,7 @@ export const readHostAddresses = (
       .flatMap(rows)
       .flatMap(([key, address]) => (key === 'nameserver' && address ? [address] : [])),
     routes: routes
-      // Every subnet overlaps the default route, which VPN clients split into two halves.
+      // Ignore the default route, which overlaps every subnet, and the two /1 routes that VPN clients replace it with.
       .filter(({ device, range }) => !ENGINE_BRIDGE.test(device) && !/\/[01]$/.test(range))
       .map(({ range }) => range),
   }

@@ -5,7 +5,7 @@ import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 /** How many of a node's last lines are searched for an error. Stack dumps and failed requests can fill thousands. */
 export const SEARCHED_LINES = 20_000
 
-/** @param output the lines that a process has printed before it ended */
+/** Finds the error that a process logged before it exited. @param output the process's last log lines */
 export const quoteLoggedError = (
   output: readonly string[],
 ): Pick<Exit, 'logLine' | 'hasFatalError'> => {

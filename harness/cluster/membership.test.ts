@@ -157,7 +157,7 @@ describe('restoring', () => {
     await toy.processes.kill(['n2'])
     await toy.processes.wipe(['n2'])
     toy.done.length = 0
-    // Another fault heals here. The node must not start empty under its old name.
+    // Simulate another fault that heals now. The wiped node must not start under its old name.
     await toy.processes.start(['n2'])
     await toy.membership.restore()
     expect(toy.done.map((step) => step.replace(/ via .*/, ''))).toEqual([

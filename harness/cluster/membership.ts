@@ -55,7 +55,7 @@ export const restrictToMembers = <P extends Pick<Processes, 'start' | 'wipe'>>(
 export const clusterMembership = (parts: MembershipParts): Membership => {
   const { own, spare, outside } = parts
   const changes = new Changes(parts)
-  // Several faults may heal together.
+  // Membership changes run one at a time, because several faults may heal concurrently.
   const runExclusively = oneAtATime()
   const restoreOne = async (name: string, { members }: MemberList): Promise<void> => {
     if (members.includes(name)) {
@@ -103,7 +103,7 @@ class Changes {
         const list = await this.ask((signal) =>
           this.parts.protocol.view(node, this.nodes, signal, this.parts.messages),
         ).catch(() => undefined)
-        // A removed node may still show an old list.
+        // Use a node's list only if the node itself is in it. Otherwise the node has been removed, and its list may be stale.
         if (list !== undefined && [...list.members, ...list.pending].includes(node.name))
           views[node.name] = list
       }),
@@ -135,7 +135,7 @@ class Changes {
       await processes.wipe([name])
     }
     const taken = await this.until('taking in', name, isKnown, async (via) => {
-      // If a former member were still running, the other nodes would mistake it for the new one.
+      // Kill and wipe the node first, or the others would mistake its old process for the new member.
       await stop()
       await this.ask((signal) => protocol.add(via, node, signal, messages))
     })

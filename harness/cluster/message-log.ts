@@ -16,7 +16,7 @@ export class MessageLog {
 
   constructor(private readonly clock: Pick<Clock, 'now'>) {}
 
-  /** @param sentAt ns */
+  /** Logs a delivered message with its latency. @param sentAt the send time, in ns */
   addDelivered(message: Message, sentAt: number): void {
     this.addMessage(message, '->', `${((this.clock.now() - sentAt) / 1e6).toFixed(1)} ms`)
   }
@@ -25,7 +25,7 @@ export class MessageLog {
     this.addMessage(message, '-x', reason)
   }
 
-  /** @param text its first word names the kind of event */
+  /** Logs an event on a node. @param text a description whose first word is the kind of event, such as `disk` */
   addEvent(node: string, text: string): void {
     this.add(`${node} : ${text}`)
   }

@@ -3,7 +3,7 @@ import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, RunningCluster } from './cluster.ts'
 import { ReusedClusters } from './reuse.ts'
 
-/** Numbers the clusters, and records what happens to each. */
+/** A fake cluster provider that numbers its clusters, and records what happens to each. */
 const playing = (reset?: () => Promise<void>) => {
   const events: string[] = []
   let started = 0

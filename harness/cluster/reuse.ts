@@ -28,7 +28,7 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
       if (await succeeds(kept.cluster.reset!())) return this.lend(kept)
       await kept.cluster.down()
     }
-    // Idle clusters would compete with the new one for CPU time.
+    // Remove the idle clusters first, because they would compete with the new one for CPU time.
     await this.close()
     return this.lend({ key, needs, cluster: await this.kind.up(request) })
   }

@@ -1,4 +1,4 @@
-/** Tar archives whose bytes depend on the names, modes and contents of their files alone. */
+/** Builds reproducible tar archives: their bytes do not depend on timestamps or on where the files are. */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -23,8 +23,7 @@ export const readTree = (path: string, name: string): readonly ArchivedFile[] =>
   const found = lstatSync(path)
   if (found.isSymbolicLink())
     return [{ name, type: 'symlink', linkname: readlinkSync(path), content: '' }]
-  // Permissions and owners differ between checkouts, so they are kept only for private files, such as keys, whose readers
-  // check them.
+  // Normalize modes and owners, which differ between checkouts. Keep them for private files, because programs check them on keys.
   const isPrivate = (found.mode & 0o004) === 0
   const rights = isPrivate
     ? { mode: found.mode & 0o777, uid: found.uid, gid: found.gid }

@@ -27,11 +27,11 @@ import { cacheFolder } from '../cluster/docker/saved-images.ts'
 import { catchMessages, EnvironmentError, messageOf, UsageError } from '../errors.ts'
 
 const USUAL_LIMIT = '10GB'
-/** Free space that making an entry may need, bytes. */
+/** The free disk space that is required before a cache entry is created. */
 const NEEDED_BYTES = 2 * 2 ** 30
-/** With less free space, the disk counts as full; bytes. */
+/** The disk counts as full if it has fewer free bytes than this. */
 const FULL_BYTES = 20 * 2 ** 20
-/** An entry that was used this recently may belong to a run that is about to start; ms. */
+/** An entry that was used this recently is never evicted, because a run may be about to start from it. */
 const IN_USE_MS = 600_000
 
 export const machineCache = (): string => cacheFolder('vm')

@@ -30,7 +30,7 @@ export const machineImage = {
 export interface Disk {
   /** Contains `disk`, and for the machine's own image also `kernel`, `initrd` and `bios`. */
   readonly folder: string
-  /** A digest of the files. Two builds from the same packages usually have the same digest. */
+  /** A hash of the disk's files. Two builds from the same packages usually have the same hash. */
   readonly digest: string
 }
 
@@ -39,7 +39,7 @@ const readOwn = (file: string): string => readFileSync(join(import.meta.dirname,
 /** Disks of equal size can be swapped in a booted machine, so each is a sparse file padded to a multiple of this size. */
 const DISK_UNIT_BYTES = 4 * 2 ** 30
 
-/** Fetches a result through the API, because the engine may be on another machine. */
+/** Downloads a file from the container that made the disk. A bind mount would not work with a remote engine. */
 const fetchResult = async (maker: Container, file: string, folder: string, signal: AbortSignal) => {
   const archive = extract()
   const save = async () => {
@@ -49,7 +49,11 @@ const fetchResult = async (maker: Container, file: string, folder: string, signa
   await Promise.all([pipeline(sent, archive as unknown as NodeJS.WritableStream), save()])
 }
 
-/** @param machine the machine's own image @throws EnvironmentError */
+/**
+ * Returns the cached disk for an image, and creates it if necessary.
+ * @param machine the guest's operating system image, which has the tools for that
+ * @throws EnvironmentError
+ */
 export const ensureDisk = async (
   engine: Engine,
   image: PreparedImage,
@@ -78,7 +82,7 @@ export const ensureDisk = async (
         Cmd: ['sh', '-c', script],
         Env: variables,
         HostConfig: {
-          // The engine's init program would become a part of the machine's disk.
+          // Turn off the engine's init program, which would otherwise end up on the guest's disk.
           Init: false,
           LogConfig: { Type: 'json-file', Config: {} },
           SecurityOpt: ['label=disable'],

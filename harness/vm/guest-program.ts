@@ -14,13 +14,13 @@ import type { ArchivedFile } from './archive.ts'
 import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
 
 /**
- * How the guest loads a system: it is the default export of `file` or, given `data`, that export called with `data` and the
- * catalog.
+ * Tells the guest how to load a system. Without `data`, the system is the default export of `file`. With `data`, that export
+ * is a function, which is called with `data` and the catalog.
  */
 export interface SystemSource {
   readonly file: string
   readonly data?: object
-  /** The client that the catalog must contain. */
+  /** The name of the client protocol that the guest's catalog must include. */
   readonly protocol?: string
 }
 
@@ -62,7 +62,7 @@ const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): s
   const kinds = Object.entries(names).map(([kind, all]) => {
     const pairs = all.map((name) => {
       const { origin } = catalog[kind as 'workloads' | 'faults']?.get(name) ?? {}
-      // The path of the host must not be part of the bundle.
+      // Replace the plug-in's origin, so that the bundle contains no path of the host.
       const plugIn = origin
         ? `{ ...${load(resolve(origin.file), origin.exportName)}, origin: { file: 'own' } }`
         : load(findPlugInFile(kind as keyof Catalog, name)!)
@@ -108,7 +108,7 @@ const dockerClient: Plugin = {
   load: { filter: { id: new RegExp(`^${EMPTY}$`) }, handler: () => 'module.exports = {}' },
   transform: {
     filter: { id: /\/cluster\/docker\/engine\.[jt]s$/ },
-    // The bundler follows only the global `require`.
+    // Remove the module's own `require`, because the bundler follows only calls of the global one.
     handler: (code) => code.replace(/^const require = .*$/m, ''),
   },
 }
@@ -159,13 +159,13 @@ const bundleGuest = async (text: string) => {
     const built = await rolldown({
       input: entry,
       platform: 'node',
-      // Never loaded in the machine, or optional.
+      // These modules stay out of the bundle, because they are optional or the guest never loads them.
       external: ['rolldown', 'cpu-features', 'pg-native', /\.node$/],
       plugins: [dockerClient, importedWorkloads, plugin],
       transform: { define: { __dirname: "'/schism'" } },
       logLevel: 'silent',
     })
-    // Comments would contain paths of the host.
+    // Minify only to strip comments, which would contain paths of the host.
     const minify = { mangle: false, compress: false }
     return (await built.generate({ format: 'esm', codeSplitting: false, minify })).output[0]
   } catch (error) {

@@ -8,10 +8,13 @@ import type { RunRecord } from '../../results/run.ts'
 import { findJudgedPromise } from '../judge/promise.ts'
 import { random } from '../random.ts'
 
-/** Large enough to reorder messages and timers, and too small for any timeout; µs. */
+/** The upper bounds of the timing noise, in µs. They are large enough to reorder messages, and too small to cause timeouts. */
 const MOST = { waitUs: 20_000, delayUs: MAX_DELAY_US, pauseUs: 4000 }
 
-/** Returns the plan's recorded disturbance, or draws a new one if there is none or the seed or the nodes have changed. */
+/**
+ * Returns the run's timing noise. Reuses the recorded noise if the seed and nodes are unchanged, or else derives it from the
+ * seed.
+ */
 export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Disturbance => {
   const namesOf = (nodes: readonly { readonly name: string }[]) =>
     nodes
@@ -29,7 +32,7 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
   return { seed, nodes, pauseUs: draw(MOST.pauseUs) }
 }
 
-/** The fields that `TestRun` and the workload read. The others only identify the run, or affect its planning and checking. */
+/** The fields of a run that affect its execution. The guest gets only these, so the others cannot change its timing. */
 const EXECUTED_FIELDS = [
   ...(['system', 'options', 'workload', 'seed', 'timeLimitS'] as const),
   ...(['rate', 'concurrency', 'placement', 'operationTimeoutMs', 'lenientFaults'] as const),
@@ -56,7 +59,7 @@ const sortKeys = (_: string, value: unknown): unknown =>
 export interface Requests {
   readonly stopEvent?: number
   readonly stopNs?: number
-  /** Continues with another disturbance. */
+  /** Switches to timing noise from another seed at this time. */
   readonly branch?: { readonly atNs: number; readonly seed: number }
 }
 

@@ -28,7 +28,10 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** Waits until QEMU handles SIGALRM (bit 13 of its mask), which would kill it before. Prints how many signals it sent. */
+/**
+ * A Perl script that keeps signalling QEMU, and prints how many signals it sent. It first waits until QEMU blocks SIGALRM
+ * (bit 13 of its mask), because an earlier signal would kill QEMU.
+ */
 const SIGNAL_UNTIL_END = `
   my $qemu = shift;
   while (open my $status, '<', "/proc/$qemu/status") { last if grep { /^SigBlk:.*(....)$/ && hex($1) & 1 << 13 } <$status> }
@@ -78,7 +81,7 @@ test('two replays of a stored finding share a new snapshot, and give the same hi
   expect(exitCode, all).toBe(1)
   expect(all).toMatch(/^found +stale-read/m)
   expect(all).not.toContain('replays differ')
-  // It is the recorded history, unless schism or Debian's packages have changed since.
+  // The replays must match the recorded history, unless schism or Debian's packages have changed since the recording.
   expect(all).toMatch(/^2 of 2 replays gave the recorded|these inputs have changed/m)
 }, 2_400_000)
 

@@ -158,7 +158,7 @@ describe('the cache', () => {
 
   test('aborts work that hangs on a full disk', async () => {
     const hang = async (_: string, signal: AbortSignal) => {
-      // Not vi.mock: an earlier test file in this worker may have loaded cache.ts.
+      // Use a spy instead of vi.mock, because an earlier test file in this worker may already have loaded cache.ts.
       const full = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 0, bsize: 4096 } as StatsFs)
       syncBuiltinESMExports()
       await setTimeout(10_000, undefined, { signal }).finally(() => {

@@ -30,7 +30,7 @@ export interface MachineOptions extends Requests {
   readonly progress?: (line: string) => void
 }
 
-/** @throws EnvironmentError if QEMU is missing or too old */
+/** Creates the environment for `--cluster vm`. @throws EnvironmentError if QEMU is missing or too old */
 export const machineEnvironment = async (
   source: SystemSource,
   options: MachineOptions = {},
@@ -187,6 +187,6 @@ class MachineRun implements RunPhases {
     for (const [name, text] of this.logs) await writeFile(join(folder, name), text, 'latin1')
   }
 
-  /** The containers have ended with the machine. */
+  /** Does nothing, because the containers ended with the virtual machine. */
   async removeCluster(): Promise<void> {}
 }

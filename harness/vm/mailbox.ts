@@ -42,7 +42,7 @@ export class Mailbox {
     )
   }
 
-  /** The messages since the last call. JSON contains no zero byte, so the first one marks the end. */
+  /** Returns the guest's messages since the last call. The first zero byte marks the end of what the guest has written. */
   readMessages(): readonly GuestMessage[] {
     for (let length = this.chunk.length; length === this.chunk.length; ) {
       const read = readSync(this.file, this.chunk, 0, this.chunk.length, this.position)

@@ -12,7 +12,7 @@ make_boot_files() {
   cp "boot/vmlinuz-$version" /out/kernel
   cp usr/share/seabios/bios-256k.bin /out/bios
   rm -rf boot/* var/lib/dpkg
-  # Unpacking a module and checking its signature and types would take seconds in the machine.
+  # Decompress and strip the kernel modules now, because the guest would need seconds to unpack and verify each one.
   rm -rf "$modules"/kernel/drivers/infiniband "$modules"/kernel/drivers/net/ethernet "$modules"/kernel/drivers/scsi
   find "$modules" -name '*.ko.xz' -exec xz -d {} +
   find "$modules" -name '*.ko' -exec strip -g -R .BTF {} +
@@ -38,16 +38,16 @@ if [ "$KIND" = machine ]; then
   set -- --all-time -x -1 '--exclude-regex=^/?(proc|sys|dev|out|tmp|run|etc/hostname|etc/hosts|etc/mtab|etc/resolv.conf)$'
 else
   cd /mnt
-  # The engine adds these to every container, and engines differ in how they export them.
+  # Remove the files that the engine adds to every container, because engines export them differently.
   rm -rf dev/* etc/mtab
   set -- --mkfs-time
 fi
 
 rm -rf .dockerenv etc/apt var/lib/apt var/cache/apt var/cache/debconf var/cache/ldconfig etc/shadow-
 find var/log etc/machine-id etc/hostname etc/hosts etc/resolv.conf -type f -exec truncate -s 0 {} + 2>/dev/null || true
-# The third field is the day on which the account was made.
+# Fix the date of the last password change, which is the day on which the image was built.
 if [ -f etc/shadow ]; then sed -i -E 's/^([^:]*:[^:]*):[0-9]+:/\1:19000:/' etc/shadow; fi
-# Python compiles a module again if the time of its source has changed.
+# Reset all file times except those of Python sources, which Python would then compile again.
 if [ "$KIND" = image ]; then find . ! -name '*.py' -exec touch -h -d "@$time" {} +; fi
 
 mkfs.erofs --quiet -T "$time" "$@" -U 00000000-0000-0000-0000-000000000001 -E noinline_data /out/disk "$PWD"

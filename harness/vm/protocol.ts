@@ -25,7 +25,7 @@ export const mailboxLayout = {
   script: 528 * MB,
   /** The length of the job in four bytes, and the job as JSON. */
   job: 544 * MB,
-  /** Messages as lines of JSON, before and after the snapshot. */
+  /** Where the guest writes its JSON lines: `bootMessages` before the snapshot, and `runMessages` after it. */
   bootMessages: 640 * MB,
   runMessages: 704 * MB,
   size: 2048 * MB,
@@ -43,18 +43,18 @@ export interface Setup {
   readonly abilities: readonly Ability[]
   /** The settings of each image, in the order of the disks. The first is the agent's. */
   readonly images: readonly object[]
-  /** Member or version → number of its image. */
+  /** These two map a member's name, or a version, to the index of its image in `images`. */
   readonly imageOfMember: Readonly<Record<string, number>>
   readonly imageOfVersion: Readonly<Record<string, number>>
   /** Each member's node spec, with generated files as strings and host paths rewritten to guest paths. */
   readonly specs: Readonly<Record<string, NodeSpec>>
-  /** For systems defined by a compose file, which the guest does not read. */
+  /** The layout of a system from a compose file. The host computes it, because the guest cannot read that file. */
   readonly members: readonly Member[]
   readonly helpers: readonly Member[]
   readonly network: NetworkPlan | undefined
 }
 
-/** One run, without anything that differs between two executions of the same plan. */
+/** The run that the guest executes. It omits all fields that differ between two executions of the same plan. */
 export interface Job {
   readonly run: RunRecord
   readonly disturbance: Disturbance

@@ -20,17 +20,17 @@ const PROGRAM = 'qemu-system-x86_64'
 const INSTALL = 'apt-get install --no-install-recommends qemu-system-x86'
 
 /**
- * A versioned model with named features, because `max` changes with QEMU. It is x86-64-v2 without AVX and fast string
- * instructions, which are slow to emulate.
+ * The emulated CPU: x86-64-v2, without AVX and fast string instructions, which are slow to emulate. The model is pinned,
+ * because `max` differs between QEMU versions.
  */
 export const CPU_MODEL = 'Nehalem-v1,+rdrand,+arat,+pdpe1gb'
-/** Only pages that the machine touches take memory or disk space on the host. Three JVMs fit. */
+/** The guest's RAM, enough for three JVMs. Only the pages that the guest touches take memory or disk space on the host. */
 export const MEMORY_BYTES = 6 * 2 ** 30
 export const DATA_BYTES = 8 * 2 ** 30
 
 const kernelOptions = [
   ...['console=ttyS0', 'quiet', 'panic=-1', 'tsc=reliable', 'no_timer_check', 'nokaslr'],
-  // Protection and self-tests that would only cost time here.
+  // Turn off hardening and self-tests, which only cost time here.
   ...['mitigations=off', 'norandmaps', 'audit=0', 'init_on_alloc=0', 'apparmor=0', 'nowatchdog'],
   ...['cryptomgr.notests', 'lsm=capability', 'randomize_kstack_offset=off', 'psi=0'],
   ...[
@@ -49,7 +49,10 @@ const kernelOptions = [
  */
 const CLOCK = 'shift=0,sleep=off,rr=record,rrfile=/dev/null'
 
-/** Where the machine's program `hold` starts. No other program has code there. */
+/**
+ * The address of the guest's `hold` program, where a breakpoint halts the machine for a snapshot. No other program has code
+ * there.
+ */
 export const HOLD_ADDRESS = 0x5000_0000_0000
 
 /** The arguments that are the same for all machines. */
@@ -81,7 +84,7 @@ export const requireQemu = async (): Promise<string> => {
   return version
 }
 
-/** For `schism doctor`. */
+/** Reports to `schism doctor` whether QEMU is usable. */
 export const checkQemu = (): Promise<Support> =>
   requireQemu().then(
     (version) => ({
@@ -93,9 +96,9 @@ export const checkQemu = (): Promise<Support> =>
   )
 
 export interface MachineFiles {
-  /** Contains `memory`, `data` and `state`. */
+  /** The snapshot's folder, which contains the files `memory`, `data` and `state`. */
   readonly folder: string
-  /** The files of the images' disks. The first is the machine's own, with the kernel beside it. */
+  /** The paths of the disk images. The first is the guest's operating system, whose kernel is in the same folder. */
   readonly disks: readonly string[]
 }
 
@@ -122,10 +125,10 @@ const listArguments = ({ disks }: MachineFiles, start: StartMode): readonly stri
     ...all.flatMap((words, nth) => [...words, '-device', `nvdimm,memdev=disk${nth}`]),
     ...['bios', 'kernel', 'initrd'].flatMap((file) => [`-${file}`, join(disks[0]!, '..', file)]),
     ...['-serial', 'file:/proc/self/fd/4'],
-    // Not `-serial`, whose input would wait in the queue of the recording.
+    // Attach the shell's serial port with `-device`. With `-serial`, record mode would queue its input.
     ...['-chardev', 'socket,id=shell,fd=5', '-device', 'isa-serial,chardev=shell,index=1'],
     ...(start === 'resume' ? [] : ['-chardev', 'socket,id=stub,fd=6', '-gdb', 'chardev:stub']),
-    // The state of the devices is saved without these two sections.
+    // Do not expect the configuration and description sections, which `saveSnapshot` does not write.
     ...['-global', 'migration.send-configuration=off', '-machine', 'suppress-vmdesc=on'],
     ...['-qmp', 'stdio', '-S', ...(start === 'boot' ? [] : ['-incoming', 'defer'])],
   ]
@@ -154,7 +157,7 @@ export class Qemu {
     private readonly start: StartMode,
     private readonly mailbox: Mailbox,
   ) {
-    // Ends with schism, even after SIGKILL. Detached, because Ctrl-C is for schism to handle.
+    // `--pdeathsig` kills QEMU when schism dies. QEMU gets its own process group, so that only schism receives Ctrl-C.
     this.child = spawn(
       'setpriv',
       ['--pdeathsig', 'KILL', PROGRAM, ...listArguments(files, start)],
@@ -164,7 +167,7 @@ export class Qemu {
         stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe', 'pipe'],
       },
     )
-    // Linux schedules a detached process as a group of its own, which would undo `nice schism …`.
+    // Pass our nice value on. Linux gives a detached process its own scheduling group, which would undo `nice schism …`.
     if (getPriority() > 0)
       catchMessages(() => writeFileSync(`/proc/${this.child.pid}/autogroup`, `${getPriority()}`))
     this.shell = this.child.stdio.at(5) as Duplex
@@ -175,7 +178,7 @@ export class Qemu {
     this.child.on('error', addError).stderr!.on('data', addError)
     for (const stream of [this.child.stdin!, this.shell, this.stub]) stream.on('error', () => {})
     createInterface(this.child.stdout!).on('line', (line) => {
-      // A killed QEMU may leave half a line.
+      // Ignore parse errors, because a killed QEMU may leave half a line.
       catchMessages(() => this.handleMessage(JSON.parse(line)))
     })
     this.ended = new Promise((resolve) => this.child.on('close', resolve)).then(() => {
@@ -188,7 +191,7 @@ export class Qemu {
     if ('return' in message || 'error' in message) this.waiting.shift()?.(message)
   }
 
-  /** @throws EnvironmentError */
+  /** Sends a QMP command and returns its result. @throws EnvironmentError if QEMU refuses the command or exits */
   async execute(command: string, parameters: object = {}): Promise<unknown> {
     this.child.stdin!.write(`${JSON.stringify({ execute: command, arguments: parameters })}\n`)
     const answered = new Promise<QmpMessage>((resolve) => this.waiting.push(resolve))
@@ -207,12 +210,12 @@ export class Qemu {
   }
 
   /**
-   * Sets a breakpoint through QEMU's debugger stub (packet `Z1` of gdb's remote protocol). When QEMU sees a stopped processor in
-   * a running machine, it skips to the next timer. After a breakpoint, it always skips once. If a device such as pvpanic stops
-   * the machine, two threads race and it skips only sometimes, so snapshots of the same inputs would differ.
+   * Sets the breakpoint that halts the guest for a snapshot, through QEMU's gdb stub (packet `Z1`). QEMU advances the clock
+   * to the next timer when the CPU stops. After a breakpoint, it does so exactly once. After a stop by a device such as
+   * pvpanic, it does so only sometimes, so snapshots of the same inputs would differ.
    */
   private async breakAtHold(): Promise<void> {
-    // The booted machine continues at the second instruction, so only the next call of `hold` reaches the first.
+    // At boot, break on the second instruction of `hold`. Later, break on the first, which only the next call of `hold` reaches.
     const packet = `Z1,${(HOLD_ADDRESS + (this.start === 'boot' ? 1 : 0)).toString(16)},1`
     const checksum = Buffer.from(packet).reduce((sum, byte) => sum + byte, 0)
     this.stub.write(`$${packet}#${Buffer.of(checksum).toString('hex')}`)
@@ -227,8 +230,8 @@ export class Qemu {
   }
 
   /**
-   * Memory and disks are files already, so a snapshot needs only the state of the devices. Despite its name, this command needs
-   * no Xen. `migrate` would abort QEMU, because its thread reads the clock during the recording.
+   * Saves the state of the devices; memory and disks are already files. The command works without Xen. The usual `migrate`
+   * would abort QEMU in record mode.
    */
   async saveSnapshot(): Promise<void> {
     await this.execute('xen-save-devices-state', { filename: 'state', live: false })

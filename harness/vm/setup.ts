@@ -12,7 +12,7 @@ import type { OptionValues } from '../plugin/options.ts'
 import { listRequiredAbilities } from '../schedule/generate.ts'
 import { type ArchivedFile, readTree } from './archive.ts'
 
-/** The abilities that change how a cluster starts. The machine always has the others. */
+/** The abilities that must be prepared when the cluster starts, and so need their own snapshot. All others are always available. */
 const PREPARED: readonly Ability[] = ['volume', 'membership', 'spare', 'versions']
 
 export const listAbilities = (
@@ -23,7 +23,7 @@ export const listAbilities = (
     ...Object.values(listRequiredAbilities(schedule, faults)).flat(),
     ...(machine?.abilities ?? []),
   ]
-  // One snapshot serves all disk faults.
+  // Give all disk faults the same ability, `volume`, so that they share one snapshot.
   if (needs.includes('files') || needs.includes('disk-rate')) needs.push('volume')
   return PREPARED.filter((ability) => needs.includes(ability))
 }
@@ -34,7 +34,7 @@ const listSpecs = (
   options: OptionValues,
 ): readonly NodeSpec[] => {
   const versionOf = readVersions(system, members, version)
-  // Addresses reserved for documentation: the machine chooses the real ones.
+  // Use placeholder addresses (RFC 5737). The guest chooses the real ones.
   const peers = members.map((member, nth) => ({
     ...member,
     address: `192.0.2.${nth + 2}`,
@@ -45,13 +45,13 @@ const listSpecs = (
   return peers.map((peer) => system.spec(peer, [...own, ...helpers], options))
 }
 
-/** Resets the options that only clients use to their defaults. */
+/** Resets the options that do not affect any node to their defaults, so that more runs can share a snapshot. */
 export const keepServerOptions = (
   request: ClusterRequest,
   members: readonly Member[],
 ): OptionValues => {
   const describe = (options: OptionValues) =>
-    // A generated file may depend on any option.
+    // A file that a function generates may depend on any option, so it is represented by all options.
     JSON.stringify(listSpecs(request, members, options), (_, value) =>
       typeof value === 'function' ? options : value,
     )

@@ -45,7 +45,7 @@ export interface SnapshotRequest extends ClusterRequest {
   readonly qemuVersion: string
 }
 
-/** Takes a minute or more at the first use. @throws EnvironmentError */
+/** Returns the snapshot for a cluster. Creating a missing one takes a minute or more. @throws EnvironmentError */
 export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot> => {
   const engine = openEngine()
   const [{ setup, files, images }, machine, program] = await settleAll([
@@ -83,7 +83,7 @@ export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot
 
 const preparedImages = new WeakMap<System, Map<string, Images>>()
 
-/** All runs of one command test the same images, even if their sources change meanwhile. */
+/** Caches `prepareImages`, so that all runs of one command test the same images, even if their sources change meanwhile. */
 const prepareOnce: typeof prepareImages = async (engine, request, members) => {
   const { system, version, image, needs } = request
   const known = preparedImages.get(system) ?? new Map<string, Images>()
@@ -126,7 +126,7 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   return { setup, files, images }
 }
 
-/** The settings of an image that affect its containers. Engines differ in how they write empty ones. */
+/** Reads the settings of an image that affect its containers. Empty ones are dropped, because engines write them differently. */
 const readSettings = async (engine: Engine, { id, name }: PreparedImage): Promise<object> => {
   const { Config } = await attempt(`inspect ${name}`, () => engine.getImage(id).inspect())
   const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
@@ -175,7 +175,7 @@ const makeSnapshot = async (
     )
   const booted = await ensureBooted(files.disks, inputs, waiting)
   waiting.progress('snapshot: starting the cluster; this takes minutes, and later runs reuse it')
-  // Node's own copy would fill the holes of these files.
+  // Copy with `cp`, because Node's copy would fill the holes of these sparse files.
   await execa('cp', ['--sparse=always', 'memory', 'data', 'state', files.folder], { cwd: booted })
   await runUntilHeld(files, 'continue', archive, waiting)
 }
@@ -218,7 +218,7 @@ export const runMachine = async function* (
   silentS = SILENT_S,
 ): AsyncGenerator<GuestMessage> {
   const started = qemu.run()
-  // A QEMU that does not answer must not hold up Ctrl-C.
+  // Poll the signal while QEMU starts, so that Ctrl-C works even if QEMU never answers.
   while (!(await Promise.race([started.then(() => true), setTimeout(POLL_MS)])))
     signal.throwIfAborted()
   let heardAtS = 0

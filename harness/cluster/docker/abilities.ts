@@ -136,7 +136,7 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   ...trafficTrials,
   processes: always,
   signals: always,
-  // Without a cgroup freezer, nodes are paused with signals.
+  // Pausing always works: without a cgroup freezer, schism uses SIGSTOP.
   freezer: always,
   cpu: controller('cpu'),
   memory: controller('memory'),

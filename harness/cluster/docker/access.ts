@@ -53,7 +53,7 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
     exec: async (name, argv) => execute(findNode(nodes, name), argv),
     requireAbilities: (fault, needs) =>
       inTurn(async () => {
-        // Some trials leave files in the agent's container, and would fail a second time.
+        // Test each ability only once: some trials leave files in the agent's container, and would fail a second time.
         const untried = needs.filter((need) => !tried.has(need))
         for (const host of hosts)
           await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) })
@@ -62,7 +62,7 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
   }
 }
 
-/** @throws EnvironmentError if the exit code is not 0 */
+/** Runs a command in a node's container and returns its output. @throws EnvironmentError if the exit code is not 0 */
 export const execute = async (
   { name, engine, container }: DockerNode,
   argv: readonly string[],
@@ -73,7 +73,7 @@ export const execute = async (
   throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
 }
 
-/** Leaves out sockets on loopback addresses, such as that of the engine's name server: no client can reach them. */
+/** Lists a node's listening TCP ports. Skips loopback sockets, such as the engine's DNS server, which clients cannot reach. */
 const listPorts = async (agent: Agent, networkPid: number): Promise<readonly number[]> => {
   const sockets = await agent.runIn(networkPid, ['ss', '-Hltn'])
   const ports = sockets.split('\n').flatMap((line) => {

@@ -56,7 +56,7 @@ sub start {
 
 sub run {
   my ($id, $pid, $stdin, @argv) = @_;
-  # The system call is faster than nsenter, which is one more program to start.
+  # Enter the namespace with setns(2) if possible, which saves starting nsenter.
   my $setns = find_call('setns');
   unshift @argv, 'nsenter', '-t', $pid, '-n', '--' if $pid && !$setns;
   start($id, $stdin, sub {
@@ -78,8 +78,8 @@ sub finish {
   answer($job->{id}, $? & 127 ? 128 + ($? & 127) : $? >> 8, $job->{out}, $job->{err});
 }
 
-# The folders of the control groups that a process' container has for itself, by controller; "unified" is the hierarchy
-# of version 2. A rootless engine may leave all its containers in its own groups, which say nothing about one of them.
+# Maps each controller to the cgroup folder of a process's container; "unified" stands for cgroup v2. Cgroups that the
+# container shares with others, as under some rootless engines, are left out, because they do not measure one container.
 sub groups {
   my ($group, $own) = (all_groups($_[0]), all_groups('self'));
   for my $name (keys %$group) {
@@ -99,7 +99,7 @@ sub all_groups {
   return \%group;
 }
 
-# Processor time where control groups cannot be read: the clock ticks (10 ms) of all processes in the same pid namespace.
+# The fallback for CPU time without cgroups: sums the clock ticks (10 ms each) of all processes in a PID namespace.
 sub ticks_ns {
   my ($sum, $space) = (0, readlink("/proc/$_[0]/ns/pid"));
   for my $folder (glob '/proc/[0-9]*') {
@@ -129,7 +129,7 @@ sub state {
 sub processes {
   my ($id, $pid) = @_;
   my ($space, $found) = (readlink("/proc/$pid/ns/pid"), '');
-  # The id may by now belong to a process of the host.
+  # List nothing if the process has exited, or if its PID has been reused by a host process.
   return answer($id, 0, '', '') if !defined $space || $space eq readlink('/proc/self/ns/pid');
   for my $other (sort { $a <=> $b } map { m{(\d+)$} } glob '/proc/[0-9]*') {
     next unless (readlink("/proc/$other/ns/pid") || '') eq $space;

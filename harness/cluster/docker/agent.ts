@@ -18,7 +18,7 @@ import { createAgentOnPodman, createWithVolumes } from './podman.ts'
 import { programCommand, readPerl } from './programs.ts'
 
 export interface Agent {
-  /** The full id of its container. */
+  /** The full id of the agent's container. */
   readonly containerId: string
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
@@ -26,7 +26,7 @@ export interface Agent {
   succeeds(argv: readonly string[]): Promise<boolean>
   /** Like `run`, but errors name the task instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
   runTask(task: string, argv: readonly string[]): Promise<string>
-  /** Runs one of our programs (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
+  /** Runs one of schism's Perl or shell scripts (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string>
   /** Runs a command in the network namespace of a process (a host pid). */
   runIn(pid: number, argv: readonly string[], stdin?: string): Promise<string>
@@ -36,7 +36,7 @@ export interface Agent {
   listProcesses(pid: number): Promise<readonly { readonly pid: number; readonly command: string }[]>
   /** Reads cgroup files (`CONTROLLER/FILE`) of the container that runs `pid`. Returns lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
-  /** The clocks of the engine's kernel, which need not agree with this machine's. */
+  /** Reads the clocks of the engine's kernel, which may differ from this machine's clocks. */
   readTime(): Promise<Moment>
   readonly memory: VdsoAccess
   /** Aborts when the connection has broken and cannot be opened again. */
@@ -47,7 +47,7 @@ export interface Agent {
 interface ProcessReading {
   /** The state letter from /proc/PID/stat; `Z` and `X` mean dead. */
   readonly state: string
-  /** In clock ticks since boot. Distinguishes this process from a later one with the same pid. */
+  /** The start time in clock ticks since boot. It distinguishes this process from a later one with the same pid. */
   readonly startTime: string
   /** The CPU time of the whole container. */
   readonly cpuNs: number
@@ -81,7 +81,7 @@ const hostConfig = (
   { isRootless, product }: EngineInfo,
 ): Docker.HostConfig => ({
   ...storage,
-  // A rootless engine may reject a container with device rules. Without them, the trials report which faults are missing.
+  // Omit the device rules on a rootless engine, which may reject them. The ability trials then report what is unavailable.
   ...(DeviceCgroupRules && !isRootless && { DeviceCgroupRules }),
   PidMode: 'host',
   NetworkMode: 'none',
@@ -93,7 +93,7 @@ const hostConfig = (
   SecurityOpt: ['apparmor=unconfined', 'label=disable'],
   Binds: [
     '/sys/fs/cgroup:/host/cgroup:ro',
-    // Without root, a new /proc cannot be mounted for the host's processes. Docker tries that before version 23.
+    // Bind the host's /proc. Before version 23, rootless Docker would try to mount a new one, which needs root.
     ...(isRootless && product === 'Docker' ? ['/proc:/proc'] : []),
   ],
 })
@@ -290,7 +290,8 @@ class AgentChannel implements Agent {
   #reopen(): void {
     this.#channel = undefined
     if (this.#isClosed) return
-    // The open connection shows other processes that the run is alive (leftovers.ts).
+    // Reconnect even with nothing to send: other processes take the open connection as a sign that this run is alive
+    // (leftovers.ts).
     if (this.#pending.size === 0) this.run(['true']).catch(() => {})
     for (const [id, request] of this.#pending) {
       if (request.attempts < 2) this.#send(id)

@@ -44,7 +44,7 @@ deb cdrom:[Debian]/ bookworm main
 deb https://vendor.test/sdk cloud-sdk-bookworm main
 `
 
-/** Has this machine's apt parse source files. @param files name → text */
+/** Returns the sources that this machine's apt finds in the given files. @param files name → text */
 const sourcesIn = (files: Readonly<Record<string, string>>): readonly string[] => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-apt-'))
   try {

@@ -43,7 +43,7 @@ export const sourcesOf = (
   return [...new Set(all)]
 }
 
-/** The mirror that serves a release itself, not only its updates. */
+/** Finds the URL of the mirror that serves the release itself, as opposed to its update suites. */
 export const mirrorOf = (release: DebianRelease, sources: readonly string[]): string | undefined =>
   sources.find((source) => source.split(' ')[1] === release)?.split(' ')[0]
 

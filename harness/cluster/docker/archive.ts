@@ -6,9 +6,9 @@ import { type Header, type Pack, pack } from 'tar-stream'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 
 export interface Entry {
-  /** Its name has forward slashes. */
+  /** The tar header. `name` uses forward slashes on every platform. */
   readonly header: Partial<Header> & { readonly name: string }
-  /** The local file that has the content. */
+  /** The local file from which the entry's content is read. */
   readonly path?: string
   readonly text?: string
 }
@@ -33,7 +33,7 @@ export const describeFile = async (
   return { header: { ...header, type: 'symlink', linkname } }
 }
 
-/** Reads each file only when the engine is ready for it. The stream fails with an EnvironmentError. */
+/** Streams a tar archive, reading each file only when the engine is ready for it. Stream errors are EnvironmentErrors. */
 export const packEntries = (
   entries: Iterable<Entry> | AsyncIterable<Entry>,
 ): NodeJS.ReadableStream => {
@@ -46,7 +46,7 @@ export const packEntries = (
   return archive as unknown as NodeJS.ReadableStream
 }
 
-/** Drops the error code, so that a local file error is not mistaken for an error on the engine's socket. */
+/** Wraps a local file error without its error code, so that it is not mistaken for an error on the engine's socket. */
 const cannotSend = (error: unknown): Error =>
   new EnvironmentError(`cannot send a file to the engine: ${messageOf(error)}`)
 
@@ -55,7 +55,7 @@ const add = async (archive: Pack, { header, path, text = '' }: Entry): Promise<v
     archive.entry({ ...header }, text)
     return
   }
-  // The file may have grown since the header recorded its size.
+  // Read only `header.size` bytes, because the file may have grown since it was listed.
   const content = createReadStream(path, { end: header.size - 1 })
   content.once('error', (error) => archive.destroy(cannotSend(error)))
   await pipeline(content, archive.entry({ ...header }))

@@ -17,7 +17,10 @@ export interface PlannedFault extends Pick<Fault, 'acts' | 'harm'> {
 
 const OWN_CLUSTER = 'start the containers with startCluster instead'
 
-/** @param active the faults that are injected and not yet healed @returns undefined if the fault can be injected */
+/**
+ * Returns the reason why a fault cannot be injected into these containers, or undefined if it can.
+ * @param active the faults that are injected and not yet healed
+ */
 export const findObstacle = (
   fault: PlannedFault,
   active: readonly PlannedFault[],
@@ -62,7 +65,10 @@ const findOwnObstacle = (
   return undefined
 }
 
-/** Rules match one address of each container, so traffic over a second network would pass a partition unnoticed. */
+/**
+ * Network faults need all containers on the same single network. The rules match one address per container, so traffic over
+ * a second network would bypass a partition.
+ */
 const findNetworkObstacle = (containers: readonly Inspected[]): string | undefined => {
   const places = containers.map(({ name, info }) => ({ name, info, networks: listNetworks(info) }))
   const first = places[0]

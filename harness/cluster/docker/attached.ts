@@ -48,7 +48,7 @@ export interface AttachRequest extends Pick<ClusterRequest, 'runId' | 'progress'
 }
 
 export interface AttachedCluster {
-  /** Its `down` removes only the agent. */
+  /** The cluster to run against. Its `down` removes only the agent, never the attached containers. */
   readonly running: RunningCluster
   /** Detects which containers have been restarted or removed. */
   refresh(): Promise<void>
@@ -105,13 +105,13 @@ const inspectAll = async (engine: Engine, ids: AttachRequest['containers']) => {
 
 class Attached implements AttachedCluster {
   readonly running: RunningCluster
-  /** The capabilities share this list and its entries, so both are changed in place. */
+  /** The fault capabilities hold references to this array and its entries, so `refresh` updates both in place. */
   private readonly nodes: DockerNode[]
   private readonly exits = new ExitWatcher()
   private readonly inTurn = oneAtATime()
   private links: ReturnType<typeof linksOf>
   private limits: ReturnType<typeof limitsOf>
-  /** Node → the exposed ports on which it has listened so far. It is ready when it listens on all of them again. */
+  /** For each node, the exposed ports on which it has ever listened. A restarted node is ready once all are open again. */
   private readonly ports = new Map<string, ReadonlySet<number>>()
 
   constructor(
@@ -155,7 +155,7 @@ class Attached implements AttachedCluster {
       this.containers = now
       const kept = now.map((one) => Object.assign(findNode(nodes, one.name), nodeOf(engine, one)))
       nodes.splice(0, nodes.length, ...kept)
-      // The kernel may reuse the PID of an exited container for an unrelated process, whose network we must not touch.
+      // Rebuild the network faults when a PID changes. The old PID may now belong to an unrelated process on the host.
       if (listPids(now) !== listPids(before)) this.links = linksOf(agent, this.tunnel, now)
       if (now.length === before.length) return
       this.limits.clocks.close()
@@ -216,7 +216,10 @@ class Attached implements AttachedCluster {
     }
   }
 
-  /** @throws Error saying why a container is not ready; UsageError if it never will be */
+  /**
+   * Checks that every container runs and listens on its known ports.
+   * @throws Error saying why a container is not ready; UsageError if it never will be
+   */
   private async requireServing(
     found: readonly ContainerAddress[],
     processes: Processes,
@@ -285,7 +288,7 @@ const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode 
   endpoint: (port) => ({ host, port }),
 })
 
-/** Skips containers without an address of their own, because they may be in the host's network namespace. */
+/** Lists the containers that network faults can target. A container without its own address may share the host's network. */
 const listPlaces = (containers: readonly Inspected[]) =>
   containers.flatMap((container) => {
     const { name, info } = container

@@ -126,7 +126,7 @@ const debootstrap = async (
   }
 }
 
-/** The host's umask must not change the image. */
+/** Writes a file and sets its mode explicitly, so that the host's umask does not affect the image. */
 const writePublicFile = async (path: string, text: string, mode = 0o644): Promise<void> => {
   await writeFile(path, text)
   await chmod(path, mode)
@@ -142,7 +142,7 @@ const slim = async (folder: string): Promise<void> => {
     await chmod(join(folder, path), 0o755)
   }
   const excludes = shared.map((path) => `path-exclude /${path}/*\n`).join('')
-  // Builds need not survive a power failure; without fsync they are several times faster.
+  // `force-unsafe-io` turns off dpkg's fsync calls, which makes builds several times faster.
   await writePublicFile(join(folder, 'etc/dpkg/dpkg.cfg.d/schism'), `${excludes}force-unsafe-io\n`)
 }
 

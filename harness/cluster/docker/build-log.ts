@@ -4,7 +4,7 @@
  */
 import { stripVTControlCharacters } from 'node:util'
 
-/** Returns one sentence, or undefined for an empty log. */
+/** Summarizes why a build failed in one sentence. Returns undefined for an empty log. */
 export const findBuildError = (log: string): string | undefined => {
   const lines = stripVTControlCharacters(log)
     .split('\n')
@@ -24,7 +24,7 @@ export const findBuildError = (log: string): string | undefined => {
 /** The classic builder prints this before each step; BuildKit does not. */
 const STEP = /^Step \d+\/\d+ : /
 const NOISE = /^(?:---> |Removing intermediate container )/
-/** How builders report a command that failed. */
+/** Matches a builder's report of a failed command, and captures the command and its exit code. */
 const FAILED =
   /(?:command|process|running) ['"[](?:\/bin\/sh -c )?(.*)['"\]](?: returned a non-zero code| did not complete successfully: exit code|: exit code): (\d+)/
 const ERROR =

@@ -28,7 +28,8 @@ export interface BuildOptions {
 }
 
 /**
- * @param context a tar archive
+ * Builds an image with the engine.
+ * @param context the build context, as a tar archive
  * @throws EnvironmentError with the failed step and its error output
  */
 export const buildImage = async (
@@ -43,7 +44,7 @@ export const buildImage = async (
   try {
     const stream = await engine.buildImage(context, {
       t: name,
-      // The host may reach the internet where the bridge network does not.
+      // Build on the host's network, which may reach the internet even if the bridge network cannot.
       networkmode: 'host',
       forcerm: true,
       labels: { [labelKeys.image]: name, ...labels },
@@ -67,7 +68,7 @@ export const buildImage = async (
   return { name, id }
 }
 
-/** The engine passes these to the build without keeping them in the image. */
+/** This process's proxy variables, as build arguments. The engine does not store them in the image. */
 const proxySettings = (): Record<string, string> =>
   Object.fromEntries(
     ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap(

@@ -6,7 +6,7 @@ import type { Agent } from './agent.ts'
 
 export type Controller = 'freezer' | 'cpu' | 'memory' | 'io'
 
-/** For each controller, a file that is never empty: first for cgroup v1, then for v2. */
+/** The files whose content shows that a controller is available: first for cgroup v1, then for v2. */
 const files = [
   'freezer/freezer.state',
   'cpu/cpu.cfs_quota_us',
@@ -25,7 +25,7 @@ const signs: Readonly<Record<Controller, RegExp>> = {
   io: /^(blkio |unified cgroup\.controllers .*\bio\b)/m,
 }
 
-/** @param readings lines `CONTROLLER FILE LINE` */
+/** Whether the cgroup files show that a controller is available. @param readings lines `CONTROLLER FILE LINE` */
 export const showsController = (readings: string, controller: Controller): boolean =>
   signs[controller].test(readings)
 

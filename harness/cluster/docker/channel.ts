@@ -59,7 +59,7 @@ export const runCommand = (
     return { exitCode: ExitCode ?? 255, output: (await texts)[0], errors: (await texts)[1] }
   })
 
-/** In characters. A node's program may print forever. */
+/** A command's output is truncated at about this many characters, because a node's program may print forever. */
 const MOST_OUTPUT = 16 * 2 ** 20
 
 const readBeginning = async (stream: PassThrough): Promise<string> => {

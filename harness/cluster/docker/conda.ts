@@ -31,7 +31,7 @@ export interface CondaPackages {
   readonly files: readonly string[] | undefined
 }
 
-/** A pseudo-Dockerfile that identifies an image of these packages. The image's tag is derived from it. */
+/** Renders a pseudo-Dockerfile that lists these packages. It is never built, only hashed for the image's tag. */
 export const condaRecipe = (base: string, { packages, files = [] }: CondaPackages): string => {
   const odd = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
   if (packages.length === 0 || odd !== undefined)
@@ -99,7 +99,7 @@ const findInstaller = async (engine: Engine, base: string): Promise<string> => {
 
 const nameOf = (file: string): string => posix.basename(file.split('#')[0]!)
 
-/** micromamba installs exactly the files of such a list. */
+/** Renders an explicit spec file, which makes micromamba install exactly these downloaded files. */
 const listFiles = (files: readonly string[]): string =>
   ['@EXPLICIT', ...files.map((file) => `file:///downloads/${nameOf(file)}`), ''].join('\n')
 
@@ -109,7 +109,11 @@ const listTrustedCertificates = async (): Promise<string> => {
   return [...rootCertificates, own].join('\n')
 }
 
-/** @param pinned `URL#SHA256` @throws EnvironmentError if the download fails or its digest does not match */
+/**
+ * Downloads a file into `folder` and verifies its digest.
+ * @param pinned `URL#SHA256`
+ * @throws EnvironmentError if the download fails or its digest does not match
+ */
 export const downloadPinned = async (
   pinned: string,
   folder: string,

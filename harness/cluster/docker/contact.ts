@@ -12,11 +12,11 @@ import { type Engine, engineAddress } from './engine.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 const HEARTBEAT_MS = 250
-/** A slower round trip does not count as contact, because clients time out a connection attempt after about this long. */
+/** A ping that takes this long counts as missed, because some clients give up connecting after about this time. */
 export const SLOW_ROUND_TRIP_MS = 200
-/** This long without contact is an outage, even if the cause is that this process was suspended. */
+/** A gap in contact of this length is reported as an outage, even if the cause is that this process was suspended. */
 const OUTAGE_MS = 2000
-/** Contact is lost after this many unanswered heartbeats. Counting them, instead of measuring time, lets a laptop sleep. */
+/** Contact is lost for good after this many missed heartbeats. They are counted, not timed, so a laptop may sleep meanwhile. */
 const MOST_MISSED = 60
 /** The timeout for pinging the engine after contact was lost. */
 const ENGINE_MS = 3000
@@ -30,7 +30,7 @@ export class EngineContact implements Contact {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined
-  /** Up to this time, either there was contact or the outage has been reported. */
+  /** The start of the current gap in contact: the time of the last fast ping, or the end of the last reported outage. */
   private knownUntilMs = monotonicMs()
   private missed = 0
   private engineAnswers: Promise<boolean> | undefined
@@ -63,11 +63,11 @@ export class EngineContact implements Contact {
     if (this.tunnel !== undefined && !this.lost.aborted) this.reportOutageUntilNow()
   }
 
-  /** Skips work for an engine that is gone. It would fail or hang, and the loss is already reported. */
+  /** Runs `work`, unless the engine is gone. The work would then fail or hang, and the loss has already been reported. */
   async unlessEngineIsGone(work: () => Promise<unknown>): Promise<void> {
     if (this.lost.aborted) this.engineAnswers ??= this.pingEngines()
     if ((await this.engineAnswers) === false) return
-    // An engine that is shutting down may still answer the ping.
+    // After a loss of contact, ignore errors: an engine that is shutting down may still have answered the ping.
     await (this.lost.aborted ? succeeds(work()) : work())
   }
 
@@ -112,7 +112,7 @@ export class EngineContact implements Contact {
         `lost contact with the containers at ${engineAddress()}: ${why}; when the engine is back, "schism clean" removes them`,
       ),
     )
-    // Fails the operations that are waiting for the tunnel.
+    // Closing the tunnel fails the client operations that are waiting on it.
     this.tunnel?.close()
   }
 

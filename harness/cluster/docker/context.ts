@@ -9,7 +9,7 @@ import { isSchismOutput } from '../../../results/store.ts'
 import { describeFile, type Entry, packEntries } from './archive.ts'
 
 interface ContextOptions {
-  /** Relative to the folder, with forward slashes. Always included, and may have a .dockerignore of its own. */
+  /** The Dockerfile's path in the folder, with forward slashes. It is sent even if `.dockerignore` lists it. */
   readonly dockerfile: string
   /** Files to add or replace: path → text. */
   readonly files: Readonly<Record<string, string>>
@@ -41,7 +41,7 @@ const pathsIn = async (root: string, below: string): Promise<readonly string[]> 
     const path = posix.join(below, entry.name)
     if (isSchismOutput(join(root, path))) continue
     const inner = entry.isDirectory() ? await pathsIn(root, path) : []
-    // A folder with nothing but results is left out too.
+    // Keep an empty folder, but skip a folder that contains only schism's results.
     const isLeft = entry.isDirectory() && inner.length === 0
     if (!isLeft || (await readdir(join(root, path))).length === 0) found.push(path, ...inner)
   }

@@ -24,7 +24,7 @@ export const findLiveness = (controller: string): Liveness => {
   const current = readStartTime(pid)
   if (current !== undefined) return current === start ? 'alive' : 'dead'
   try {
-    // There is no /proc, or it hides the processes of other users.
+    // Fall back to signal 0, because /proc is missing or hides the processes of other users.
     process.kill(Number(pid), 0)
     return 'alive'
   } catch (error) {

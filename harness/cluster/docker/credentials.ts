@@ -21,11 +21,14 @@ interface DockerConfig {
   readonly credHelpers?: Readonly<Record<string, string>>
 }
 
-/** The registry in an image reference; undefined for the default one. Only a host name may contain capital letters. */
+/**
+ * Extracts the registry from an image reference; undefined means the default registry. As in Docker, a first path component
+ * with a dot, a colon or a capital letter is a host name.
+ */
 export const registryOf = (reference: string): string | undefined =>
   /^(localhost|[^/]*[.:A-Z][^/]*)\//.exec(reference)?.[1]
 
-/** @returns undefined if there are none or they cannot be read: a public image needs none */
+/** Looks up a registry's login. Returns undefined if there is none or it cannot be read, since public images need none. */
 export const findCredentials = async (
   engine: Engine,
   registry: string | undefined,
@@ -49,7 +52,7 @@ export const findCredentials = async (
 
 const hostOf = (address: string): string => address.replace(/^\w+:\/\/|\/.*$/g, '')
 
-/** The default registry has several host names in one domain. `docker login` stores it under the address that the engine names. */
+/** Returns the key under which `docker login` stores a registry. All host names of the default registry share one key. */
 const findAddress = async (engine: Engine, registry: string | undefined): Promise<string> => {
   const info = await attempt('ask the engine for its registry', () => engine.info())
   const usual = String(info.IndexServerAddress ?? '')
@@ -69,7 +72,7 @@ const readStoredRun = ({ auths }: DockerConfig, address: string): Login | undefi
   return { username, password: rest.join(':') }
 }
 
-/** A credential helper may prompt the user to unlock a keychain. */
+/** The timeout for a credential helper. It is long, because the helper may ask the user to unlock a keychain. */
 const HELPER_MS = 60_000
 
 const askHelper = (helper: string, address: string): Promise<Login | undefined> =>

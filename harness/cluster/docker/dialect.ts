@@ -24,7 +24,7 @@ interface HereDocument {
   readonly text: string
 }
 
-/** @throws EnvironmentError if a here-document cannot be translated */
+/** Rewrites a Dockerfile without here-documents and `--link`. @throws EnvironmentError if that is not possible */
 export const translateDockerfile = (dockerfile: string): Translated => {
   const lines = dockerfile.replaceAll('\r\n', '\n').split('\n')
   const files: Record<string, string> = {}

@@ -66,7 +66,7 @@ export const dockerCluster: ClusterKind = {
   support: (building) => support(openEngine(), building),
 }
 
-/** A failure is only a warning: it must not stop this run. */
+/** Removes what earlier runs left behind. A failure only prints a warning, so that this run can still start. */
 export const removeLeftovers = async (
   engine: Engine,
   { progress }: Pick<ClusterRequest, 'progress'>,
@@ -103,7 +103,7 @@ export const startContainers = async (
   const members = [...membersOf(request), ...helpers]
   const isOverlay = others.length > 0
   const subnet = await createRunNetwork(engine, {
-    // A Swarm allows 63 characters.
+    // Shorten the name of an overlay network, because Swarm allows only 63 characters.
     name: `schism-${isOverlay ? runId.slice(-56).replaceAll('.', '-') : runId}`,
     members,
     labels,
@@ -200,7 +200,7 @@ const markAsKept = (engine: Engine, runId: string) =>
     }),
   )
 
-/** The cluster's own members, followed by the spare one if a fault may add a node. */
+/** Lists the run's nodes: the initial members, followed by a spare node if a fault may add one. */
 export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readonly Member[] => {
   const own = system.members(nodes)
   if (!Object.values(needs).flat().includes('spare')) return own

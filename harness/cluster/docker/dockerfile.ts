@@ -10,7 +10,7 @@ import { defaultRelease } from './apt-sources.ts'
 export const baseImageOf = (release: DebianRelease): string => `schism/base:${release}`
 export const baseImage = baseImageOf(defaultRelease)
 
-/** iptables is for kernels whose nft has no queues. */
+/** The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement. */
 export const agentPackages = [
   'nftables',
   'iproute2',
@@ -31,14 +31,14 @@ export const renderDockerfile = ({
   release = defaultRelease,
   withoutSecurity,
 }: Extract<Image, { readonly packages: unknown }>): string => {
-  // Names become part of a shell command.
+  // Validate the package names, because they become part of a shell command.
   const odd = packages.find((name) => !/^[a-z0-9][a-z0-9+.-]*(=[\w.+:~*-]+)?$/.test(name))
   if (packages.length === 0 || odd !== undefined)
     throw new UsageError(`image.packages: ${odd ?? 'an empty list'} is no Debian package name`)
   const install = [
     'export DEBIAN_FRONTEND=noninteractive',
     ...(withoutSecurity === undefined ? [] : [ignoreSecurity]),
-    // OpenJDK's installation fails where a slim image has removed the folder.
+    // OpenJDK's installation needs this folder, which slim images lack.
     'mkdir -p /usr/share/man/man1',
     'apt-get update -qq',
     `apt-get install -y -qq --no-install-recommends ${packages.toSorted().join(' ')}`,
@@ -47,7 +47,7 @@ export const renderDockerfile = ({
   return `FROM ${baseImageOf(release)}\nRUN ${install}\n`
 }
 
-/** `schism/<name>:<12 hex digits>`. */
+/** Names an image `schism/<name>:<12 hex digits>`. The digits are a hash of its Dockerfile and its base image. */
 export const imageTag = (name: string, dockerfile: string, baseId: string): string => {
   const digest = createHash('sha256').update(`${baseId}\n${dockerfile}`).digest('hex')
   return `schism/${name.toLowerCase()}:${digest.slice(0, 12)}`

@@ -17,7 +17,7 @@ import { agentPackages } from './dockerfile.ts'
 const PORT = 7000
 const MB = 2 ** 20
 const HOUR_MS = 3_600_000
-/** How long an effect may take to show on a busy machine. */
+/** How long a check waits for a fault's effect. The timeout is long so that checks pass on a busy machine. */
 const PATIENCE_MS = 15_000
 
 /** Replies to each line with the current Unix time, in seconds. */
@@ -35,7 +35,7 @@ const server = `
     }
   }`
 
-/** Runs in the agent's image, so that nothing else has to be built. */
+/** A tiny time server for `schism doctor` to inject faults into. It runs in the agent's image, so no other image is needed. */
 export const probeSystem: System = {
   summary: 'tells the time',
   image: { packages: agentPackages },
@@ -92,7 +92,7 @@ export const measureRoundTripMs = (cluster: Cluster): Promise<number> =>
 type Capabilities = 'network' | 'traffic' | 'processes' | 'clocks' | 'disks' | 'resources'
 export type ProbeCluster = Cluster & Required<Pick<Cluster, Capabilities>>
 
-/** @throws an error that describes the missing effect */
+/** Injects one kind of fault, verifies its effect and heals it. @throws an error that describes the missing effect */
 type Check = (cluster: ProbeCluster) => Promise<void>
 
 const expectSoon = async (

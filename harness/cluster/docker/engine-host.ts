@@ -7,7 +7,7 @@ import { attempt, type Engine } from './engine.ts'
 import { labelsOfRun } from './labels.ts'
 import { joinFrames } from './logs.ts'
 
-/** Prefixes each line with its file name. A host without IPv6 lacks one of the files. */
+/** Prints the routes and name servers, with the file name before each line. `-s` tolerates a host without IPv6. */
 const printFiles = [
   'grep',
   '-sH',
@@ -17,7 +17,10 @@ const printFiles = [
   '/etc/resolv.conf',
 ]
 
-/** The helper container that reads the routes is removed with the run. @throws UsageError if a subnet is unsafe */
+/**
+ * Checks the system's subnets against the routes of the engine's host, which a short-lived container reads.
+ * @throws UsageError if a subnet would capture traffic of that host
+ */
 export const refuseTakenSubnets = async (
   engine: Engine,
   image: string,

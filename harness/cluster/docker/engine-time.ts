@@ -7,7 +7,7 @@ import { attempt, type Engine } from './engine.ts'
 
 const offsets = new WeakMap<Engine, number>()
 
-/** The result may be too early by up to one round trip, but is never too late, so no log line is missed. */
+/** Converts a local time to the engine's clock. The result may be one round trip early but never late, so no log line is missed. */
 export const toEngineTime = async (engine: Engine, time: Date): Promise<Date> => {
   // The epoch means "from the beginning" on every clock.
   if (time.getTime() === 0) return time

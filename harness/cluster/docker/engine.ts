@@ -12,12 +12,12 @@ export interface EngineInfo {
   readonly version: string
   readonly api: string
   readonly kernel: string
-  /** As Docker names it: `amd64`, `arm64`. */
+  /** The CPU architecture, by Docker's name for it: `amd64` or `arm64`. */
   readonly processor: string
   readonly system: string
   readonly storage: string
   readonly cgroup: string
-  /** The name of its host. */
+  /** The host name of the machine that runs the engine. */
   readonly host: string
   readonly product: 'Docker' | 'Podman'
   readonly isRootless: boolean
@@ -27,7 +27,7 @@ const require = createRequire(import.meta.url)
 
 const pools = new Map<string, Pool>()
 
-/** All clients of an engine share their connections, and the choice of the engine. */
+/** Returns the connection pool for an engine. All clients share it, so they all talk to the same engine. */
 const poolOf = (other?: Endpoint): Pool => {
   const machine = currentHost()
   const key = JSON.stringify(other ?? machine)
@@ -43,10 +43,10 @@ const poolOf = (other?: Endpoint): Pool => {
 export const openEngine = (other?: Endpoint): Engine => {
   // Loaded on demand: dockerode loads gRPC, which takes longer than many whole commands that need no engine.
   const Client: typeof Docker = require('dockerode')
-  // The pool makes the connections, so dockerode only has to speak HTTP.
+  // The socket path is a placeholder, because our pool opens the real connections.
   const options = { socketPath: 'engine', agent: poolOf(other) }
   const { env } = process
-  // dockerode parses DOCKER_HOST itself, and throws for some values that `docker` accepts.
+  // Hide the environment from dockerode, which parses DOCKER_HOST itself and rejects some values that `docker` accepts.
   process.env = {}
   try {
     return new Client(options)
@@ -75,7 +75,7 @@ const DESCRIBE_WITHIN_MS = 120_000
 
 const described = new WeakMap<Engine, Promise<EngineInfo>>()
 
-/** Cached per client. @throws EnvironmentError that says how to get an engine, if none answers */
+/** Asks the engine about itself, once per client. @throws EnvironmentError with advice, if no engine answers */
 export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
   const info = described.get(engine) ?? askAboutEngine(engine)
   described.set(engine, info)
@@ -84,7 +84,7 @@ export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
 }
 
 const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
-  // An engine that is stuck may still answer a ping. dockerode's types lack this argument.
+  // Set a timeout, because a stuck engine may still answer pings. dockerode's types lack this argument.
   const limit = [{ abortSignal: AbortSignal.timeout(DESCRIBE_WITHIN_MS) }] as unknown as []
   const [version, info] = await attempt('ask the Docker engine for its version', () =>
     Promise.all([
@@ -117,7 +117,7 @@ interface EngineFailure {
 }
 const detailsOf = (error: unknown): EngineFailure => Object(error)
 
-/** Podman reports an internal error where Docker reports a conflict, such as for killing a container that has ended. */
+/** Returns an error's HTTP status. Podman's "container state improper" becomes 409, which Docker returns in that case. */
 const statusOf = (error: unknown): number => {
   const { statusCode = 0, json } = detailsOf(error)
   return json?.cause === 'container state improper' ? 409 : statusCode
@@ -129,7 +129,7 @@ export const reasonOf = (error: unknown): string => {
   return whyUnreachable(error) ?? messageOf(message ?? error)
 }
 
-/** Why no engine answers, and what to do; undefined if the engine itself refused. */
+/** Explains a connection failure. Returns undefined if the engine was reached and returned the error itself. */
 const whyUnreachable = (error: unknown): string | undefined => {
   if (error instanceof NoEngine) return error.message
   const { code } = detailsOf(error)

@@ -10,7 +10,7 @@ import { baseImage } from './dockerfile.ts'
 
 const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
 
-/** A set behind the REST interface, in a file. The first argument is Perl code that runs before each request. */
+/** A server that stores a set in a file and serves it over REST. Its first argument is Perl code to run before each request. */
 const server = String.raw`
 use IO::Socket::INET;
 my $listener = IO::Socket::INET->new(LocalPort => 8080, Listen => 50, ReuseAddr => 1);

@@ -11,7 +11,7 @@ import { inspectNode } from './containers.ts'
 import { readOutput } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
-/** A shell, and the engine, report death by a signal as this plus the signal's number. */
+/** If a signal kills a process, the engine reports this number plus the signal's number as the exit code. */
 const SIGNALLED = 128
 /** Linux signal names, starting at 1. `node:os` has the controller's numbers, which differ on macOS and Windows. */
 const SIGNALS = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT
@@ -30,7 +30,7 @@ interface Life {
   readonly node: DockerNode
   readonly startedAt: Date
   readonly startedMs: number
-  /** The requests to end it. */
+  /** The kills and stops that schism has requested during this execution. */
   readonly requests: Set<Request>
   /** Resolves when the exit has been handled; absent while the container is starting. */
   reported?: Promise<void>
@@ -38,7 +38,7 @@ interface Life {
 
 export class ExitWatcher {
   private readonly lives = new Set<Life>()
-  /** Requests that are under way. One fault may kill a process that another fault is just starting. */
+  /** The kills and stops in progress. They also apply to a process that another fault is starting at that moment. */
   private readonly pending = new Set<{ readonly node: DockerNode; readonly request: Request }>()
   private readonly lastStarts = new Map<DockerNode, Date>()
   private watch: { observe(exit: Exit): void; readonly stopped: AbortSignal } | undefined
@@ -46,7 +46,7 @@ export class ExitWatcher {
   /** Watches the nodes that run now, and all that start later. */
   begin(nodes: readonly DockerNode[], observe: (exit: Exit) => void): NodeWatch {
     const stopped = new AbortController()
-    // The engine's client adds listeners for each node.
+    // Remove the listener limit, because dockerode adds abort listeners for every node.
     setMaxListeners(0, stopped.signal)
     this.watch = { observe, stopped: stopped.signal }
     for (const node of nodes) this.follow(this.addLife(node, this.findLastStart(node)))
@@ -142,7 +142,7 @@ const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
   const reading = readOutput(node, startedAt).catch(() => [])
   const [{ State }, output] = await Promise.all([inspectNode(node), reading])
   const signal = SIGNALS[exitCode - SIGNALLED - 1]
-  // A server does not send these signals to itself.
+  // Assume that SIGKILL and SIGTERM came from outside, because a server does not send them to itself.
   const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
   const killer = State.OOMKilled ? 'lack-of-memory' : 'outsider'
   return {

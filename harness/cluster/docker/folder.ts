@@ -17,7 +17,7 @@ import { labelKeys } from './labels.ts'
 /** The Dockerfile's name in the build context, if it is outside the folder or given as text. */
 const OWN_DOCKERFILE = '.schism.dockerfile'
 
-/** @throws EnvironmentError with what the builder printed about the failure */
+/** Builds an image from a folder, serving its secrets meanwhile. @throws EnvironmentError with the builder's error output */
 export const buildFolder = async (
   engine: Engine,
   build: ImageBuild,

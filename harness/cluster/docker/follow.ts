@@ -34,10 +34,10 @@ export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
 class Follower {
   /** Unix time in seconds on the engine's clock, like `second`. */
   private readonly start: number
-  /** The second of the latest line. `heard` counts the lines delivered from that second. */
+  /** The Unix time of the latest line, in whole seconds. `deliveredInSecond` counts the lines delivered from that second. */
   private second: number
   private heard = 0
-  /** How many of those lines the current stream will still resend. */
+  /** How many already delivered lines the reopened stream will still repeat. */
   private repeats = 0
 
   constructor(

@@ -87,7 +87,7 @@ const system = toySystem({
   },
 })
 
-/** Faults with one of these need other nodes or a real system. All others are tested, also those added later. */
+/** Faults that need one of these abilities are skipped, because they need several nodes or a real system. */
 const elsewhere: readonly Ability[] = [
   ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'corrupt', 'rate', 'reset'] as const),
   ...(['membership', 'versions'] as const),
@@ -112,10 +112,10 @@ const episodes = [...faults]
   .filter(([, { needs }]) => !needs.some((ability) => elsewhere.includes(ability)))
   .flatMap(([name, fault]) =>
     (variants[name] ?? [{}]).map((variant) => {
-      // After a kill, the node would not swap its links during the damage.
+      // Drop `killFirst`: the node must keep running, so that it can swap its symlinks while the fault damages files.
       const { killFirst, ...drawn } = fault.plan(buildTopology(system, 1), random(1), 0) as Fields
       const plan = { ...drawn, targets: ['n1'], ...variant }
-      // The only node is a majority, which some faults hit only with `force`.
+      // Set `force` if the fault has that option, because some faults refuse to hit a majority and this node is the only one.
       const forced = fault.schema.safeParse({ ...plan, force: true })
       const title = `${name} ${JSON.stringify(variant)}`.replace(' {}', '')
       return { name, title, fault, plan: forced.data ?? fault.schema.parse(plan) }
@@ -153,10 +153,10 @@ const injectAndObserve = async (cluster: RunningCluster, fault: Fault, plan: Jso
   }
 }
 
-/** The node may win a race and make a fault fail. That is harmless but tests nothing, so the episode is retried. */
+/** How often to try an episode. If the node wins a race, the fault fails harmlessly and has tested nothing. */
 const TRIES = 10
 
-/** Only the jail's mounts and the limited device differ on a plain volume, so one fault for each is enough. */
+/** Two faults suffice for plain volumes, which differ only in the jail's mounts and in the throttled device. */
 const onPlainVolume = episodes.filter(({ name }) => ['truncate', 'disk-slow'].includes(name))
 
 describe.each([
@@ -175,7 +175,7 @@ describe.each([
   })
   afterAll(() => cluster.down())
 
-  // Faults pick only regular files, so they would hit these paths only if the node won a race.
+  // This test passes the dangerous paths directly. Faults pick regular files, so they hit such paths only in a race.
   test('cannot redirect reads and writes to the host through links, pipes or devices', async () => {
     const disks = cluster.disks!
     for (const path of ['wal', 'outside/wal', 'pipe', 'loop', `../..${hostFolder}/wal`]) {

@@ -117,7 +117,10 @@ const installPackages = (
   return buildImage(engine, context, { ...options, args: {}, signal })
 }
 
-/** Saves an image of sid to a file, because its packages disappear from the mirror. Its tag ignores the changing base image. */
+/**
+ * Builds an image of Debian sid and saves it to a file, because sid's packages soon vanish from the mirror. The tag does not
+ * depend on the base image, which changes often.
+ */
 const ensureSaved = async (
   engine: Engine,
   label: string,
@@ -125,7 +128,7 @@ const ensureSaved = async (
   request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
-  // Engines with different processors share the folder of saved images.
+  // The tag depends on the architecture, because all engines share one folder of saved images.
   const processor = await findArchitecture(engine)
   const name = imageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor)
   if ((await imageId(engine, name)) === undefined) await restoreImage(engine, name)
@@ -169,7 +172,7 @@ const ensureDownloaded = async (
 interface Download {
   readonly source: string
   readonly isPinned: boolean
-  /** Determines the tag. Includes the digests, so that an image built before they were pinned is not reused. */
+  /** The text that is hashed for the image's tag. It includes the pinned digests, so a new pin causes a rebuild. */
   readonly recipe: string
   build(engine: Engine, options: Omit<BuildOptions, 'args' | 'dockerfile'>): Promise<PreparedImage>
 }

@@ -25,7 +25,7 @@ const joinHosts =
   <Capability extends object>(routes: Readonly<Record<keyof Capability, Route>>) =>
   (hosts: readonly OnHost<Capability>[]): Capability => {
     if (hosts.length === 1) return hosts[0]!.capability
-    // The first host reports an unknown name.
+    // An unknown node name goes to the first host, which then reports the error.
     const hostOf = (name: unknown) =>
       hosts.find(({ names }) => names.includes(`${name}`)) ?? hosts[0]!
     const joined = Object.entries<Route>(routes).map(([method, route]) => {

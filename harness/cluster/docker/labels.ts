@@ -17,15 +17,15 @@ export const labelKeys = {
   agent: 'schism.agent',
   /** The member that a container or volume belongs to. */
   member: 'schism.member',
-  /** Marks nodes that have their own file systems, and their agent. The value is an image with the tools to thaw them. */
+  /** Marks nodes that have their own file systems, and their agent. The value names the image that clean-up uses to thaw them. */
   disks: 'schism.disks',
   /** An empty volume that marks its run as kept for inspection, because the labels of a container cannot change. */
   kept: 'schism.kept',
   /** Marks an image that schism built. The value is its name. */
   image: 'schism.image',
-  /** The id of the base image that it was built on. */
+  /** On an image: the id of its base image. */
   base: 'schism.base',
-  /** The folder that it was built from, on the machine in `host`. */
+  /** On an image: the folder that it was built from. The `host` label says on which machine. */
   folder: 'schism.folder',
 } as const
 

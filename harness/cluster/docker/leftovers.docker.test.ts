@@ -18,7 +18,7 @@ const startElsewhere = (runId: string) => {
     setInterval(() => {}, 1000)
   `
   const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', script]
-  // No mount namespace: its copy of the host's mounts would keep the disks of other tests in use.
+  // Do not add a mount namespace. It would copy the host's mounts, and so keep the disks of other tests busy.
   return execa('unshare', ['--pid', '--kill-child', ...node], { reject: false })
 }
 

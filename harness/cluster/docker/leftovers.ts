@@ -15,19 +15,19 @@ export interface RunResource {
   readonly engine: Engine
   readonly id: string
   readonly labels: Labels
-  /** By the engine's clock, ms since 1970. */
+  /** The creation time by the engine's clock, in ms since 1970. */
   readonly createdMs: number
   readonly isNetwork?: true
   readonly isOverlay?: boolean
 }
 
-/** The longest that a starting cluster may take between creating its newest resource and connecting to its agent. */
+/** The grace period for a starting cluster: the longest time from creating a resource to connecting to the agent. */
 export const START_MS = 60_000
 
-/** The age limit for containers outside a cluster, which have no agent. The deterministic VM makes its disks from these. */
+/** The grace period for containers that have no agent, such as those that build the disks for `--cluster vm`. */
 const WITHOUT_AGENT_MS = 3_600_000
 
-/** @returns the keys (`keyOfRun`) of the dead runs that own any of these resources, which may be on several engines */
+/** Finds the dead runs among the owners of these resources, which may be on several engines. @returns their keys */
 export const findAbandonedRuns = async (
   things: readonly RunResource[],
   startMs = START_MS,
@@ -36,7 +36,7 @@ export const findAbandonedRuns = async (
   for (const key of new Set(things.map(({ labels }) => keyOfRun(labels)))) {
     const own = things.filter(({ labels }) => keyOfRun(labels) === key)
     const controller = controllerOf(own[0]!.labels)
-    // Earlier versions of schism had no scope and did not mark their agents, so nothing shows that their runs are dead.
+    // Skip runs without a scope label. They come from older versions of schism, whose agents cannot be identified.
     const hasScope = labelKeys.scope in own[0]!.labels
     if (hasScope && findLiveness(controller) === 'unknown' && (await isAbandoned(own, startMs)))
       dead.add(key)
@@ -44,14 +44,14 @@ export const findAbandonedRuns = async (
   return dead
 }
 
-/** Two controllers may use one run id, such as `doctor`. */
+/** Identifies a run by its controller and its id, because two controllers may use the same id, such as `doctor`. */
 export const keyOfRun = (labels: Labels): string =>
   `${controllerOf(labels)} ${labels[labelKeys.run]}`
 
 const isAbandoned = async (own: readonly RunResource[], startMs: number): Promise<boolean> => {
   const agents = own.filter(({ labels }) => labels[labelKeys.agent])
   const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
-  // Every Swarm manager lists an overlay network, even if all of its agents are on other hosts.
+  // Assume that the run is alive: every Swarm manager lists an overlay network, even if the agents are on other hosts.
   if (agents.length === 0 && own.some(({ isOverlay }) => isOverlay)) return false
   if (!((await findIdleMs(own)) > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
   return !(await Promise.all(agents.map(isConnected))).includes(true)

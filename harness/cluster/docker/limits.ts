@@ -18,7 +18,7 @@ export const setLimits = async (node: DockerNode, change: Limits): Promise<void>
 export const readLimits = async (node: DockerNode): Promise<Limits> =>
   remembered.get(node) ?? ((await inspectNode(node)).HostConfig as Limits)
 
-/** To be called after each start of a node. */
+/** Reapplies a node's limits on Podman, which forgets them on a restart. Call it after each start. */
 export const restoreLimits = async (node: DockerNode): Promise<void> => {
   const limits = remembered.get(node)
   if (limits !== undefined) await applyOnPodman(node, limits)
@@ -28,7 +28,7 @@ const applyOnPodman = async (node: DockerNode, limits: Limits): Promise<void> =>
   try {
     await attempt(`limit ${node.name}`, () => updateOnPodman(node.engine, node.container, limits))
   } catch (error) {
-    // A node that does not run gets its limits when it starts.
+    // Ignore the error if the node is down: `restoreLimits` applies the limits at its next start.
     if ((await inspectNode(node)).State.Running) throw error
   }
 }

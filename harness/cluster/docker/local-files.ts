@@ -10,16 +10,16 @@ import { messageOf, UsageError } from '../../errors.ts'
 import { describeFile, type Entry } from './archive.ts'
 
 export interface LocalFiles {
-  /** The first is the file or folder itself, named `.`. The others are named `./PATH`. */
+  /** The archive entries. The first is the file or folder itself, named `.`; the others are named `./PATH`. */
   readonly entries: readonly Entry[]
   readonly size: number
-  /** The sockets, pipes and devices in the folder. */
+  /** The paths of the sockets, pipes and devices that were skipped. */
   readonly leftOut: readonly string[]
 }
 
 export interface ListOptions {
   readonly isWritable: boolean
-  /** Whether the engine has only a range of user ids. */
+  /** Whether the engine is rootless. File owners must then be mapped into its limited range of user ids. */
   readonly isRootless: boolean
   readonly platform?: NodeJS.Platform
 }
@@ -28,7 +28,7 @@ export interface ListOptions {
 const MAX_BYTES = 2 * 2 ** 30
 const MAX_ENTRIES = 200_000
 
-/** @throws UsageError if a file cannot be read, or if there are too many */
+/** Lists a local file or folder as archive entries. @throws UsageError if a file cannot be read, or a limit is exceeded */
 export const listLocalFiles = async (from: string, options: ListOptions): Promise<LocalFiles> => {
   const entries: Entry[] = []
   const leftOut: string[] = []
@@ -45,7 +45,7 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
       )
     if (found.isFile()) await access(path, constants.R_OK)
     if (!found.isDirectory()) return
-    // schism's own results grow with each run, and change while they are read.
+    // Skip schism's own results, which grow with each run and change while they are read.
     const holdsResults = `${name}/`.includes('/results/')
     for (const inner of (await readdir(path)).toSorted())
       if (!(holdsResults && isSchismOutput(join(path, inner))))

@@ -11,7 +11,7 @@ import { toEngineTime } from './engine-time.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
 
-/** Writes `<node>.log` for each node. @param since leaves out what was printed before */
+/** Writes `<node>.log` for each node. @param since if given, lines from before this time are omitted */
 export const saveLogs = async (
   nodes: readonly DockerNode[],
   folder: string,
@@ -31,7 +31,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
   const from = await toSeconds(node, since ?? new Date(0))
   const query = { stdout: true, stderr: true, timestamps: true, since: from }
   for (const container of [...node.earlier, node.container]) {
-    // dockerode streams only a log that is followed.
+    // Make the request by hand, because dockerode streams a log only with `follow`.
     const request = {
       method: 'GET',
       path: `/containers/${container}/logs?`,
@@ -96,7 +96,7 @@ const readLog = async (
   }: { readonly tail: number; readonly timestamps: boolean; readonly since?: number },
 ): Promise<Buffer> => {
   const all = { stdout: true, stderr: true, follow: false as const, ...options }
-  // With `tail`, Podman joins the pieces of a line in reverse order.
+  // On Podman, fetch the whole log: with `tail`, it returns the pieces of a line in reverse order.
   const query = (await isPodman(engine)) ? all : { ...all, tail }
   const log = await attempt(`read the log of ${name}`, async () =>
     joinFrames(await engine.getContainer(container).logs(query)),

@@ -51,7 +51,7 @@ const status = ({ pid }: Mapped, field: string): string =>
 const patch = async (target: Mapped, changes: readonly Change[]): Promise<string> =>
   (await memory.patch(changes, [], [target])).get(target.pid)!
 
-/** The end of the page is empty. */
+/** The tests write near the end of the vDSO's second page, which is unused. */
 const OFFSET = 4096 + 4000
 const change = (old: string, text: string): Change => ({
   offset: OFFSET,

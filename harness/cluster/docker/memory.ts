@@ -18,16 +18,16 @@ export interface Change {
 
 export interface Mapped {
   readonly pid: number
-  /** The base address of its vDSO; 0 if it has no 64-bit vDSO. */
+  /** The base address of the process's vDSO; 0 if it has no 64-bit vDSO. */
   readonly base: number
 }
 
 export interface Scanned extends Mapped {
-  /** The container that it runs in, as the request named it. */
+  /** The process's container, exactly as the request named it. */
   readonly container: string
   /** The command name, which the kernel truncates to 15 characters. */
   readonly name: string
-  /** The requested ranges, joined. */
+  /** The content of the requested ranges, concatenated. */
   readonly bytes: Buffer
 }
 
@@ -41,14 +41,17 @@ export interface Unshiftable extends Pick<Scanned, 'pid' | 'name'> {
 export interface VdsoAccess {
   /** The agent's own vDSO, which is unpatched. */
   vdso(): Promise<Buffer>
-  /** The processes whose bytes in the ranges differ from the given ones. @param containers container → bytes */
+  /**
+   * Reads these vDSO ranges in all processes of the containers, and returns the processes whose bytes are unexpected.
+   * @param containers container → the expected bytes, or undefined to return all its processes
+   */
   scan(
     ranges: readonly Range[],
     containers: ReadonlyMap<string, Buffer | undefined>,
   ): Promise<readonly Scanned[]>
   /** Finds a process in the container whose clock may be unaffected by a patched vDSO. */
   findUnshiftable(container: string): Promise<Unshiftable | undefined>
-  /** Writes while the processes run. */
+  /** Writes to the vDSOs of processes without stopping them. */
   poke(changes: readonly Change[], processes: readonly Mapped[]): Promise<Outcomes>
   /** Writes while all threads of a process are stopped, and only if none is executing code in one of the `windows`. */
   patch(
@@ -58,7 +61,7 @@ export interface VdsoAccess {
   ): Promise<Outcomes>
 }
 
-/** @param request sends one line to the agent and returns its output */
+/** Implements `VdsoAccess` on top of the agent. @param request sends one line to the agent and returns its output */
 export const createVdsoAccess = (request: (text: string) => Promise<string>): VdsoAccess => ({
   vdso: async () => Buffer.from(await request('vdso'), 'hex'),
   scan: async (ranges, containers) => {

@@ -68,7 +68,7 @@ class Connection {
     return new Promise<Body>((resolve, reject) => {
       const late = (): void => {
         this.fail(id, 'no answer in time')
-        // The other end may be gone: the next request opens another connection.
+        // Close the connection if nothing has arrived since the request. The node may be gone, so the next request reconnects.
         if (this.socket.bytesRead === heard) this.end('nobody answers')
       }
       const timer = setTimeout(late, withinMs)

@@ -101,7 +101,7 @@ const exchange = async (agentOf: AgentOf, ends: Topology): Promise<CountsByNode>
       }),
       sendAsClient(ends),
     ])
-    // A packet takes microseconds; the first one also waits for a neighbour look-up.
+    // A short wait is enough: a packet takes microseconds, plus a neighbour look-up the first time.
     await sleep(realClock(), milliseconds(waitMs))
     counts = new Map(
       await Promise.all(
@@ -146,8 +146,8 @@ const sendAsClient = async ({ members, tunnel }: Topology): Promise<void> => {
 }
 
 /**
- * A link is open if a probe passed the rules. Only IP families whose probes reached the rules count, and they must
- * agree.
+ * Turns the probe counts into a result for each link: `delivered` if a probe got past the drop rules, or else `dropped`.
+ * @throws EnvironmentError if IPv4 and IPv6 probes both reached the rules but had different outcomes
  */
 const linksOf = (members: readonly NetworkMember[], counts: CountsByNode): readonly LinkProbe[] => {
   const probeOf = (from: string, to: string): LinkProbe => {

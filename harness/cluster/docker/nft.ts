@@ -4,19 +4,19 @@
  */
 import type { Addresses } from './subnet.ts'
 
-/** The rules of a partition; absent when there is none. */
+/** The nftables table with the drop rules of the current partition. */
 export const grudgeTable = 'schism'
-/** The counters of a probe, while one runs. */
+/** The nftables table that counts probe packets. It exists only while links are being probed. */
 export const probeTable = 'schism_probe'
-/** The port of the discard protocol: only our probes go there. */
+/** Probes go to the port of the discard protocol, which no system under test uses. */
 export const probePort = 9
 
 /** Lets neighbour discovery (IPv6's ARP) through. Otherwise a one-way partition would block both directions. */
 export const passNeighbours = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
 
 /**
- * Drops all incoming packets from `senders`, and all outgoing packets to `receivers`. The only receiver is ever the host,
- * where we install no rules.
+ * Generates a script that drops all packets from `senders` and all packets to `receivers`. Callers use `receivers` only for
+ * the clients, because the clients' host cannot have rules of its own.
  */
 export const grudgeScript = (
   senders: readonly Addresses[],
@@ -82,7 +82,7 @@ const countChains = (
     '}',
   ])
 
-/** Succeeds even if a table is absent. */
+/** Generates a script that deletes tables. It creates each table first, so a missing table is not an error. */
 export const deleteTables = (tables: readonly string[], family: 'inet' | Family = 'inet'): string =>
   tables.map((table) => `table ${family} ${table} {}\ndelete table ${family} ${table}\n`).join('')
 
@@ -139,7 +139,7 @@ const familiesOf = (
   ].filter(({ addresses }) => addresses.length > 0)
 }
 
-/** Writes one statement per line, because nft rejects two closing braces on the same line. */
+/** Generates a script that replaces a table's content. Each statement gets its own line, because nft rejects `} }`. */
 export const replaceTable = (
   table: string,
   lines: readonly string[],

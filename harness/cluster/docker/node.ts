@@ -19,7 +19,7 @@ import type { Uploads } from './uploads.ts'
 /** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
 const keptLog = { 'max-size': '32m', 'max-file': '2' }
 
-/** All settings except those of the network, which the holder has. */
+/** Translates a node's settings for the engine. Network settings are left out, because they belong to its holder container. */
 const hostSettings = (settings: ContainerSettings): HostConfig => {
   const { limits = [], sharedMemoryBytes, memoryFolders = {} } = settings
   const { capabilities = [], withoutCapabilities = [], groups = [], restarts } = settings
@@ -39,7 +39,7 @@ const hostSettings = (settings: ContainerSettings): HostConfig => {
 const networkSettings = async (engine: Engine, request: NodeRequest): Promise<HostConfig> => {
   const { hosts = [], sysctls = {} } = request.spec.settings ?? {}
   const { product, isRootless } = await describeEngine(engine)
-  // The agent measures links with ping sockets, which only Docker as root always allows.
+  // Allow ping sockets, which the agent uses to measure links. Only rootful Docker allows them by default.
   const ping = product === 'Podman' || isRootless ? { 'net.ipv4.ping_group_range': '0 0' } : {}
   return {
     ExtraHosts: [...hosts, ...(product === 'Podman' ? listHosts(request) : [])],
@@ -65,7 +65,7 @@ export interface NodeRequest {
 
 export interface DockerNode {
   readonly name: string
-  /** The engine of its host. */
+  /** The engine on which this node runs. */
   readonly engine: Engine
   /** The node container's name. `containerId` is its full id, which changes when the node changes version. */
   readonly container: string
@@ -77,7 +77,7 @@ export interface DockerNode {
   readonly networkPid: number
   /** Set if the user started the container. It then has no holder, and `networkPid` is its own first process. */
   readonly isAttached?: true
-  /** Undefined if it has no volume of its own. */
+  /** The path of the node's data inside its container; undefined if the node has no volume. */
   readonly dataFolder: string | undefined
   readonly stopSignal: string
   readonly isSupervised: true | undefined
@@ -204,7 +204,7 @@ export const replaceContainer = async (
     engine.getContainer(container).rename({ name: old }),
   )
   earlier.push(old)
-  // The volume exists already, so its options do not matter.
+  // The engine reuses the existing volume and ignores these options.
   const volume = device === undefined ? undefined : { type: 'ext4', device, o: mountOptions }
   node.containerId = await createContainer(engine, container, `${container}-net`, request, volume)
 }
@@ -233,7 +233,7 @@ const createContainer = (
       HostConfig: {
         ...hostSettings(settings),
         NetworkMode: `container:${holder}`,
-        // Docker passes the holder's host name on with its network, and refuses this setting.
+        // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this setting.
         ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),
         Mounts: [
           ...(dataFolder === undefined ? [] : [mountOf(name, dataFolder, nodeLabels, volume)]),
@@ -242,7 +242,7 @@ const createContainer = (
           ),
           ...local.mounts,
         ],
-        // The engine's default may be a driver whose logs cannot be read.
+        // Always log to JSON files, because the engine's default log driver may not support reading.
         LogConfig: { Type: 'json-file', Config: keptLog },
       },
     })
@@ -298,7 +298,7 @@ const putFiles = async (
   await putTexts(container, await Promise.all(texts))
 }
 
-/** The archive has no folder entries: the engine creates missing parents, and entries would modify existing folders. */
+/** Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing folders. */
 const putTexts = async (container: Container, texts: readonly OwnedText[]): Promise<void> => {
   const archive = pack()
   for (const { to, text, ...owned } of texts)

@@ -82,7 +82,7 @@ export const startNodes = (
   return [...started.values()].map(async (one) => (await one).node)
 }
 
-/** The nodes of one host mount the same upload of a file. */
+/** Returns a function that gives each engine one `Uploads`, so that a file is uploaded once for all nodes on that engine. */
 const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: NodesRequest) => {
   const request = {
     name: containerName(runId, 'mounted.files'),
@@ -123,7 +123,7 @@ const volumeOf = async (engine: Engine, image: string): Promise<string | undefin
   return Object.keys(Config.Volumes ?? {})[0]
 }
 
-/** A disk fault on a node without a data folder would test nothing. */
+/** Rejects the run's disk faults, which would test nothing on a node without a data folder. */
 const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs']>): never => {
   const disks = ['files', 'volume', 'disk-rate']
   const fault = Object.keys(needs).find((one) => needs[one]!.some((need) => disks.includes(need)))

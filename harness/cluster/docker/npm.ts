@@ -17,7 +17,10 @@ export interface NpmPackage {
   readonly digest: string | undefined
 }
 
-/** npm packages cannot contain links, so `ldconfig` creates those of shared libraries. */
+/**
+ * Renders a Dockerfile that unpacks an npm package. npm packages contain no symlinks, so `ldconfig` restores the libraries'
+ * links.
+ */
 export const npmDockerfile = (base: string, { name, digest = '' }: NpmPackage): string => {
   if (!/^(@[\w.-]+\/)?\w[\w.-]*@\d[\w.-]*$/.test(name))
     throw new UsageError(`image.npm: found ${name}, expected NAME@VERSION`)

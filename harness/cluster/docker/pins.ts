@@ -8,7 +8,7 @@ export interface Pins {
   readonly images: Readonly<Record<string, string>>
   /** `NAME@VERSION` → `sha512-…`, as in a lock file of npm. */
   readonly npm: Readonly<Record<string, string>>
-  /** A request (`nameCondaRequest`) → its files in the order of installation, dependencies included. */
+  /** Maps a set of packages (see `nameCondaRequest`) to the files to install, in order and with dependencies. */
   readonly condaRequests: Readonly<Record<string, string>>
   /** `PLATFORM/FILE` → its SHA-256. */
   readonly condaFiles: Readonly<Record<string, string>>
@@ -20,7 +20,7 @@ export const NOT_PINNED = '(not pinned by a digest)'
 
 export const readPins = (): Pins => JSON.parse(readFileSync(PINS_FILE, 'utf8'))
 
-/** The name has no registry, so the engine's configuration chooses one. */
+/** The name of Debian's published image. It has no registry prefix, so the engine uses its configured registry. */
 export const nameDebianImage = (release: DebianRelease): string => `debian:${release}-slim`
 
 /** The base image to pull: by its digest, if it has a pin. */
@@ -29,11 +29,11 @@ export const findDebianImage = (release: DebianRelease, pins = readPins()): stri
   return name in pins.images ? `debian@${pins.images[name]}` : name
 }
 
-/** @param platform conda's name for the OS and architecture, such as `linux-64`; each platform has different files */
+/** Builds the lock file's key for a set of conda packages. @param platform conda's platform name, such as `linux-64` */
 export const nameCondaRequest = (packages: readonly string[], platform: string): string =>
   `${platform} ${packages.toSorted().join(' ')}`
 
-/** @returns `PLATFORM/FILE#SHA256` for each file; undefined if these packages have no pin */
+/** Looks up the pinned files of conda packages. @returns `PLATFORM/FILE#SHA256` for each, or undefined if there is no pin */
 export const findCondaFiles = (
   packages: readonly string[],
   platform: string,

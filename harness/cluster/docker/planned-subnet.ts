@@ -114,7 +114,7 @@ export const describePlanned = (
   }
 }
 
-/** Skips the low addresses, which people tend to assign by hand. */
+/** Automatic addresses start at this host number, because compose files tend to assign the lower ones by hand. */
 const firstHost = 101
 
 /** Picks free addresses, starting at `firstHost` and wrapping around. @throws EnvironmentError if there are too few */

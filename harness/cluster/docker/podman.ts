@@ -39,7 +39,7 @@ const ensureVolume = async (engine: Engine, { Source, VolumeOptions }: MountSett
       DriverOpts: VolumeOptions?.DriverConfig?.Options ?? {},
     })
   } catch (error) {
-    // Another node that shares this volume may have just created it.
+    // Ignore the error if the volume exists: another node that shares it may have just created it.
     await engine
       .getVolume(Source)
       .inspect()

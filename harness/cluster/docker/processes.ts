@@ -57,12 +57,12 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
   }
 }
 
-/** HTTP: not modified (already started) and conflict (not running, already paused, not paused). */
+/** HTTP statuses that mean the container is already in the wanted state: 304 for a start, 409 for a kill, pause or resume. */
 const alreadySo = [304, 409]
 
 const FREEZE_TRIES = 5
 
-/** On a busy machine, runc may fail to freeze a cgroup whose processes come and go. A retry continues where it left off. */
+/** Pauses a container, with retries. On a busy machine, runc may fail to freeze a cgroup whose processes keep changing. */
 const freeze = async (container: Container): Promise<void> => {
   for (let nth = 1; ; nth++)
     try {
@@ -89,7 +89,7 @@ export const nodeProcesses = (
   })
   const resume = async (node: DockerNode): Promise<void> => {
     await signals.resume([node.name])
-    // For a node that is not paused, the engine reports an internal error.
+    // Check first, because the engine reports an internal error for resuming a node that is not paused.
     if ((await inspectNode(node)).State.Paused)
       await attempt(`resume ${node.name}`, () => container(node).unpause(), alreadySo)
   }
@@ -125,7 +125,7 @@ export const nodeProcesses = (
       onEach(names, async (node) => {
         if ((await inspectNode(node)).State.Running)
           throw new EnvironmentError(`${node.name} runs: its data cannot be taken away`)
-        // The folder stays, because its owner and mode come from the image.
+        // Delete only the folder's contents, so that it keeps the owner and mode from the image.
         await findInData(engine, node, '-delete')
       }),
     isWiped: async (name) => (await findInData(engine, findNode(nodes, name), '-print')) === '',
@@ -139,7 +139,10 @@ const kill = async (engine: Engine, node: DockerNode): Promise<void> => {
   await attempt(task, () => container.wait({ condition: 'not-running' }))
 }
 
-/** @param resume thaws a frozen node, so that it receives the signal; only Docker does that by itself */
+/**
+ * Sends a node its stop signal, and kills it after the grace period.
+ * @param resume unpauses the node so that it can handle the signal, which Podman does not do by itself
+ */
 const terminate = async (
   engine: Engine,
   node: DockerNode,

@@ -71,9 +71,9 @@ export const chooseSources = (
 }
 
 /**
- * Docker Desktop emulates images of another architecture (with Rosetta or QEMU). Emulated programs do not read the time
- * directly from the kernel's vDSO, so a clock fault might have no effect.
- * @throws EnvironmentError if an image is emulated and a fault needs clocks
+ * Warns about images of another architecture, which Docker Desktop runs in Rosetta or QEMU. Emulated programs do not call
+ * the kernel's vDSO directly, so a clock fault might have no effect.
+ * @throws EnvironmentError if an image is emulated and the run has a clock fault
  */
 export const checkEmulation = async (
   engine: Engine,
@@ -104,7 +104,7 @@ export const requireNative = async (engine: Engine, name: string): Promise<void>
     )
 }
 
-/** Undefined if the engine does not say. */
+/** Returns an image's CPU architecture, or undefined if the engine does not report it. */
 const findImageProcessor = async (engine: Engine, image: string): Promise<string | undefined> =>
   (await attempt(`inspect image ${image}`, () => engine.getImage(image).inspect())).Architecture ||
   undefined

@@ -22,7 +22,7 @@ it("clocks are shifted in a container's processes only, also where the engine do
       mkdirSync(join(root, group), { recursive: true })
       writeFileSync(join(root, group, 'cgroup.procs'), pids)
     }
-    // Perl lists a hash in a random order, so most of these hierarchies are unmanaged ones.
+    // Perl lists a hash in random order. With 1000 unmanaged hierarchies, one of them almost surely comes first.
     const around = `
       sub groups { +{ cpu => '${root}/cpu/${agent}', map { $_ => '${root}/misc' } 1 .. 1000 } }
       sub slurp { open my $file, '<', $_[0]; scalar <$file> }

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** @param file its path from this folder */
+/** Reads the source of a script. @param file its path relative to this folder */
 export const readProgram = (file: string): string =>
   readFileSync(join(import.meta.dirname, file), 'utf8')
 

@@ -19,7 +19,7 @@ export const pullImage = async (
     timer = setTimeout(giveUp, silenceMs)
   }
   const abortSignal = AbortSignal.any([signal, silence.signal])
-  // The promise of an aborted request may never settle.
+  // Race the pull against the abort signal, because dockerode's promise may never settle after an abort.
   const aborted = new Promise<never>((_, reject) => {
     abortSignal.addEventListener('abort', () => reject(abortSignal.reason))
   })

@@ -17,7 +17,7 @@ const INSPECTION_MS = 1000
 interface ReadyRequest {
   readonly systemName: string
   readonly nodes: readonly DockerNode[]
-  /** Helpers may exit when their work is done. */
+  /** Auxiliary containers. Unlike nodes, they may exit when their work is done. */
   readonly helpers?: readonly DockerNode[]
   /** Whether this is the first start, so the system has never been ready. */
   readonly isStart?: boolean
@@ -53,7 +53,10 @@ export class AskedNodes {
   }
 }
 
-/** @throws NotReady; UsageError or BrokenClient if the check reports that the system will never be ready */
+/**
+ * Waits until the system passes its readiness check.
+ * @throws NotReady at the deadline or when a node exits; UsageError or BrokenClient if it can never become ready
+ */
 export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   const { deadlineMs, signal, isStart } = request
   const over = new AbortController()
@@ -75,7 +78,7 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   if (isStart) await failIfOneEnded({ ...request, helpers: [] })
 }
 
-/** @returns undefined as soon as the system is ready, or the last failure once the signal aborts */
+/** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
 const askUntil = async (
   { ask, askedNodes }: ReadyRequest,
   signal: AbortSignal,
@@ -84,7 +87,7 @@ const askUntil = async (
   while (!signal.aborted) {
     const reason = await askOnce(ask, signal)
     if (reason === undefined) return undefined
-    // The deadline interrupted this check, so its error would hide the real reason.
+    // Keep the previous failure: this check was cut short by the deadline, so its error explains nothing.
     if (signal.aborted) break
     failure = { reason, asked: askedNodes?.last }
     await sleep(realClock(), milliseconds(POLL_MS), signal)
@@ -161,7 +164,7 @@ const askOnce = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string 
       .finally(() => signal.removeEventListener('abort', interrupt))
   })
 
-/** `fetch` hides the address and the error of the socket in the cause. */
+/** Formats an error with its cause, which is where `fetch` reports the address and the socket error. */
 const describeError = (error: unknown): string => {
   const message = messageOf(error)
   const cause = error instanceof Error && error.cause instanceof Error ? messageOf(error.cause) : ''

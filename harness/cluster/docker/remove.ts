@@ -28,7 +28,7 @@ export interface CleanOptions {
   readonly all: boolean
   /** Also remove the clusters that were left running on purpose. */
   readonly kept?: boolean
-  /** See `START_MS`. */
+  /** The grace period for clusters that are still starting. Defaults to `START_MS`. */
   readonly startMs?: number
 }
 
@@ -38,7 +38,7 @@ export const clean = async (
   { all, kept = false, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
-  // An unreachable engine may host the live agent of any run, so assume none is abandoned. The error is reported below.
+  // If an engine is unreachable, treat no run as abandoned: its live agent may be there. The removal below reports the error.
   const dead = await Promise.all(engines.map(listOwned))
     .then((lists) => findAbandonedRuns(lists.flat(), startMs))
     .catch(() => new Set<string>())
@@ -124,7 +124,7 @@ export interface Removed {
 
 interface LabelledThing extends Omit<RunResource, 'engine'> {
   readonly name: string
-  /** Runs before any resource is removed. */
+  /** Thaws frozen file systems. It is called on all containers before any of them is removed. */
   prepare?(): Promise<unknown>
   remove(): Promise<unknown>
 }
@@ -132,7 +132,7 @@ interface LabelledThing extends Omit<RunResource, 'engine'> {
 /** The timeout for thawing file systems. After it, removal is tried anyway. */
 const PREPARE_MS = 30_000
 
-/** Not found; conflict: "removal is already in progress". */
+/** HTTP statuses that count as a successful removal: 404 (not found) and 409 (removal already in progress). */
 const goneAlready = [404, 409]
 
 /**
@@ -178,7 +178,7 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   )
   const isOld = ({ RepoTags, Labels }: (typeof found)[number]): boolean => {
     const { [labelKeys.base]: builtOn, [labelKeys.folder]: folder } = Labels ?? {}
-    // Another machine that uses this engine has other folders.
+    // Check the folder only if this machine built the image, because other machines may share the engine.
     const isOwn = (Labels?.[labelKeys.host] ?? hostname()) === hostname()
     const isNamed = (RepoTags ?? []).some((tag) => tag !== '<none>:<none>')
     return (
@@ -211,19 +211,19 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
     const name = (Names[0] ?? Id).replace(/^\//, '')
     const container = engine.getContainer(Id)
     const remove = async (): Promise<void> => {
-      // A frozen process cannot die.
+      // Unpause the container first, because a frozen process cannot be killed.
       if (State === 'paused')
         await attempt(`resume ${name}`, () => container.unpause(), goneAlready)
       const what = `remove container ${name}`
-      // Podman would first ask it to stop, and wait for ten seconds.
+      // On Podman, stop the container without a grace period. Its forced removal would otherwise wait ten seconds.
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
       await attempt(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
     const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
     const image = Labels[labelKeys.disks]
-    // Without a scope, an earlier version of schism made the container, and the label may be that of a tested image.
+    // Trust the `disks` label only together with a scope label. Older versions of schism let the tested image set it.
     if (!image || !(labelKeys.scope in Labels)) return thing
-    // A process that writes to a frozen file system cannot die either.
+    // Thaw the file systems before the removal, because a process that writes to a frozen one cannot be killed.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>
       other.State === 'running' &&
       other.Labels[labelKeys.run] === Labels[labelKeys.run] &&

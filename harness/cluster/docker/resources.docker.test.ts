@@ -28,7 +28,7 @@ const resources = () => cluster.resources!
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const MB = 2 ** 20
 
-/** Share of a core that a node gets. */
+/** Measures the fraction of a core that a node uses. */
 const share = async (node: string): Promise<number> => {
   const before = (await cluster.processes!.state(node)).cpuNs!
   const begun = performance.now()

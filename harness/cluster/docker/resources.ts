@@ -23,7 +23,7 @@ const PERIOD_US = 100_000
 const LONG_PERIOD_US = 1_000_000
 const LEAST_QUOTA_US = 1_000
 
-/** Stands for "no limit", because the engine cannot remove a memory limit. It is more than any machine has. */
+/** The limit that means "no limit", because the engine cannot remove a memory limit once it is set. */
 export const UNLIMITED_BYTES = 8 * 2 ** 40
 const LEAST_BYTES = 6 * 2 ** 20
 
@@ -138,7 +138,7 @@ const cpuFiles = [
   ...['unified/cpu.max', 'unified/cpu.stat'],
 ]
 
-/** cgroup v1 has separate files for the quota and the period; v2 has both on one line of `cpu.max`. */
+/** Extracts the CPU limit and the throttle count. cgroup v1 has two files for quota and period; v2 has both in `cpu.max`. */
 export const cpuUse = (read: Readings): CpuUse => {
   const throttled = read.get('cpu.stat nr_throttled') ?? 0
   const line = [...read.keys()].find((key) => /^cpu\.max \d+$/.test(key))
@@ -168,7 +168,10 @@ const memoryUse = (read: Readings): MemoryUse => {
   }
 }
 
-/** Runs in the agent, because a frozen node cannot run commands. The chroot keeps symlinks from leading to the host. */
+/**
+ * Deletes the file that fills a node's memory. The agent does this, because a paused node cannot run commands. The chroot
+ * keeps symlinks from leading to the host.
+ */
 const removeBallast = (agent: Agent, pid: number): Promise<string> =>
   agent.run(['perl', '-e', 'chroot shift and unlink shift', `/proc/${pid}/root`, BALLAST])
 
@@ -198,11 +201,11 @@ const openFiles = (
   agent: Agent,
   nodes: readonly DockerNode[],
 ): Pick<Resources, 'limitFds' | 'fds' | 'liftFds'> => {
-  /** The limits before the fault. A process that has started since gets the limit of the node's holder. */
+  /** Each process's limit before the fault, by pid. A process that started later is reset to the holder container's limit. */
   const before = new Map<number, number>()
   const pidsOf = async (node: DockerNode): Promise<readonly number[]> =>
     (await listProcessesInNamespace(agent, await pidOf(node))).map(({ pid }) => pid)
-  /** Ignores a process that ends meanwhile. */
+  /** Runs a script as the owner of a process. A failure is ignored if the process has exited meanwhile. */
   const onLiving = async (pid: number, script: string): Promise<void> => {
     await agent.run(asOwner(pid, script)).catch(async (error: unknown) => {
       if ((await agent.observe(pid)) !== undefined) throw error

@@ -40,13 +40,13 @@ interface Parts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
   /** Removes everything that the run created. */
   readonly remove: () => Promise<unknown>
-  /** Keeps later runs from removing it as a leftover. */
+  /** Labels the cluster, so that later runs do not remove it as a leftover. */
   readonly markAsKept: () => Promise<unknown>
   readonly images: Images
   /** The system's nodes, followed by spare ones. */
   readonly nodes: readonly DockerNode[]
   readonly helpers: readonly DockerNode[]
-  /** The same nodes as clients and the system see them. */
+  /** The same nodes as `nodes`, with the addresses and endpoints that clients use. */
   readonly peers: readonly ClusterNode[]
   readonly helperPeers: readonly ClusterNode[]
   readonly facts: Readonly<Record<string, string>>
@@ -116,7 +116,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       const ask = (either: AbortSignal) => system.ready(running, either)
       const isStart = synced === undefined
       await awaitReady({ systemName, nodes, helpers, isStart, askedNodes, deadlineMs, signal, ask })
-      // Power failures must not undo the system's first start.
+      // Sync the disks once after the first start, so that a power failure cannot lose the files written during setup.
       synced ??= syncAllVolumes(parts)
       await synced
     },
@@ -172,7 +172,7 @@ const accessOf = (
     tunnel,
   })
 
-/** A run either keeps its cluster or removes it. Both close the connections to it. */
+/** Implements `keep` and `down`, the two ways to finish with a cluster. Both close all connections to it. */
 const endingsOf = (
   { hosts, peers, request, markAsKept, remove, tunnel }: Parts,
   nodes: readonly DockerNode[],
@@ -223,7 +223,7 @@ const outputOf = (
   },
 })
 
-/** Even inside a container, both files describe the whole machine. */
+/** Returns the load average per core of the agent's host. /proc shows the whole machine, even inside a container. */
 const readLoad = async ({ agent }: { readonly agent: Agent }): Promise<number> => {
   const text = await agent.run(['cat', '/proc/loadavg', '/proc/stat'])
   return Number.parseFloat(text) / (text.match(/^cpu\d/gm)?.length ?? 1)
@@ -238,7 +238,7 @@ const askPrimaries = async ({ system }: ClusterRequest, cluster: Cluster) => {
   try {
     return (await system.primaries?.(cluster, AbortSignal.timeout(primariesTimeoutMs))) ?? []
   } catch {
-    // Expected during a fault.
+    // Errors are normal during a fault, and mean that no leader is known.
     return []
   }
 }
@@ -253,7 +253,7 @@ const syncAllVolumes = ({ hosts, nodes }: Parts): Promise<unknown> =>
     ),
   )
 
-/** Absent if the system cannot change its members. */
+/** Creates the `membership` capability, if the system can add and remove nodes. */
 const membershipOf = (
   { nodes, peers, request }: Parts,
   own: number,

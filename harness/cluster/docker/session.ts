@@ -60,7 +60,7 @@ export const openSession = async (
 
 type Answer = (error: { code: number; details: string } | null, message?: Buffer) => void
 
-/** Empty for an anonymous pull. A token has no user name. */
+/** Encodes a registry login for BuildKit: a token, or a user name and password. Both are empty for an anonymous pull. */
 const credentialsFor = async (engine: Engine, registry: string): Promise<Buffer> => {
   const {
     username = '',
@@ -71,7 +71,7 @@ const credentialsFor = async (engine: Engine, registry: string): Promise<Buffer>
   return Buffer.concat([asField(1, username), asField(2, password)])
 }
 
-/** `status: SERVING`. */
+/** The health check's response, `status: SERVING`, encoded as protobuf. */
 const serving = Buffer.from([0x08, 0x01])
 
 /** Defines a gRPC method that passes its messages as raw bytes. */

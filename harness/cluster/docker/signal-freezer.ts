@@ -32,7 +32,7 @@ export class SignalFreezer {
     return this.inTurn(() => Promise.all(nodes.map((node) => this.continueAll(node))))
   }
 
-  /** Whether this process was frozen with its node. A later start of the node has other processes. */
+  /** Whether `pause` has stopped this process. It is false for the new processes of a node that was restarted meanwhile. */
   holds(node: string, pid: number): boolean {
     return this.frozen.get(node)?.has(pid) ?? false
   }
@@ -46,7 +46,7 @@ export class SignalFreezer {
     return this.frozen.size === 0 ? list() : this.inTurn(list)
   }
 
-  /** A frozen process gets the signal when its node resumes. */
+  /** Signals processes. For a process of a paused node, the signal takes effect only when the node resumes. */
   signal(pids: readonly number[], signal: 'SIGSTOP' | 'SIGCONT'): Promise<void> {
     return this.inTurn(() => {
       const findHeld = (pid: number) => [...this.frozen.values()].find((held) => held.has(pid))

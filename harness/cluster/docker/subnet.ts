@@ -70,7 +70,7 @@ export const createSubnet = async (
 /** Whether an engine refused a network because its subnet is taken. */
 export const isOverlap = (reason: string): boolean => /overlap|conflict|already used/i.test(reason)
 
-/** The numbers of our subnets that the given networks or addresses (`a.b.c.d/len`) overlap. */
+/** Returns the indexes of the candidate /24 subnets that overlap any of the given ranges (`a.b.c.d/len`). */
 export const takenSubnets = (cidrs: readonly string[]): Set<number> => {
   const taken = new Set<number>()
   for (const cidr of cidrs) {

@@ -69,7 +69,7 @@ const tryAbilities = async (
   image: string,
   info: EngineInfo,
 ): Promise<readonly Support[]> => {
-  // A PID would not be unique, because schism processes in different containers can have the same one.
+  // Use a UUID, because schism processes in different containers can have the same PID.
   const name = `schism-doctor-${randomUUID()}-agent`
   const labels = labelsOfRun('doctor')
   const start = (kind: Storage) =>

@@ -1,5 +1,5 @@
-# Is sent behind every Perl program. perl-base has no modules for these system calls, and their numbers depend on the
-# processor: the engine's, which may differ from the controller's.
+# Helpers that are appended to every Perl program. perl-base has no modules for these system calls, so they are made by
+# number. The numbers are looked up here because the engine's architecture may differ from the controller's.
 
 # The number of a system call; undefined on a processor that is not listed.
 sub find_call {

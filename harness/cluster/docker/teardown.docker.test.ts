@@ -52,7 +52,7 @@ test.runIf(process.getuid?.() === 0)(
         '--rate',
         '500',
       )
-      // What was written until then already shows the violation.
+      // The history that was written before the disk filled up already shows the violation.
       expect(ended).toMatchObject({
         exitCode: 1,
         all: expect.stringMatching(/full|space/),

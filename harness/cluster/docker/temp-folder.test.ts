@@ -30,7 +30,7 @@ describe('a temporary folder', () => {
       const names = await readdir(tmpdir())
       expect(names).not.toContain(left.split('/').at(-1))
       expect(names).toContain(own.split('/').at(-1))
-      // Its process is in another PID namespace, and may be alive.
+      // This folder must stay: its process is in another PID namespace, and may be alive.
       expect(names).toContain(foreign.split('/').at(-1))
       await removeFolder(foreign)
     })

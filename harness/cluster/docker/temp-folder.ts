@@ -40,14 +40,14 @@ const WEEK_MS = 7 * 86_400_000
 
 const isLeft = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
   const found = await lstat(folder).catch(() => undefined)
-  // Any user can create a folder with this name, or a symlink to a place that we must not unmount.
+  // Touch only real folders of this user. Anyone could create a symlink with this name to a place that we must not unmount.
   if (!found?.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid)) return false
   const liveness = findLiveness(controller)
   if (liveness === 'unknown') return wallTime().getTime() - found.mtimeMs > WEEK_MS
   return liveness === 'dead' || (all && controller !== ownController())
 }
 
-/** Unmounts what is mounted inside first: a killed debootstrap leaves /proc there. */
+/** Removes a folder after unmounting everything inside it. A killed debootstrap leaves /proc mounted there. */
 export const removeFolder = async (folder: string): Promise<void> => {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '')
   const points = mounts.split('\n').map((line) => line.split(' ')[1] ?? '')
@@ -55,7 +55,7 @@ export const removeFolder = async (folder: string): Promise<void> => {
   // Load execa on demand, because every run calls this function and few need it.
   for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
   await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch((error: unknown) => {
-    // A server that a command has started may still have a file open. `schism clean` removes the folder later.
+    // Ignore a busy folder, in which a server may still have a file open. `schism clean` removes it later.
     if (!isFileBusyError(error)) throw error
   })
 }

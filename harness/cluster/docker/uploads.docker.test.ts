@@ -45,7 +45,7 @@ const script = `
 
 test('mounts are read-only uploads and copies are private, also with a read-only root', () =>
   withCluster({ system, nodes: 2 }, async (cluster) => {
-    // A bind mount of the local path would show this.
+    // Change the local file. The nodes must not see this change, as they would through a bind mount.
     writeFileSync(file, 'changed\n')
     for (const node of ['n1', 'n2'])
       expect(await cluster.exec(node, ['sh', '-c', script])).toBe(

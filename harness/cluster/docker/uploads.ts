@@ -15,7 +15,7 @@ import type { Labels } from './labels.ts'
 import { type LocalFiles, listLocalFiles } from './local-files.ts'
 
 export interface UploadsRequest {
-  /** The name of the volume, and of the container through which it is filled. */
+  /** The name of the upload volume, and of the helper container that receives the uploads. */
   readonly name: string
   readonly image: string
   readonly labels: Labels
@@ -50,7 +50,7 @@ export class Uploads {
     private readonly request: UploadsRequest,
   ) {}
 
-  /** @throws UsageError for a file that cannot be copied */
+  /** Prepares the mounts and copies of local files for one node. @throws UsageError for a file that cannot be copied */
   async provide({ settings = {}, dataFolder }: NodeSpec): Promise<ProvidedFiles> {
     const { binds = [], copies = [], texts = [], volumes = [], readOnly } = settings
     const own = await settleAll([
@@ -125,7 +125,7 @@ const entryOf = ({ to: _, text, ...rights }: OwnedText): Entry => ({
 
 const isFolder = ([first]: readonly Entry[]): boolean => first?.header.type === 'directory'
 
-/** A mount inside a copied folder hides that part of it, as `/app/node_modules` does in `/app`. */
+/** Drops the entries that a mount would hide, such as those of `/app/node_modules` when copying `/app`. */
 const withoutCovered = (entries: readonly Entry[], to: string, mountPoints: readonly string[]) => {
   const inside = mountPoints.map((point) => `./${posix.relative(to, point)}/`)
   return entries.filter(({ header }) => !inside.some((name) => `${header.name}/`.startsWith(name)))
@@ -134,7 +134,10 @@ const withoutCovered = (entries: readonly Entry[], to: string, mountPoints: read
 /** The first version of the API that mounts a part of a volume (Docker 26). */
 const SUBPATH_API = 45
 
-/** The container never starts. It stays, so that `docker volume prune` sees the volume in use. */
+/**
+ * Creates the upload volume, and a container that mounts it. That container never starts; it receives the uploads, and
+ * protects the volume from `docker volume prune`.
+ */
 const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): Promise<Store> =>
   attempt('create a volume for mounted files', async () => {
     await engine.createVolume({ Name: name, Driver: 'local', Labels: { ...labels } })
@@ -152,7 +155,7 @@ const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): P
       engine.getVolume(name).inspect(),
       describeEngine(engine),
     ] as const)
-    // Podman accepts the options of a volume mount, and ignores them.
+    // Only Docker can mount a subpath of a volume. Podman accepts the option but ignores it.
     const hasSubpath = product === 'Docker' && Number(api.split('.')[1]) >= SUBPATH_API
     // Docker Desktop may rewrite the source of a bind mount, so use one only if the engine has no volume subpaths.
     const mountOf: Store['mountOf'] = (part) =>
@@ -193,7 +196,7 @@ const copy = async (
     )
     if (!isPut) await putBelow(posix.dirname(folder), some)
   }
-  // Docker ignores the mode and the owner of the folder in which it unpacks.
+  // Create the folder from its parent first, because Docker ignores the mode and owner of the folder that it unpacks into.
   if (isFolder(entries) && !readOnly) await putBelow(posix.dirname(to), entries.slice(0, 1))
   await putBelow(isFolder(entries) ? to : posix.dirname(to), entries)
 }

@@ -8,7 +8,7 @@ import type { Images } from './images.ts'
 import { labelsOfRun } from './labels.ts'
 import { type DockerNode, replaceContainer } from './node.ts'
 
-/** The default for systems that set no `readyMs`. */
+/** How long a node may take to become ready after a version change, unless the system sets `readyMs`. */
 const READY_MS = 20_000
 
 interface VersionsParts {

@@ -15,8 +15,8 @@ export class LatenessMeter {
   private messages = 0
   private messagesNs = 0
   /**
-   * The sum of stall² / 2. Divided by the elapsed time, it gives the mean wait: a message hits a stall in proportion to its
-   * length, and then waits for half of it on average.
+   * The sum of stall² / 2 over all stalls of this process. Divided by the elapsed time, it is the mean wait of a message:
+   * the chance of hitting a stall is proportional to its length, and the average wait is half that length.
    */
   private stalls = 0
   private mostNs = 0
@@ -39,7 +39,7 @@ export class LatenessMeter {
     this.mostNs = Math.max(this.mostNs, lateNs)
   }
 
-  /** The lateness since the last call. */
+  /** Returns the mean and maximum delivery delay since the last call, and resets the meter. */
   take(): DeliveryDelay {
     const now = this.clock.now()
     const inPipes = this.stalls / Math.max(1, now - this.begun)

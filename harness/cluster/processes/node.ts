@@ -21,12 +21,12 @@ import { decodeMessage, encodeMessage } from './wire.ts'
 export interface ProgramNodeContext {
   readonly argv: readonly string[]
   readonly clock: Clock
-  /** @returns if the message is invalid, a description of what was expected */
+  /** Sends a node's message. @returns undefined or, if the message is invalid, a description of what was expected */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
   /** The program violated the protocol or exited unexpectedly. @param message a description that includes its last output */
   failed(observation: Observation, message: string): void
-  /** A process has started or ended. */
+  /** Called whenever the node's process has started or ended. */
   changed(): void
 }
 
@@ -39,7 +39,7 @@ const DRAIN_MS = 500
 
 export class ProgramNode {
   readonly errors = new ErrorOutput()
-  /** Whether this run of the program has answered `init`. */
+  /** Whether the current process has answered `init`. */
   isReady = false
   private child: ChildProcessWithoutNullStreams | undefined
   private ended = Promise.resolve()
@@ -78,7 +78,7 @@ export class ProgramNode {
     this.isEnding = false
     this.unfinished = ''
     this.held = []
-    // Writing fails after the process has ended, which is reported below.
+    // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
     child.stdin.on('error', () => {})
     child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text))
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -89,7 +89,7 @@ export class ProgramNode {
     )
     child.on('exit', () => {
       killTree(child)
-      // A process that has left the group may keep the pipes open.
+      // Close the pipes soon, because a child that has left the process group could hold them open forever.
       setTimeout(() => [child.stdout.destroy(), child.stderr.destroy()], DRAIN_MS).unref()
     })
     this.ended = new Promise((resolve) => {
@@ -105,7 +105,7 @@ export class ProgramNode {
     changed()
   }
 
-  /** @returns why the message is lost, if it is */
+  /** Delivers a message to the process. @returns undefined, or the reason why the message was dropped */
   receive(message: Message): string | undefined {
     if (this.child === undefined) return 'node is down'
     if (this.child.stdin.writableLength > MOST_UNREAD) return 'node does not read its input'

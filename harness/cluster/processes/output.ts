@@ -9,7 +9,7 @@ const LINE_CHARACTERS = 4000
 const QUOTED = 200
 
 export const quote = (printed: string): string => {
-  // Half of a secret could not be masked later.
+  // Mask secrets before truncating, because a truncated secret would no longer be recognized.
   const text = maskSecrets(printed)
   return `'${text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text}'`
 }
@@ -23,7 +23,7 @@ export class ErrorOutput {
   private unfinished = ''
   private last: readonly string[] = []
 
-  /** @returns the lines that this text completes */
+  /** Appends output of the process. @returns the lines that are now complete */
   add(text: string, atNs: number): readonly string[] {
     const lines = (this.unfinished + text).split('\n').map((line) => {
       this.omitted += Math.max(0, line.length - LINE_CHARACTERS)
@@ -54,7 +54,7 @@ export class ErrorOutput {
     return [...recent.map((line) => line.slice(line.indexOf(' ') + 1)), this.unfinished]
   }
 
-  /** Each line begins with its time in seconds. */
+  /** The retained output. Each line begins with its time in seconds. */
   get text(): string {
     return this.parts.join('') + this.unfinished
   }

@@ -39,7 +39,7 @@ export interface ProgramRun {
   readonly seed: number
   /** Requests that each node gets after `init`. */
   readonly setUp: readonly Body[]
-  /** As in `ProgramWorkload`. */
+  /** Maps each reply type to the fields that it may have, besides the standard ones. */
   readonly answerFields: Readonly<Record<string, readonly string[]>>
 }
 
@@ -63,7 +63,7 @@ class ProcessCluster {
   private readonly watchdog = startWatchdog(this.folder)
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private readonly conversations = new Set<NodeConnection>()
-  /** The last start of each node. */
+  /** For each node, a promise that resolves when its latest start has succeeded or failed. */
   private readonly starts = new Map<string, Promise<void>>()
   /** The program's first failure before the cluster was ready. If it is set, the run never begins. */
   private failure: EnvironmentError | undefined
@@ -71,7 +71,7 @@ class ProcessCluster {
   private observe: ((observation: Observation) => void) | undefined
   private hasFailed = false
   private extraField: string | undefined
-  /** Why a restarted node does not serve, by its name. */
+  /** Maps each restarted node that has not become ready to the reason. */
   private readonly unready = new Map<string, string>()
 
   constructor(
@@ -164,7 +164,7 @@ class ProcessCluster {
 
   private watchNodes(observe: (observation: Observation) => void): NodeWatch {
     this.observe = observe
-    // The host is busy while the nodes start, which is not part of the run.
+    // Measure delivery delays only from now on, because the host is busy while the nodes start.
     this.router.lateness.start()
     return {
       stop: () => {
@@ -186,7 +186,7 @@ class ProcessCluster {
       pause: onEach((node) => node.pause()),
       resume: onEach((node) => node.resume()),
       state: (name) => this.nodes.get(name)!.readState(),
-      // Faults act on the whole process group.
+      // Single processes cannot be listed or signalled here, because faults act on a node's whole process group.
       list: async () => [],
       signal: async () => {},
       wipe: onEach(({ folder }) => rm(folder, { recursive: true, force: true, maxRetries: 5 })),
@@ -221,7 +221,7 @@ class ProcessCluster {
       const late = `did not answer ${body.type} within ${withinMs / 1000} s`
       if (answer !== undefined)
         node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
-      // After a restart, a silent node is one that does not recover.
+      // During the run, a timeout means that a restarted node has not recovered. It is not a protocol violation.
       else if (this.observe !== undefined) this.unready.set(name, `${name} ${late}`)
       else node.fail(`${late} (flush standard output after each line)`)
       return
@@ -259,7 +259,7 @@ class ProcessCluster {
 
   private async finish(observe: (observation: Observation) => void): Promise<void> {
     const mistakes = this.router.close()
-    // Requests that a failure has cut short say nothing about the program.
+    // Skip the warnings if a node failed: the run was cut short, so unanswered requests are expected.
     if (this.hasFailed) return
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
     // Windows can only close the program's input, and a program is not required to exit on that.

@@ -21,13 +21,13 @@ import { Timers } from './timers.ts'
 
 const MOST_UNDER_WAY = 500_000
 
-/** After a host stall of this length, timeouts are not blamed on the node. */
+/** If the host stalls for this long, schism does not warn about nodes that miss their timeouts. */
 const STALL_MS = 1000
 
 export class Router {
   readonly network: SimNetwork
   readonly clients: SimClients
-  /** For `init`, which reaches a node whatever the faults are. */
+  /** Clients that bypass the network, so that `init` reaches a node during any fault. */
   readonly directClients: SimClients
   readonly log: MessageLog
   readonly lateness: LatenessMeter
@@ -38,7 +38,7 @@ export class Router {
   /** The random source for the loss, delay and duplication of the message that is being sent. */
   private chance: () => Random
   private readonly sent = { all: 0, betweenServers: 0 }
-  /** By client: the last request that was answered. */
+  /** For each client, the id of its last answered request. This detects duplicate replies. */
   private readonly answered = new Map<string, unknown>()
   /** Per node: the number of client requests since its last reply. */
   private readonly ignored = new Map<string, number>()
@@ -71,7 +71,7 @@ export class Router {
       nodes: [...nodes.keys()],
       random: { float: () => this.chance().float() },
       latencyMs: (message) => this.drawLatencyMs(message),
-      // Client requests carry no ID that would let a node detect a duplicate.
+      // Never duplicate client traffic, because its requests carry no ID by which a node could detect a duplicate.
       mayDuplicate: ({ src, dest }) => !isClient(src) && !isClient(dest),
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
@@ -86,7 +86,7 @@ export class Router {
     })
   }
 
-  /** @returns if the message is invalid, a description of what was expected */
+  /** Routes a message that a node has printed. @returns undefined or, if it is invalid, a description of what was expected */
   sendFromNode(message: Message, from: ProgramNode): string | undefined {
     const { src, dest, body } = message
     if (this.timers.size > MOST_UNDER_WAY) return `at most ${MOST_UNDER_WAY} messages under way`
@@ -106,7 +106,7 @@ export class Router {
     return undefined
   }
 
-  /** A client of this node got an answer. */
+  /** Records that a node has answered a client. */
   noteAnswer(node: string): void {
     this.ignored.delete(node)
     this.answering.add(node)
@@ -154,7 +154,7 @@ export class Router {
     const { src, dest, body } = message
     this.sent.all++
     if (!isClient(src) && !isClient(dest)) this.sent.betweenServers++
-    // The random source depends only on the link, the type and the count, so a seed treats a message alike under any timing.
+    // Derive this message's randomness from its link, type and sequence number, so that timing cannot change its fate.
     const link = `${src} ${dest} ${body.type}`
     const count = (this.counts.get(link) ?? 0) + 1
     this.counts.set(link, count)

@@ -1,4 +1,7 @@
-/** The services that Maelstrom offers to nodes (jepsen-io/maelstrom, doc/services.md). Each is as weak as its name allows. */
+/**
+ * The key-value and timestamp services that Maelstrom offers to nodes (jepsen-io/maelstrom, doc/services.md). Each store
+ * really shows the anomalies that its consistency model allows.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { type ErrorName, errorCodes } from '../../node/message-errors.ts'
 import type { Body, Message } from '../../plugin/program.ts'

@@ -23,7 +23,7 @@ export class Timers {
     return this.clock.now()
   }
 
-  /** @param at ns; the callback comes up to a millisecond later */
+  /** Schedules a callback for time `at`, in ns. It may run up to a millisecond late. */
   at(at: number, callback: () => void): void {
     this.queue.push({ at, order: this.orders++, place: -1, callback })
     this.size++

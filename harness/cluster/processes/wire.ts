@@ -13,7 +13,7 @@ const MARKED = new RegExp(`(?<!\\\\)"${EXACT}([-+.\\deE]+)"`, 'g')
 const markNumber = (token: string): string =>
   token[0] === '"' || String(Number(token)) === token ? token : `"${EXACT}${token}"`
 
-/** @returns the message or, if the line is invalid, a description of what was expected */
+/** Parses a line of JSON. @returns the message or, if the line is invalid, a description of what was expected */
 export const decodeMessage = (line: string): Message | string => {
   let found: unknown
   try {

@@ -42,7 +42,7 @@ export const simTraffic = (network: SimNetwork): Traffic => ({
   echo: async (links, options) =>
     links.map((link) => ({ link, sent: options.count, replies: network.echo(link, options) })),
   badChecksums: async () => Object.fromEntries(network.refused),
-  // Messages travel without connections.
+  // The simulated network has no connections to list or reset.
   connections: async () => [],
   reset: async () => [],
 })
@@ -80,7 +80,7 @@ export const simProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
       const { pid, state: is } = await state(name)
       return pid === undefined ? [] : [{ pid, command: name, isStopped: is === 'paused' }]
     },
-    // A simulated node is one process, which `pause` stops.
+    // Does nothing: a simulated node is a single process, so faults stop it with `pause`.
     signal: async () => {},
     wipe: async (names) =>
       onEach(names, (node) => {

@@ -10,11 +10,11 @@ import type { Random } from '../../plugin/random.ts'
 type Delay = (then: () => void) => void
 
 export class SimDisk {
-  /** What programs see. */
+  /** The content that programs read, including unsynced writes. */
   private seen = new DiskContent()
-  /** What survives a power failure. */
+  /** The content that survives a power failure. */
   private safe = new DiskContent()
-  /** The writes that lead from `safe` to `seen`. */
+  /** The writes that are in `visible` but not yet in `durable`, oldest first. */
   private unsynced: DiskWrite[] = []
   /** Counts power failures and wipes. A sync that began before one has no effect. */
   private power = 0
@@ -54,7 +54,7 @@ export class SimDisk {
     return this.unsynced.length
   }
 
-  /** A power failure. @returns how many writes were lost */
+  /** Simulates a power failure, which keeps a random prefix of the unsynced writes. @returns how many writes were lost */
   loseUnsynced(random: Random): number {
     const survive = random.int(0, this.unsynced.length)
     const lost = this.unsynced.length - survive

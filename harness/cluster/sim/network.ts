@@ -17,7 +17,7 @@ import type { Random } from '../../plugin/random.ts'
 import type { MessageLog } from '../message-log.ts'
 
 interface NetworkOptions {
-  /** Times are ns. */
+  /** The clock that times deliveries, in ns. */
   readonly scheduler: { now(): number; at(time: number, callback: () => void): unknown }
   readonly random: Pick<Random, 'float'>
   /** The latency of a message without faults. The default is about a millisecond. */
@@ -27,11 +27,11 @@ interface NetworkOptions {
   /** The names of the nodes. All other endpoints are clients. */
   readonly nodes: readonly string[]
   readonly log?: MessageLog | undefined
-  /** @param sentAt ns */
+  /** Hands a message to its receiver. @param sentAt the send time, in ns */
   deliver(message: Message, sentAt: number): void
 }
 
-/** The default latency in ms: a minimum, plus an exponentially distributed part with mean `more`. */
+/** The default latency in ms: `min`, plus an exponentially distributed part with mean `meanExtra`. */
 const LATENCY_MS = { least: 0.2, more: 0.8 }
 /** The assumed size of a message, for rate limits. */
 const MESSAGE_BITS = 8 * 400
@@ -49,7 +49,7 @@ interface ShapedLink {
   readonly link: Link
   packets: number
   touched: number
-  /** For a limited rate: when the link is free again; ns. */
+  /** Under a rate limit, the time in ns at which the link has sent all queued messages. */
   busyUntil: number
   /** How many messages of the current burst remain to be lost. */
   burst: number
@@ -66,7 +66,7 @@ export class SimNetwork {
   private readonly shaped = new Map<Shaping['kind'], Shaped>()
   private readonly nodes: ReadonlySet<string>
   private readonly doubled = new WeakSet<Message>()
-  /** Messages that came with a wrong checksum, by receiver. */
+  /** For each receiver, how many corrupted messages it has dropped. */
   readonly refused: Map<string, number>
   /** How many messages the current partition has dropped. */
   dropped = 0
@@ -110,7 +110,7 @@ export class SimNetwork {
       .map(({ link, packets, touched }) => ({ link, packets, touched }))
   }
 
-  /** The answers to echo requests that are sent over a link from now on. */
+  /** Simulates pings over a link under the current faults, and returns the replies without waiting for them. */
   echo({ from, to }: Link, { count, gapMs = 2, bytes = 56 }: EchoOptions): readonly EchoReply[] {
     const there = { src: from, dest: to, body: { type: 'echo' } }
     const back = { src: to, dest: from, body: { type: 'echo_ok' } }
@@ -118,7 +118,7 @@ export class SimNetwork {
     const now = this.options.scheduler.now()
     /** Given the departure times of a message, returns the arrival times of its surviving copies, in ns. */
     const crossed = (one: Message, times: readonly number[]): readonly number[] => {
-      // A loop, because flatMap took 5 % of a hunt's time here.
+      // This is a loop for speed: with flatMap, it took 5 % of the time of a hunt.
       const copies: number[] = []
       for (const at of times) for (let copy = this.copies(one); copy > 0; copy--) copies.push(at)
       return copies
@@ -240,7 +240,7 @@ export class SimNetwork {
     return this.options.random.float() * 100 < percent
   }
 
-  /** Uniform in [-1, 1], normal with deviation 1, or with a long tail on one side. */
+  /** Samples a jitter factor with mean 0: uniform in [-1, 1], standard normal, or Pareto. */
   private draw(distribution: 'uniform' | 'normal' | 'pareto'): number {
     const { random } = this.options
     if (distribution === 'uniform') return 2 * random.float() - 1

@@ -27,7 +27,7 @@ const EPOCH_MS = Date.UTC(2026, 0, 1)
 /** How long a sync takes. */
 const SYNC_NS = { from: 200_000, to: 4_000_000 }
 
-/** A sync that is under way, and when it ends. */
+/** An fsync in progress. `at` is the time at which it completes. */
 interface Sync {
   at: number
   step: ReturnType<Scheduler['at']>
@@ -36,10 +36,10 @@ interface Sync {
 
 export class SimNode {
   readonly disk: SimDisk
-  /** By kind, with the time at which each was set. */
+  /** The active clock skews by kind, each with the time at which it was set. */
   readonly skews = new Map<Skew['kind'], { readonly skew: Skew; readonly since: number }>()
   state: 'running' | 'paused' | 'gone' = 'gone'
-  /** The number of the current run, from 1; also its process id. */
+  /** How often the program has been started. This number also serves as its process id. */
   run = 0
   /** A stand-in for CPU time: 1 ns per callback. */
   work = 0
@@ -110,7 +110,7 @@ export class SimNode {
     return this.slow
   }
 
-  /** Also rescales the remaining time of syncs in progress. */
+  /** Changes how slow syncs are, and rescales the remaining time of the syncs in progress. */
   set slowness(times: number) {
     const { scheduler } = this.context
     const now = scheduler.now()
@@ -196,7 +196,7 @@ export class SimNode {
     }
   }
 
-  /** Runs a callback of one run of the program, now or after a pause. */
+  /** Runs a callback, or defers it while the node is paused. Drops it if the process that scheduled it has been killed. */
   private do(run: number, work: () => void): void {
     if (run !== this.run || this.state === 'gone') return
     if (this.state === 'paused') {
@@ -221,7 +221,7 @@ export class SimNode {
   }
 }
 
-/** The simulation can neither schedule a promise's continuations nor catch their errors. */
+/** Rejects an async `receive`, because the simulation can neither schedule a promise's continuations nor catch their errors. */
 const refusePromise = (node: string, promise: Promise<unknown>): never => {
   promise.catch(() => {})
   throw new UsageError(`${node}: receive returned a promise; expected a synchronous function`)

@@ -29,12 +29,12 @@ export class EventStorm extends Error {
 
 export class Scheduler implements Clock {
   private time = 0
-  /** The end of the current second, ns, and how many events it has had. */
+  /** The end of the current simulated second, in ns. The event storm check counts events per second. */
   private secondEnd = 0
   private eventsInSecond = 0
   private orders = 0
   private readonly queue = new Queue<Step>()
-  /** Whether promises may be waiting to run. */
+  /** Whether promise continuations may be pending. They must run before time advances. */
   private stirred = true
   /** How many events have happened. */
   steps = 0
@@ -52,7 +52,7 @@ export class Scheduler implements Clock {
     return this.time
   }
 
-  /** For the harness: as `Clock.after`. */
+  /** Schedules a callback that may settle promises, `ns` from now. The harness uses this. @returns a function that cancels it */
   after(ns: number, callback: () => void): () => void {
     const step = this.push(this.time + Math.max(0, Math.ceil(ns)), callback, true)
     return () => this.cancel(step)
@@ -62,7 +62,7 @@ export class Scheduler implements Clock {
     this.after(0, callback)
   }
 
-  /** For nodes: at a time in ns, not before now. */
+  /** Schedules a callback for the absolute time `ns`, or now if that has passed. Nodes use this; it must not settle promises. */
   at(ns: number, callback: () => void): Step {
     return this.push(Math.max(this.time, Math.ceil(ns)), callback, false)
   }

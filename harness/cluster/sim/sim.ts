@@ -27,7 +27,7 @@ import { SimNetwork } from './network.ts'
 import { SimNode } from './node.ts'
 import { Scheduler } from './scheduler.ts'
 
-/** Files, resources and connections exist in containers only. */
+/** The abilities of a simulated cluster. Faults on files, resource limits and TCP connections need containers. */
 export const simAbilities: ReadonlySet<Ability> = new Set<Ability>([
   'partition',
   'hold',
@@ -73,7 +73,11 @@ const AROUND_S = 1800
 /** The event storm threshold per simulated second: the larger of `events` and `perOperation` times the operation rate. */
 const STORM = { events: 500_000, perOperation: 2000 }
 
-/** A run with planned calls, such as a finding, is small, so its messages are logged, unless `heard` takes them. */
+/**
+ * Creates the environment for a simulated run. Messages are logged only if the schedule lists its calls, as in a minimized
+ * finding, because such runs are small.
+ * @param heard receives the delivered messages, and turns the log off
+ */
 export const simulatedEnvironment = (
   { seed, timeLimitS, rate, schedule }: SimulatedRun,
   heard?: SimRequest['heard'],
@@ -95,7 +99,7 @@ export const simulatedEnvironment = (
   }
 }
 
-/** @throws EnvironmentError for a system without programs, or a fault that cannot be simulated */
+/** Starts a simulated cluster. @throws EnvironmentError if the system or one of the faults cannot be simulated */
 const simCluster = (request: SimRequest): RunningCluster => {
   const { system, options, scheduler } = request
   refuseMissing(request)
@@ -144,7 +148,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
   return running
 }
 
-/** Absent if the system cannot change its members. There are no spare nodes: only removed ones can be added. */
+/** Creates the `membership` capability, if the system has one. There are no spare nodes, so only removed nodes can be added. */
 const membershipOf = (
   { system, scheduler }: SimRequest,
   own: readonly ClusterNode[],

@@ -26,7 +26,7 @@ sub read_mailbox {
   $bytes;
 }
 
-# Uses a signal and not the freezer, because "docker exec" cannot enter a frozen container.
+# Stops the controller and all containers, and opens a shell. Uses SIGSTOP, because "docker exec" cannot enter a frozen container.
 sub stop_and_open_shell {
   kill 'STOP', getppid;
   for my $group (glob '/sys/fs/cgroup/docker/*/cgroup.procs') {
@@ -60,7 +60,7 @@ while (1) {
     $pause_us = 4000 * rand;
     change_delays();
   }
-  # Most pauses are short: the host must emulate all of their instructions.
+  # Pause everything else by busy-waiting. Most pauses are short, because the host must emulate every instruction of this loop.
   my $turns = $pause_us * 8 * rand() ** 12;
   1 while $turns-- > 0;
   $next = now() - $origin + int(10e6 + rand 20e6);

@@ -16,7 +16,7 @@ import { containerName } from '../../cluster/docker/node.ts'
 import { GUEST_RUN_ID, mailboxLayout } from '../protocol.ts'
 
 export interface Disturber {
-  /** Sets the delays of the links, and lets the nodes continue one after the other. */
+  /** Sets the link delays, and staggers the nodes: it freezes them all, then thaws each after its planned wait. */
   resumeNodes(disturbance: Disturbance): Promise<void>
   /** Starts the CPU pauses. @param clock the clock that timestamps the history */
   begin(clock: Clock, disturbance: Disturbance): void
@@ -31,7 +31,7 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
   const child = spawn('chrt', ['-f', '50', 'perl', program, ...words.map(String)], {
     stdio: ['pipe', 'inherit', 'inherit'],
   })
-  // With real-time priority, tc has set the delays before this process goes on.
+  // tc runs with real-time priority, so it applies each command before this process continues.
   const tc = spawn('chrt', ['-f', '50', 'tc', '-batch', '-'], {
     stdio: ['pipe', 'inherit', 'inherit'],
   }).on('exit', () => {

@@ -12,10 +12,10 @@ ip link set lo up
 hostname machine
 ulimit -n 524288
 echo '127.0.0.1 localhost machine' >/etc/hosts
-# Loaded now, so that no fault waits for them.
+# Load the kernel modules for faults now, so that a run does not have to wait for them.
 modprobe -a bridge veth loop nf_tables nft_numgen nft_reject_inet sch_netem sch_prio cls_u32 tcp_diag
 
-# Go's runtime sleeps for 20 µs at a time, and every wake-up is costly to emulate. Timers may be this late, ns.
+# Let timers fire up to 0.5 ms late. Go's runtime sleeps for 20 µs at a time, and every wake-up is costly to emulate.
 echo 500000 >/proc/self/timerslack_ns
 
 # The machine has no network device, so containers need no firewall. crun starts them several times faster than runc.
@@ -29,7 +29,7 @@ perl -MIO::Socket::UNIX -e '
 # Reads Node into the page cache.
 node -e 0
 
-# All systems continue from here, each with its own images and its own files in the mailbox.
+# The host takes the base snapshot here. Each system resumes from it, with its own images and its own files in the mailbox.
 hold
 tar -xmf /dev/disk0
 

@@ -15,7 +15,7 @@ import { type GuestMessage, type Job, mailboxLayout, type Setup } from '../proto
 import { type Disturber, startDisturber } from './disturber.ts'
 import { completeSystem, startGuestCluster } from './start-cluster.ts'
 
-/** A run that exceeds its time limit by this much is considered stuck; virtual s. */
+/** A run counts as stuck once it exceeds its time limit by this many virtual seconds. */
 const OVERTIME_S = 300
 
 class GuestMailbox {
@@ -38,8 +38,8 @@ class GuestMailbox {
   }
 
   /**
-   * Executes the same instructions for any value, unlike `Buffer.readInt32LE`, so the value cannot change the guest's
-   * timing.
+   * Reads a 32-bit integer. Unlike `Buffer.readInt32LE`, this runs the same instructions for any value, so timing is
+   * unaffected.
    */
   readInteger(position: number): number {
     const numbers = new Int32Array(1)
@@ -54,7 +54,7 @@ class GuestMailbox {
   }
 }
 
-/** Runs in the machine until it is switched off. */
+/** The guest's main function: starts the cluster, waits for the snapshot, runs one job, and powers the machine off. */
 export const runGuest = async (given: System, plugIns: Catalog): Promise<void> => {
   const mailbox = new GuestMailbox()
   try {

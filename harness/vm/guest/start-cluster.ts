@@ -15,10 +15,10 @@ import { GUEST_RUN_ID, type Setup } from '../protocol.ts'
 
 /** The readiness timeout in virtual ms. It is long, because all nodes start on one slow CPU. */
 const READY_MS = 300_000
-/** The disks before it are the mailbox, the data and the root. */
+/** The index of the first image's disk. Disks 0 to 2 are the mailbox, the data disk and the root file system. */
 const FIRST_IMAGE_DISK = 3
 
-/** Completes a system with the parts that the host computed from its own files. */
+/** Fills in the parts of a system that depend on host files, which the guest cannot read, from the host's `setup`. */
 export const completeSystem = (system: Partial<System>, setup: Setup): System =>
   ({
     members: () => setup.members,
@@ -79,10 +79,10 @@ export const startGuestCluster = async (
   )
   progress(`waiting until ${systemName} is ready`)
   await cluster.awaitReady(READY_MS, signal)
-  // Loads the programs and kernel modules that most runs need.
+  // Warm up before the snapshot: these calls load the programs and kernel modules that most runs need.
   await cluster.network!.probe()
   await cluster.primaries()
-  // The first clear is slow and later ones are free, so it belongs before the snapshot.
+  // Only the first clear is slow, so do it before the snapshot instead of in every run.
   await cluster.traffic!.clear('hold')
   return cluster
 }

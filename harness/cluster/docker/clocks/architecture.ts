@@ -11,11 +11,14 @@ export interface Architecture {
   readonly shim: Shim
   /** Maps each vDSO function to the shim label that replaces it. */
   readonly entries: Readonly<Record<string, string>>
-  /** The function that the shim calls as `real`. */
+  /** The name of the vDSO function that the shim calls to get the true time. */
   readonly real: string
-  /** The bytes to write at `from`, over `old`, to jump to `to`. */
+  /** Encodes a jump from address `from` to address `to`. `old` holds the bytes that the jump will overwrite. */
   jump(from: number, to: number, old: Buffer): Buffer
-  /** A trampoline to be placed at `at`, which behaves like the original function at `from`, whose first bytes are `old`. */
+  /**
+   * Builds a trampoline for address `at`, which behaves like the unpatched function at `from`. `old` holds that function's
+   * first bytes. Returns undefined if they cannot be relocated.
+   */
   moved(from: number, at: number, old: Buffer): Buffer | undefined
   /** The fallback for `moved`: code that makes the clock_gettime system call. */
   readonly systemCall: Buffer

@@ -16,7 +16,10 @@ const text = (path: string): string => readFileSync(join(import.meta.dirname, pa
 const FIRST = 3_600_000
 const OTHER = -86_400_000
 
-/** Patch cycles under load. A patch that ignores where the threads are crashes the process about once in a thousand changes. */
+/**
+ * How often the stress test patches and restores the clocks. A patch that ignored the threads' positions would crash the
+ * process about once in a thousand changes.
+ */
 const CYCLES = 80
 
 const shims: Readonly<Record<'x64' | 'arm64', Shim>> = { x64, arm64 }
@@ -69,12 +72,12 @@ const isArm = () => cluster.facts.processor === 'arm64'
 const clocks = () => cluster.clocks!
 const sh = (node: string, command: string) => cluster.exec(node, ['sh', '-c', command])
 
-/** The program's own clock measurements, all taken after this call began. */
+/** Returns the clock offsets that a node's program has measured, all taken after this call began. */
 const says = async (node: string) => {
   const read = async (): Promise<readonly number[]> =>
     (await cluster.exec(node, ['cat', '/data/state'])).trim().split(' ').map(Number)
   const [turn] = await read()
-  // The iteration in progress may have read the clock before this call.
+  // Wait for two more iterations, because the current one may have read the clock before this call.
   await expect.poll(async () => (await read())[0]! > turn! + 1, { timeout: 30_000 }).toBe(true)
   const [, answers, wrong, wallUs, monotonicUs] = await read()
   return {
@@ -107,7 +110,7 @@ describe('the clocks of a docker cluster', () => {
     await wait(1000)
     const before = monotonicMs()
     const drifted = (await says('n2')).wallMs - 1000
-    // A tenth of the time that has passed, which is known to within the two calls.
+    // The drift must be a tenth of the elapsed time. The timestamps around the two calls bound that time.
     expect(drifted).toBeGreaterThan(0.099 * (before - set))
     expect(drifted).toBeLessThan(0.101 * (monotonicMs() - asked))
     await clocks().clear('drift')
@@ -195,9 +198,9 @@ describe('the clocks of a docker cluster', () => {
   })
 
   it('cannot be shifted in a process that already has a tracer, and the error says why', async () => {
-    // Creates a file once it is traced (its output is read only at exit), and stays traced until the file is removed.
+    // This program makes itself traced, creates /tmp/traced to say so, and runs until that file is removed.
     const traced = [
-      // The parent becomes the tracer. Without a fork that can still be runc, which ends the tracing when it exits.
+      // Fork, so that our own parent process becomes the tracer. Otherwise the parent could be runc, whose exit ends the tracing.
       'if (my $child = fork) { 1 while waitpid($child, 0) > 0; exit }',
       `syscall(${isArm() ? 117 : 101}, 0, 0, 0, 0) >= 0 or die; open(my $file, ">", "/tmp/traced") or die; close $file`,
       'select(undef, undef, undef, 0.05) while -e "/tmp/traced"',

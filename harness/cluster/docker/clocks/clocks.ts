@@ -42,7 +42,7 @@ interface ClockParts {
   readonly nodes: readonly DockerNode[]
   /** Asks the tested system for a node's wall clock; undefined if it cannot tell. */
   ask(node: string, signal: AbortSignal): Promise<WallTime | undefined>
-  /** Reports problems with processes that start later. */
+  /** Reports a failure to shift the clock of a process that started during the fault. */
   warn(message: string): void
 }
 
@@ -117,7 +117,7 @@ class NodeClocks implements RunningClocks {
         withinMs: said.withinMs + (after - before) / 2,
       }
     } catch {
-      // The node is stopped, partitioned or busy. The memory of its processes still provides evidence.
+      // The node is stopped, partitioned or busy. The fault can still be verified by reading its processes' memory.
       return undefined
     }
   }
@@ -127,12 +127,12 @@ class NodeClocks implements RunningClocks {
     clearTimeout(this.#watching)
   }
 
-  /** The nodes share the clock of the engine's kernel, which need not agree with this machine's. */
+  /** Reads the true time from the engine's kernel, which the nodes share. This machine's clock may differ. */
   async #readWallMs(): Promise<number> {
     return Number((await this.#parts.agent.readTime()).wall / 1000n) / 1000
   }
 
-  /** Rejects a node with a process that never calls the patched code: the patch would falsely show its clock as shifted. */
+  /** Throws if a node has a process that bypasses the vDSO. Its clock would look shifted to schism, but would not be. */
   async #refuseUnshiftable(node: string): Promise<void> {
     const container = describeContainer(findNode(this.#parts.nodes, node))
     const found = await this.#memory.findUnshiftable(container)
@@ -151,7 +151,7 @@ class NodeClocks implements RunningClocks {
         const set = nodes.includes(node) ? next : undefined
         if (had || set !== undefined) this.#skews.set(node, replaceSkew(known, kind, set))
       }
-      // Every node is checked: an earlier process of schism may have shifted it.
+      // Reconcile all nodes, not just the targets, because an earlier schism process may have left a clock shifted.
       const places = this.#places(this.#names, previous)
       await new Installer(this.#memory, await this.#loaded()).converge(places)
       this.#watch()
@@ -165,7 +165,7 @@ class NodeClocks implements RunningClocks {
     if (shifted.length === 0) return
     const look = async (): Promise<void> => {
       await this.#inTurn(() => this.#look(shifted)).catch((error: unknown) => {
-        // After `close` the error does not matter.
+        // Stay silent if no clock is shifted any more, as after `close`.
         if (this.#skews.size > 0) this.#warn(error)
       })
       this.#watch()

@@ -14,7 +14,7 @@ export interface Shift {
   readonly amplitude: bigint
 }
 
-/** The wall clocks of a process, and its monotonic ones. */
+/** The shifts of a process's wall clocks and of its monotonic clocks. */
 export interface Shifts {
   readonly wall: Shift
   readonly monotonic: Shift
@@ -25,10 +25,10 @@ export const noShifts: Shifts = { wall: noShift, monotonic: noShift }
 
 const RECORD_BYTES = 48
 const SLOTS_AT = 16
-/** The counter, the magic string and two slots of two records each. */
+/** The size of the header: a counter, a magic string, and two slots of two records each. */
 export const HEADER_BYTES = SLOTS_AT + 4 * RECORD_BYTES
 
-/** Slot `counter & 1` is active; the other one holds the previous shifts. */
+/** Encodes a header with the shifts `now` in the active slot (`counter & 1`), and `before` in the other slot. */
 export const encodeHeader = (counter: number, now: Shifts, before: Shifts): Buffer => {
   const header = Buffer.alloc(HEADER_BYTES)
   header[0] = counter & 0xff
@@ -63,7 +63,7 @@ const decodeShift = (header: Buffer, at: number): Shift => {
   return { t0: t0!, offset: offset!, rate: rate!, half: half!, amplitude: amplitude! }
 }
 
-/** What a shifted clock shows at the true time `t`; ns. */
+/** Computes what a shifted clock shows at the true time `t`. Both are in ns. */
 export const shiftTime = (t: bigint, { t0, offset, rate, half, amplitude }: Shift): bigint => {
   const age = t - t0
   const strobe = half !== 0n && (age / half) % 2n === 0n ? amplitude : 0n

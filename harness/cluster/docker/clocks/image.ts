@@ -14,19 +14,19 @@ import { type Architecture, architectures, ENTRY_BYTES } from './architecture.ts
 import { HEADER_BYTES } from './header.ts'
 
 export interface VdsoPatch {
-  /** The bytes that show whether and how a process is patched, in this order. */
+  /** The byte ranges of the vDSO that show whether and how a process is patched. */
   readonly ranges: readonly Range[]
-  /** Those bytes in an unpatched process. */
+  /** The concatenated content of `ranges` in an unpatched process. */
   readonly untouched: Buffer
-  /** Those bytes in a patched one. */
+  /** The concatenated content of `ranges` in a process that is patched with this header. */
   patched(header: Buffer): Buffer
-  /** Extracts the header from those bytes; undefined if the functions do not jump to the shim. */
+  /** Extracts the header from the content of `ranges`. Returns undefined if the process is not patched. */
   headerIn(bytes: Buffer): Buffer | undefined
   /** The ranges in which no thread may be stopped while the jumps are written: it would resume in the middle of a jump. */
   readonly windows: readonly Range[]
-  /** To be written with all threads stopped. */
+  /** The writes that install the patch. All threads of the process must be stopped while they are applied. */
   install(header: Buffer): readonly Change[]
-  /** Restores the functions. The shim stays for threads that execute it, but shifts nothing any more. */
+  /** The writes that restore the original functions. The shim's code stays, because a thread may still be running it. */
   remove(): readonly Change[]
   /** Replaces the header while the process runs: fills the inactive slot, then increments the counter to switch to it. */
   update(header: Buffer): readonly Change[]
@@ -38,7 +38,7 @@ interface Entry {
   readonly jump: Buffer
 }
 
-/** @throws EnvironmentError with the reason, if this kernel's vDSO cannot be patched */
+/** Computes the patch for a vDSO image. @throws EnvironmentError with the reason, if this vDSO cannot be patched */
 export const vdsoPatch = (image: Buffer): VdsoPatch => {
   const { architecture, symbols, end } = parse(image)
   const { shim } = architecture

@@ -12,7 +12,7 @@ import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 /** How long to retry. A thread may be executing the bytes to be patched, and new processes keep starting. */
 const CONVERGE_MS = 15_000
 
-/** A node with its container, as `vdso.pl` expects it. */
+/** A node and its wanted clock skews. `container` has the format that `vdso.pl` expects. */
 export interface ClockTarget {
   readonly node: string
   readonly container: string
@@ -44,7 +44,7 @@ export class Installer {
       const failed = wrong.find(({ reason }) => !transient.includes(reason))
       const late = monotonicMs() > deadline ? wrong[0] : undefined
       if (failed ?? late) throw new EnvironmentError(complaint((failed ?? late)!, places))
-      // After a successful write the next check is immediate.
+      // Wait before the next pass, unless all writes succeeded and only need to be verified.
       if (wrong.some(({ reason }) => reason !== 'ok')) await wait(pause)
     }
   }
@@ -113,7 +113,7 @@ export class Installer {
         const outcomes = await memory.poke(patch.update(header), processes)
         const refused = processes.filter(({ pid }) => outcomes.get(pid)?.startsWith('cannot'))
         if (refused.length === 0) return outcomes
-        // Some kernels allow the write only to a tracer.
+        // Retry under ptrace, because some kernels let only a tracer write to a process's code.
         return new Map([...outcomes, ...(await memory.patch(patch.install(header), [], refused))])
       }
     }

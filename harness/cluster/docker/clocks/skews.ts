@@ -5,7 +5,7 @@
 import type { ClockScope, Skew } from '../../../plugin/capabilities/clocks.ts'
 import { encodeHeader, noShift, type Shift, type Shifts } from './header.ts'
 
-/** The true clocks at one moment; ns. */
+/** A reading of the true wall clock and monotonic clock, in ns. */
 export interface Moment {
   readonly wall: bigint
   readonly monotonic: bigint
@@ -17,10 +17,10 @@ export interface SetSkew {
   readonly since: Moment
 }
 
-/** At most one of each kind. */
+/** The active skews of a node: at most one jump, one drift and one strobe. */
 export type Skews = readonly SetSkew[]
 
-/** A node's skews, and those before the last change: a header holds both. */
+/** A node's current skews, and its skews before the last change. The header has one slot for each. */
 export interface NodeSkews {
   readonly changes: number
   readonly now: Skews
@@ -66,7 +66,7 @@ const shiftsOf = (skews: Skews, process: string): Shifts => {
   }
 }
 
-/** The skews of one clock, added up. */
+/** Adds up a node's skews into one shift of the given clock. */
 export const shiftOf = (skews: Skews, clock: keyof Moment): Shift => {
   const strobe = skews.find(({ skew }) => skew.kind === 'strobe')
   const drift = skews.find(({ skew }) => skew.kind === 'drift')

@@ -8,7 +8,7 @@ import { type NodeSkews, replaceSkew, unskewed } from './skews.ts'
 const NAME = 'schism-clock'
 const HOUR_MS = 3_600_000
 
-/** Writes the time into a file every 20 ms, for a minute at most: the trial is slow on a busy engine. */
+/** This program writes its time to a file every 20 ms. It runs for up to a minute, because a busy engine is slow. */
 const program = [
   `$0 = "${NAME}";`,
   'for (1 .. 3000) { open(my $file, ">", "/tmp/clock.new"); print $file time; close $file;',

@@ -22,10 +22,10 @@
 
 my ($SEIZE, $INTERRUPT, $DETACH, $EVENT_STOP, $WNOHANG_ALL) = (0x4206, 0x4207, 17, 128, 0x40000001);
 
-# A container's control group is a sibling of the agent's own and lists all processes of the container.
+# Lists the PIDs of a container from its cgroup, which is a sibling of the agent's cgroup.
 sub pids {
   my ($container, $kind, $pid) = split m{/}, $_[0];
-  # In a hierarchy that the engine does not manage, such as misc, the agent shares its group with the whole host.
+  # Use only cgroups that are named after a container. In other hierarchies, such as misc, they contain the whole host.
   my @own = grep { /[0-9a-f]{64}/ && -e } map { "$_/cgroup.procs" } values %{groups('self')};
   return pids_by_namespace($kind, $pid) unless @own;
   for (@own) {
@@ -35,7 +35,7 @@ sub pids {
   return;
 }
 
-# Where containers have no control groups. The host's processes, and so the agent's, never belong to a node.
+# The fallback without cgroups: finds a container's processes by their namespaces. Never returns a host process.
 sub pids_by_namespace {
   my ($kind, $pid) = @_;
   return $pid if $kind eq 'only';
@@ -46,8 +46,8 @@ sub pids_by_namespace {
   return grep { $space->($_, $shared) eq $wanted && !$foreign{$space->($_, 'pid')} } map { m{(\d+)$} } glob '/proc/[0-9]*';
 }
 
-# Where the vDSO of a process begins (AT_SYSINFO_EHDR, 33); 0 if it has none. Undefined while the process ends (nothing
-# to read) or starts another program (AT_NULL alone).
+# Returns the address of a process's vDSO (AT_SYSINFO_EHDR, 33), or 0 if it has none. Returns undef during an exit or an
+# exec, when the auxiliary vector is empty.
 sub vdso_base {
   my %value = unpack 'Q*', slurp("/proc/$_[0]/auxv");
   return keys %value > 1 ? $value{33} || 0 : undef;
@@ -87,12 +87,12 @@ sub scan {
     for my $pid (pids($container)) {
       defined(my $base = vdso_base($pid)) or next;
       my $bytes = join '', map { unpack 'H*', peek($pid, $base + $_->[0], $_->[1]) } @ranges;
-      # If the process has started another program meanwhile, its bytes are read again.
+      # Read again if the vDSO has moved meanwhile, which means that the process has called exec.
       defined(my $still = vdso_base($pid)) or next;
       redo if $still != $base;
       next if $bytes eq $known;
       chomp(my $name = slurp("/proc/$pid/comm"));
-      # A process chooses its own name, and could forge a line with it.
+      # Replace line breaks, because a process chooses its own name and could forge an output line.
       $name =~ tr/\n/?/;
       $found .= "$container $pid $base " . ($bytes || '-') . " $name\n";
     }
@@ -103,14 +103,14 @@ sub scan {
 # The field of an ELF header that names the processor; undefined if there is no such header at this address.
 sub machine_at { peek(@_, 20) =~ /^\x7fELF.{14}(..)/s ? $1 : undef }
 
-# An emulator is a native process that has mapped the program, so the header of that file gives it away.
+# Whether a process is an emulator such as QEMU: it then maps an ELF file that was built for another architecture.
 sub is_emulated {
   my ($pid, $native) = @_;
   my @starts = slurp("/proc/$pid/maps") =~ /^(\w+)-\w+ r..p 0+ \S+ [1-9]/mg;
   return grep { (machine_at($pid, hex) // $native) ne $native } @starts;
 }
 
-# On arm64, older Go looks the clock up by the hashes of its name on x86-64 (golang/go#62309), which are in its data.
+# Detects an old Go program on arm64 (golang/go#62309). Its data contains the hashes of the x86-64 name of the clock function.
 sub has_x64_hashes {
   my ($pid) = @_;
   my %ends = slurp("/proc/$pid/maps") =~ /^(\w+)-(\w+) rw-p \S+ \S+ [1-9]/mg;
@@ -126,7 +126,7 @@ sub unshiftable {
   my ($id, $container) = @_;
   my $base = vdso_base('self');
   my $native = machine_at('self', $base);
-  # With a GNU hash table in the vDSO, that lookup fails and Go makes the system call instead.
+  # If the vDSO has a GNU hash table, old Go on arm64 does not find the clock function, and makes the system call instead.
   my $misleads_go = $native eq pack('v', 183) && peek('self', $base, 16384) =~ /\.gnu\.hash\0/;
   for my $pid (pids($container)) {
     my $why = is_emulated($pid, $native) ? 'emulated' : $misleads_go && has_x64_hashes($pid) ? 'old-go' : next;
@@ -149,15 +149,15 @@ sub poke_all {
   answer($id, 0, $said, '');
 }
 
-# "+ 0": Perl passes a text by its address, and a number as it is.
+# "+ 0" makes the arguments numbers, because Perl's syscall would pass a string as a pointer.
 sub ptrace { my ($request, $thread, $data) = @_; syscall(call_number('ptrace'), $request, $thread + 0, 0, $data + 0) }
 
 sub clock_ms { slurp('/proc/uptime') =~ /(\S+)/; $1 * 1000 }
 
 sub threads { map { m{(\d+)$} } glob "/proc/$_[0]/task/[0-9]*" }
 
-# Stops every thread, also those that start meanwhile. Returns a hash of each thread with the signal that it must get
-# when it is released, or the text of an error. ${^CHILD_STATUS_NATIVE} is used because $? has no room for ptrace events.
+# Stops all threads of a process with ptrace, including threads that start meanwhile. Returns a hash from each thread to the
+# signal that it must get on release, or an error message. Reads ${^CHILD_STATUS_NATIVE}, because $? omits ptrace events.
 sub hold {
   my ($pid) = @_;
   my %held;
@@ -172,7 +172,7 @@ sub hold {
       return $why;
     }
     ptrace($INTERRUPT, $_, 0) for @new;
-    # A running thread stops within a second; a frozen one never reports a stop, so it is not waited for.
+    # Wait up to a second for running threads to stop. Give up early on other threads: a frozen one never reports a stop.
     my $until = clock_ms() + 1000;
     my $patience = 20;
     for my $thread (@new) {
@@ -228,7 +228,7 @@ sub patch {
   return $said;
 }
 
-# In a child process: the tracer has to wait for the threads, and its end releases them all.
+# Patches processes from a child of the agent. Waiting for threads would block the agent, and the child's exit releases them all.
 sub patch_all {
   my ($id, $windows, $changes, @processes) = @_;
   start($id, '', sub {

@@ -17,7 +17,7 @@ export class UnexpectedResponse extends Error {
 
 export const codeOf = (error: unknown): string => String(Object(error).code ?? '')
 
-/** The address, and the setting that names it. */
+/** Formats an engine's address for messages, with the variable or Docker context that it came from. */
 export const describeEndpoint = ({ address, source }: Endpoint): string =>
   source === undefined ? address : `${address} (${source})`
 
@@ -48,7 +48,7 @@ const explainSocket = (
   if (!isAbsent) return `${place}: ${messageOf(error)}; ${start ?? 'restart the engine'}`
   const { source } = endpoint
   if (source === undefined) return `${place}: ${start ?? howToInstall(platform)}`
-  // The setting may be left over from an engine that is no longer used.
+  // Also suggest changing the setting, which may be left over from an engine that is no longer used.
   const other = source.startsWith('Docker context')
     ? 'choose another with "docker context use"'
     : `unset ${source}`
@@ -73,7 +73,7 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
       'set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem'
     )
   if (tls !== undefined) {
-    // OpenSSL's messages begin with addresses and the names of its source files.
+    // Extract just the reason, because OpenSSL's messages begin with memory addresses and source file names.
     const reason: string =
       Object(error).reason ??
       /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ??
@@ -89,7 +89,7 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
     if (/CERT|SIGNATURE/.test(code))
       return `the certificate of ${place} is not trusted (${reason}): check ca.pem in ${tls.folder}`
   }
-  // With several addresses for a name, the error has a code but no message.
+  // Fall back to the code: if a host name has several addresses, Node's error has no message.
   const reason = messageOf(error) || code
   return `no Docker engine answers at ${place}: ${reason}; check the address, and that the engine has started`
 }

@@ -17,7 +17,7 @@ import {
   type Tls,
 } from './endpoint.ts'
 
-/** The environment variables that affect the choice. */
+/** The environment variables that affect which engine is chosen. */
 const VARIABLES = [
   'DOCKER_HOST',
   'DOCKER_CONTEXT',
@@ -42,7 +42,7 @@ export interface Machine {
   readonly uid: number | undefined
 }
 
-/** An empty variable counts as unset, as it does for `docker`. */
+/** Describes this machine. An empty environment variable counts as unset, as it does for `docker`. */
 export const currentHost = (): Machine => ({
   env: Object.fromEntries(VARIABLES.map((name) => [name, process.env[name] || undefined])),
   platform: process.platform,
@@ -51,7 +51,7 @@ export const currentHost = (): Machine => ({
   uid: process.getuid?.(),
 })
 
-/** A container may run as a user that has no name and no home. */
+/** Returns the home folder, or `/` if the user has none, which can happen inside a container. */
 const findHome = (): string => {
   try {
     return homedir()
@@ -103,7 +103,7 @@ const usualSockets = ({ env, platform, home, temp, uid }: Machine): readonly str
     `${home}/.orbstack/run/docker.sock`,
     `${home}/.rd/docker.sock`,
     `${runtime}/docker.sock`,
-    // A rootful engine can inject more kinds of fault.
+    // Try rootful Podman before rootless Podman, because it supports more faults.
     '/run/podman/podman.sock',
     `${runtime}/podman/podman.sock`,
     `${temp}/podman/podman-machine-default-api.sock`,

@@ -42,7 +42,7 @@ const addContext = (Name: string, docker: object, files: readonly string[] = [])
 const candidates = (env: Machine['env'], platform: NodeJS.Platform = 'linux') =>
   listCandidates({ env, platform, home, temp: '/tmp', uid: 1000 })
 
-// The expected values are what `docker context inspect` 28.2 prints.
+// The expected addresses come from `docker context inspect` in Docker 28.2.
 describe('the engine is the one that docker would use', () => {
   beforeEach(() => {
     addContext('current', { Host: 'unix:///current.sock' })
@@ -138,7 +138,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     stale.close()
     const colima = await serve('.colima/default/docker.sock')
     await serve('.rd/docker.sock')
-    // The first candidate may be a real engine of this machine.
+    // Skip the first candidate, the default socket, where this machine may have a real engine.
     const [, second, ...others] = candidates({})
     const pool = new Pool(() => [second!, ...others], 'darwin')
     const ping = () => once(get({ agent: pool, socketPath: 'engine' }), 'response')

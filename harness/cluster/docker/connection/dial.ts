@@ -13,10 +13,13 @@ export interface Connection extends Duplex {
   setTimeout(ms: number, onIdle: () => void): this
 }
 
-/** Docker Desktop takes up to 10 s to wake its virtual machine. `ssh` gives up by itself after 30 s, with a better message. */
+/**
+ * The connect timeout. Docker Desktop takes up to 10 s to wake its VM. For SSH, we let `ssh` time out first (30 s), because
+ * its message is better.
+ */
 const deadlineMs = ({ kind }: Endpoint): number => (kind === 'ssh' ? 45_000 : 20_000)
 
-/** Docker 20.10 and Podman 4. */
+/** The oldest API version that schism supports: that of Docker 20.10 and Podman 4. */
 const OLDEST_API = '1.41'
 
 const openStream = (endpoint: Endpoint): Connection => {
@@ -58,7 +61,7 @@ const awaitReady = (
 
 /** Connects to an engine that has already answered a ping. */
 export const dial = (endpoint: Endpoint): Promise<Connection> => {
-  // Only an answer shows that ssh has logged in.
+  // Over SSH, ping anyway: a response is the only sign that the login has succeeded.
   if (endpoint.kind === 'ssh') return dialAndPing(endpoint)
   const event = endpoint.kind === 'tcp' && endpoint.tls ? 'secureConnect' : 'connect'
   return awaitReady(endpoint, (stream, settle) => stream.once(event, () => settle()))
@@ -72,7 +75,7 @@ export const dialAndPing = async (endpoint: Endpoint): Promise<Connection> => {
     try {
       return await ping(endpoint)
     } catch (error) {
-      // A busy sshd drops some connections before they log in.
+      // Retry with backoff if a busy sshd has dropped the connection before the login.
       const isDropped =
         error instanceof SshFailure && error.message.includes('kex_exchange_identification')
       if (!isDropped || retries === LOGIN_RETRIES) throw error

@@ -3,7 +3,7 @@ import { EnvironmentError } from '../../../errors.ts'
 
 /** Certificates and keys in PEM. */
 export interface Tls {
-  /** Where the files are, for messages. */
+  /** The folder that contains the certificates, for error messages. */
   readonly folder: string
   readonly verify: boolean
   readonly ca: string | undefined
@@ -48,13 +48,13 @@ export const DEFAULT_PIPE = 'npipe:////./pipe/docker_engine'
 
 export interface AddressContext {
   readonly source?: string
-  /** Called only for TCP: `docker` ignores TLS settings for the other kinds. */
+  /** Loads the TLS settings. It is called only for TCP addresses, since `docker` ignores TLS for all others. */
   readonly readTls?: () => Tls | undefined
-  /** Set for Podman's addresses: over SSH they run `podman` on the server, and log in with this key file if there is one. */
+  /** Set for an address from Podman's settings. Over SSH we then run `podman` on the server, and log in with `keyFile`. */
   readonly podman?: { readonly keyFile: string | undefined }
 }
 
-/** @throws NoEngine listing the valid address formats */
+/** Parses an engine address such as `tcp://host:2376`. @throws NoEngine listing the valid address formats */
 export const parseAddress = (text: string, context: AddressContext = {}): Endpoint => {
   const [, scheme = 'tcp', rest = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(text.trim())!
   const endpoint = parseRest(scheme, rest, context)
@@ -77,7 +77,7 @@ const parseRest = (scheme: string, rest: string, context: AddressContext): Endpo
 const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1')
 
 const parseTcp = (rest: string, { source, readTls }: AddressContext): TcpEndpoint | undefined => {
-  // `docker` takes 2375 for a missing port, even with TLS.
+  // The default port is 2375 even with TLS, as in `docker`.
   const [all, host = 'localhost', port = '2375'] =
     /^(\[[\da-f:.]+\]|[\w.-]+)?(?::(\d+)?)?\/?$/i.exec(rest) ?? []
   if (all === undefined || Number(port) > 65535) return undefined

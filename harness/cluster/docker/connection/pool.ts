@@ -14,29 +14,29 @@ import { type Connection, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngine } from './endpoint.ts'
 import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 
-/** By default, sshd begins to drop connections when 10 have not yet logged in. Other processes need some of those. */
+/** Limits concurrent SSH logins. By default, sshd drops connections once 10 logins are pending, from all clients together. */
 const LOGINS_AT_ONCE = 3
 
-/** We close an idle socket before the engine or a proxy does, because their close could race with a request. */
+/** We close idle sockets after this time. If the engine or a proxy closed one first, that could race with a request. */
 const IDLE_MS = 5000
 
-/** Node's types leave out the method through which every request reaches its agent. */
+/** Every HTTP request goes through `Agent.addRequest`, which Node's types do not declare. */
 const { addRequest } = Agent.prototype as unknown as {
   addRequest(this: Agent, request: ClientRequest, options: unknown): void
 }
 
-/** dockerode listens only for errors of the request, and would wait forever for the rest of a response that breaks off. */
+/** Emits an error on the request if its response is cut short. dockerode would otherwise wait forever for the rest. */
 const reportBreak = (request: ClientRequest, response: IncomingMessage): void => {
   const report = (): void => {
     const error = Object.assign(new Error('the answer broke off'), { code: 'ECONNRESET' })
     if (request.listenerCount('error') > 0) request.emit('error', error)
   }
-  // An error that Node reports by itself, such as an abort, comes first.
+  // Defer the report, so that Node's own error, such as an abort, is emitted first.
   response.once('close', () => response.complete || setImmediate(report))
 }
 
 export class Pool extends Agent {
-  /** The engine that has answered. */
+  /** The chosen engine; undefined until a candidate has answered a ping. */
   endpoint: Endpoint | undefined
   private finding: Promise<Endpoint> | undefined
   private readonly waiting: { readonly request: ClientRequest; readonly options: unknown }[] = []
@@ -44,27 +44,24 @@ export class Pool extends Agent {
   private readonly unused = new Set<Connection>()
   private dialing = 0
   private readonly watchdog = new Watchdog(this)
-  /** Set for a while after the engine has fallen silent, so that each step of a teardown fails at once. */
+  /** Set for a while after the engine has stopped responding, so that teardown requests fail at once instead of timing out. */
   private silence: NoEngine | undefined
 
   constructor(
     readonly listCandidates: () => Candidates,
     private readonly platform: NodeJS.Platform,
   ) {
-    // Node does not let idle connections keep the process alive.
+    // Keeping connections open is safe, because idle ones do not prevent the process from exiting.
     super({ keepAlive: true, timeout: IDLE_MS })
     this.on('free', () => this.serve())
   }
 
-  /**
-   * dockerode formats the agent of every request for its debug log, even if that is off. With all sockets, that takes
-   * milliseconds.
-   */
+  /** Keeps `inspect` cheap. dockerode inspects the HTTP agent on every request, even when its debug log is off. */
   [inspect.custom](): string {
     return 'Pool'
   }
 
-  /** A failure is not remembered: the engine may be started later. @throws NoEngine */
+  /** Finds the engine. Only success is cached, because the user may start the engine later. @throws NoEngine */
   find(): Promise<Endpoint> {
     this.finding ??= this.tryCandidates().catch((error: unknown) => {
       this.finding = undefined
@@ -125,10 +122,7 @@ export class Pool extends Agent {
     this.serve()
   }
 
-  /**
-   * Node calls this for a request that finds no idle connection. `serve` hands it such a request only if `unused` is not
-   * empty.
-   */
+  /** Gives Node a connection from `unused`. `serve` passes a request to Node only when a connection is available. */
   override createConnection(): Connection {
     const [connection] = this.unused
     this.unused.delete(connection!)

@@ -6,12 +6,12 @@
 export interface Product {
   /** Matches the path of its socket. */
   readonly socket: RegExp
-  /** Matches the operating system or the name of the engine's host, for when a socket is reached through a link. */
+  /** Matches the engine's operating system or host name. This identifies the product if the socket path is a symlink. */
   readonly host?: RegExp
   readonly howToStart: string
   /** The prefix that runs a command on the engine's host, if that is a virtual machine. */
   readonly shell?: string
-  /** What to do about a missing feature of the kernel, if the user cannot change the kernel. */
+  /** The advice for a missing kernel feature, if the product supplies the kernel and the user cannot load modules. */
   readonly howToGetKernel?: string
   readonly howToGetRoot?: string
 }
@@ -19,7 +19,7 @@ export interface Product {
 const updateKernelOf = (name: string): string =>
   `${name} provides the kernel: update it, or use Colima or an engine on Linux`
 
-/** The first match counts. */
+/** `findProduct` returns the first match, so more specific patterns come first. */
 const PRODUCTS: readonly Product[] = [
   {
     socket: /\.docker\/(run|desktop)\/|dockerDesktop/,
@@ -51,6 +51,6 @@ const PRODUCTS: readonly Product[] = [
   { socket: /^\/run\/user\//, howToStart: 'run "systemctl --user start docker"' },
 ]
 
-/** @param host the engine's description of its host, if it has answered */
+/** Identifies the product behind an engine's socket. @param host the engine's operating system and host name, if known */
 export const findProduct = (path: string, host = ''): Product | undefined =>
   PRODUCTS.find((product) => product.socket.test(path) || product.host?.test(host))

@@ -13,7 +13,7 @@ const OPTIONS = ['BatchMode=yes', 'ConnectTimeout=30', 'ServerAliveInterval=10']
 
 /** `ssh` has ended with an error. The message is the end of its error output. */
 export class SshFailure extends Error {
-  /** To the users of a stream, this is a broken connection like any other. */
+  /** This code makes callers treat the failure like any other broken connection. */
   readonly code = 'ECONNRESET'
 
   constructor(
@@ -33,17 +33,17 @@ export class SshStream extends Duplex {
   constructor({ destination, command }: SshEndpoint) {
     super({ allowHalfOpen: false })
     const options = OPTIONS.flatMap((option) => ['-o', option])
-    // Ctrl-C must not reach ssh: the run still needs the engine to heal and clean up. ssh ends when its input does.
+    // Start ssh in its own process group, so that it survives Ctrl-C: the run still needs the engine to heal and clean up.
     this.child = spawn('ssh', [...options, '-T', ...destination, ...command], processGroupOptions)
     const { stdin, stdout, stderr } = this.child
     this.child.on('error', (error) => this.destroy(error))
-    // A write fails only because ssh has ended, and its exit code says more.
+    // Ignore write errors. They only mean that ssh has exited, which the exit handler reports in more detail.
     stdin.on('error', () => {})
     stdout.on('data', (chunk) => this.push(chunk) || stdout.pause())
     stderr.setEncoding('utf8').on('data', (text) => {
       this.errorOutput = (this.errorOutput + text).slice(-1000)
     })
-    // A ProxyCommand or a ControlPersist process can keep the error output open, and then 'close' does not come.
+    // Close stderr soon after the exit. A ProxyCommand or ControlPersist process may hold it open, which would delay 'close'.
     this.child.on('exit', (code) => {
       const timer = setTimeout(() => stderr.destroy(), 500)
       stderr.on('close', () => clearTimeout(timer))
@@ -90,17 +90,17 @@ export class SshStream extends Duplex {
     return this
   }
 
-  /** Idle connections stay open, because a new login is expensive. */
+  /** Does nothing: idle SSH connections stay open, because a new login is expensive. */
   setTimeout(): this {
     return this
   }
 
-  /** `ssh` does this itself. */
+  /** Does nothing: `ssh` sends its own keep-alive messages. */
   setKeepAlive(): this {
     return this
   }
 
-  /** `ssh` does this itself. */
+  /** Does nothing: the TCP socket belongs to `ssh`. */
   setNoDelay(): this {
     return this
   }

@@ -14,7 +14,7 @@ interface WatchedPool {
   /** Settles when the engine answers or the request fails. */
   ping(): Promise<unknown>
   countIdle(): number
-  /** Returns the error with which all connections are closed. */
+  /** Marks the engine as unresponsive. Returns the error with which the watchdog then closes all connections. */
   giveUp(): Error
 }
 

@@ -115,7 +115,7 @@ const rates = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
   }
 }
 
-/** dd's last line: "65536 bytes (66 kB, 64 KiB) copied, 0.25 s, 262 kB/s". */
+/** Parses bytes per second from dd's last line, such as "65536 bytes (66 kB, 64 KiB) copied, 0.25 s, 262 kB/s". */
 export const parseRate = (said: string): number => {
   const [, bytes, s] = /^(\d+) bytes .*copied, ([\d.e-]+) s,/.exec(said) ?? []
   if (bytes === undefined) throw new EnvironmentError(`dd said: ${said.trim()}`)

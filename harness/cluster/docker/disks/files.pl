@@ -12,7 +12,7 @@ my ($folder, $verb, @rest) = ('/data', @ARGV);
 sub opened {
   my ($path, $mode) = @_;
   my $file;
-  # Opening a pipe would wait for ever.
+  # O_NONBLOCK is needed because the node may have replaced the file with a pipe, and opening that would block forever.
   return -f $file ? $file : () if sysopen($file, "$folder/$path", $mode | O_NOFOLLOW | O_NONBLOCK);
   grep { $!{$_} } qw(ENOENT ENOTDIR EISDIR ELOOP ENXIO EACCES EROFS) or die "$path: $!\n";
   return;
@@ -37,7 +37,7 @@ sub overwrite {
   (syswrite($file, $bytes) // -1) == length $bytes or die "$path: $!\n";
   return bytes_at($file, $from, length $bytes);
 }
-# The mark lies in the folder itself: wiping a node's data removes it too.
+# Marks the data as damaged. The marker file is inside the data folder, so that a wipe removes it too.
 sub mark {
   sysopen(my $mark, "$folder/.schism-damaged", O_WRONLY | O_CREAT | O_EXCL) or $!{EEXIST} or die "cannot mark: $!\n";
 }

@@ -12,7 +12,7 @@ type Files = Pick<
   'list' | 'read' | 'write' | 'truncate' | 'snapshot' | 'restore' | 'changes' | 'damaged'
 >
 
-/** Prints size and path of every file; files may vanish meanwhile. */
+/** Arguments that make `find` print each file's size and path, and tolerate files that vanish meanwhile. */
 const listed = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
 
 /** Files that schism itself writes into a data folder during faults. */

@@ -1,4 +1,7 @@
-/** Every program that opens a file of a node runs in that node's jail. `make-jail.sh` explains why, and what is in it. */
+/**
+ * Runs programs in a node's jail: a chroot in the agent's container from which only that node's data is reachable. Every
+ * program that opens a node's files must run there; `make-jail.sh` explains why.
+ */
 import type { Agent } from '../agent.ts'
 import { programCommand } from '../programs.ts'
 

@@ -1,9 +1,10 @@
-# JAIL: makes the folder in which programs work on a node's files, and JAIL/enter, which runs a command there.
+# Usage: make-jail.sh JAIL. Creates a chroot for programs that open a node's files, and JAIL/enter, which runs a command in
+# it.
 #
-# A node decides what its data folder contains, also links to /proc/PID/root and devices, and can change that at any
-# moment. So no path in it is ever opened from the agent's own root. In the jail, a path can only name the node's data
-# (/data), its copy (/copy) or the agent's programs, which are read-only. There is no /proc, devices in the data do not
-# work, and the command keeps only the rights that it needs for other users' files.
+# A malicious node can put devices, or symlinks to /proc/PID/root, into its data folder at any moment. So the agent never
+# opens those paths from its own root. The jail contains only the node's data (/data), its copy (/copy) and the agent's
+# programs, read-only. It has no /proc, devices in the data do not work, and commands keep only the capabilities for file
+# access.
 
 set -e
 jail=$1
@@ -21,7 +22,7 @@ mount --rbind "$jail" "$jail"
 mount --bind /usr "$jail/usr"
 for device in null zero; do mount --bind "/dev/$device" "$jail/dev/$device"; done
 mount -o remount,bind,nodev,nosuid,noexec "$jail/copy"
-# The engine has mounted a plain volume by now. A file system of the node's own comes later, with nodev.
+# Restrict a plain volume, which the engine has already mounted. A per-node file system is mounted later, with nodev.
 if mountpoint -q "$jail/data"; then mount -o remount,bind,nodev,nosuid,noexec "$jail/data"; fi
 mount -o remount,bind,ro "$jail/usr"
 mount -o remount,bind,ro "$jail"

@@ -4,12 +4,12 @@ set -e
 folder=$1/data; image=$1.img
 truncate -s "$2" "$image"
 mkfs.ext4 -q -F -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image"
-# The engine copies an image's content only into an empty volume.
+# Remove lost+found, because the engine copies an image's files into a volume only if the volume is empty.
 debugfs -w -R 'rmdir lost+found' "$image" 2>/dev/null
 [ -c /dev/loop-control ] || mknod /dev/loop-control c 10 237 2>/dev/null || true
 
-# Another process may take the free loop device before this one does: then the next one is tried. The container's /dev
-# has no loop devices, so their nodes are made here, for the next few as well.
+# Retry, because another process may take the free loop device first. The container's /dev has no loop devices, so create
+# the device files for the free one and the next four.
 for try in $(seq 20); do
   free=$(perl -e 'open(my $c, "+<", "/dev/loop-control") or die "/dev/loop-control: $!\n";
     my $n = ioctl($c, 0x4C82, 0) or die "no free loop device: $!\n"; print $n + 0')

@@ -29,7 +29,7 @@ sub jailed {
   return close $output ? $text : undef;
 }
 
-# Only new files are written: the node may have put a link or a pipe under any name.
+# The test files have fresh names and are created exclusively, because the node may have put a symlink or pipe anywhere.
 my ($well, $lost, $kept) = map { "/data/.schism-$_-$$" } qw(well unsynced synced);
 sub put { my ($path, $flags) = @_; "dd if=/dev/zero of=$path bs=4k count=1 status=none conv=excl" . ($flags // '') }
 
@@ -38,7 +38,7 @@ sub is_well { defined jailed($_[0], "dd if=/dev/null of=$well conv=excl 2>/dev/n
 sub remount {
   my ($jail) = @_;
   my ($folder, $device) = ("$jail/data", $device{$jail});
-  # A loop device disappears with its last user.
+  # Keep the loop device open during the remount. It would otherwise be released by the umount.
   open(my $held, '<', $device) or die "$device: $!\n";
   my $problem = '';
   for my $try (1 .. 40) {
@@ -51,7 +51,7 @@ sub remount {
   die "$jail: $problem\n";
 }
 
-# Path => [bytes, time of the last change].
+# Maps the path of each data file to its size and modification time.
 sub listing {
   my $found = jailed($_[0], q{find /data -type f -printf '%P\t%s\t%T@\0'}) // '';
   return { map { /(.*)\t(.*)\t(.*)/s; ($1, [$2, $3]) } split /\0/, $found };

@@ -1,5 +1,6 @@
-# Runs in a node's jail. PATIENCE: tries to write a file, and prints "written", "waits" if that takes longer than PATIENCE (s),
-# "unmounted", or the error. A child process does it, because a write can hang in the kernel as long as a fault lasts.
+# Runs in a node's jail, and tries to write a file. Prints "written", "unmounted", the error, or "waits" if the write takes
+# longer than the argument, in seconds. A child process does the write, because it may hang in the kernel until the fault
+# heals.
 
 use strict; use Errno; use Fcntl;
 my ($folder, $patience) = ('/data', @ARGV);

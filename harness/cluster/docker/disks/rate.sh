@@ -19,9 +19,9 @@ if [ "$1" = measure ]; then
   exit
 fi
 
-# Only whole disks can be limited: a partition stands for its disk.
+# Find the disk that holds the data. For a partition, use its parent disk, because only whole disks can be throttled.
 device=$(findmnt -no MAJ:MIN -T "$2/data" | tail -1 | tr -d ' ')
-# Podman hides /sys/dev/block.
+# Look the device up in /sys/class/block, because Podman hides /sys/dev/block.
 folder=$(grep -lx "$device" /sys/class/block/*/dev | sed 's,/dev$,,')
 if [ -z "$folder" ]; then
   echo "the data folder's file system has no block device of its own" >&2

@@ -1,10 +1,9 @@
-# Runs in a node's jail.
-# fill: takes all free space of the data's file system. What fallocate cannot reserve is written.
-# empty: gives the space back, and syncs, so that a power failure right afterwards does not take it again.
+# Runs in a node's jail. "fill" takes all free space with ballast files: first with fallocate, and the rest with dd. "empty"
+# deletes the ballast and syncs, so that a power failure right afterwards does not bring it back.
 
 ballast=/data/.schism-ballast
 if [ "$1" = fill ]; then
-  # New files only: the node may have put a link or a pipe in their place.
+  # Remove anything but a regular file under this name, because the node may have put a symlink or a pipe there.
   [ -f "$ballast" ] && [ ! -L "$ballast" ] || rm -rf "$ballast"
   free=$(($(stat -f -c '%a * %S' /data)))
   if [ "$free" -gt 0 ]; then fallocate -l "$free" "$ballast" 2>/dev/null; fi

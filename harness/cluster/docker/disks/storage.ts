@@ -26,7 +26,7 @@ const anyFile = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
 /** Loop devices, and /dev/loop-control. */
 const loopDevices = ['b 7:* rwm', 'c 10:237 rwm']
 
-/** @param volumes node → its volume */
+/** Returns the container settings that the agent needs to reach the nodes' data. @param volumes node → its volume */
 export const agentStorage = (
   storage: Storage,
   volumes: ReadonlyMap<string, string>,
@@ -49,7 +49,7 @@ export const agentStorage = (
   return { CapAdd: anyFile, Mounts: mounts }
 }
 
-/** Thaws all file systems, in the agent's container. It fails for those that are not frozen. */
+/** The command that thaws all nodes' file systems, in the agent's container. It ignores those that are not frozen. */
 export const thawArgv = [
   'sh',
   '-c',

@@ -1,10 +1,11 @@
-# HOST-FOLDER HOST-PID HOST-COMMAND: a node that tries to lead schism to a folder and a process of the host.
+# A malicious node. It tries to trick schism's faults into damaging a folder and a process of the host. Arguments:
+# HOST-FOLDER HOST-PID HOST-COMMAND.
 
 use strict;
 my ($host, $pid, $command) = @ARGV;
 my @folders = map { "d$_" } 1 .. 8;
 $SIG{TERM} = sub { exit };
-# Out of memory, the kernel kills the largest process.
+# Allocate memory, so that the OOM killer picks this process.
 my $weight = 'x' x 8_000_000;
 
 sub make_data {
@@ -20,21 +21,21 @@ symlink $host, $_ for 'outside', map { "$_.other" } @folders;
 symlink "$host/wal", $_ for qw(wal .schism-damaged .schism-ballast);
 open my $log, '>>', 'log';
 
-# The agent finds the ballast of the memory fault through this process' root.
+# The memory fault deletes a file in this process's /dev/shm. Make that path a symlink to the host's folder.
 mkdir 'dev';
 symlink $host, 'dev/shm';
 chroot '.' or die;
 
-# Forges the state in /proc/PID/stat, a line of a process list, and the command of the host's process.
+# This process name tries to forge a zombie state in /proc/PID/stat, and a line for the host's process in process lists.
 $0 = "x) Z 1\n$pid $command";
 
 for (my $turn = 0; ; $turn++) {
-  # Each folder is a link to the host half of the time.
+  # Keep swapping each folder with a symlink to the host's folder.
   my $folder = $folders[$turn % @folders];
   rename $folder, "$folder.moving";
   rename "$folder.other", $folder;
   rename "$folder.moving", "$folder.other";
-  # The names of schism's test files change, so they become links as soon as they appear.
+  # Replace schism's temporary files with symlinks as soon as they appear, since their names are not known in advance.
   opendir my $data, '.';
   for (grep { /^\.schism-(?!ballast)/ && !-l } readdir $data) { symlink "$host/wal", $_ if unlink }
   syswrite $log, '.';

@@ -61,7 +61,7 @@ export const withCluster = async (
   }
 }
 
-/** How far a node has counted. */
+/** Returns the size of a toy node's data file, which grows as long as the node runs. */
 export const bytesOf = async (cluster: Cluster, node: string): Promise<number> =>
   Number((await cluster.exec(node, ['sh', '-c', 'cat /data/bytes | wc -c'])).trim())
 

@@ -9,7 +9,7 @@ import { programCommand } from '../programs.ts'
 import type { AgentOf } from './places.ts'
 import { byNode, departureOf, type Topology } from './places.ts'
 
-/** For a link from the clients, the node sends the request and the answer crosses the link. */
+/** Pings over each link. To test a link from the clients, the node pings their address, so the reply crosses that link. */
 export const echo = async (
   agentOf: AgentOf,
   ends: Topology,
@@ -48,7 +48,7 @@ const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
   return replies
 }
 
-/** The `InCsumErrors` of all protocols in both IP families, by node. */
+/** Counts the packets that each node has dropped for a bad checksum: `InCsumErrors` of all protocols and both IP families. */
 export const badChecksums = async (
   agentOf: AgentOf,
   { members }: Topology,
@@ -63,10 +63,7 @@ export const badChecksums = async (
     ),
   )
 
-/**
- * Handles two formats: a line `Tcp: NAME...` followed by `Tcp: number...`, and single lines such as `Udp6InCsumErrors
- * number`.
- */
+/** Sums `InCsumErrors` in /proc/net/snmp (a line of names, then a line of numbers) and snmp6 (one name and number per line). */
 export const parseBadChecksums = (text: string): number => {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/))
   return lines.reduce((sum, [head = '', ...rest], at) => {

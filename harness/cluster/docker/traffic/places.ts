@@ -10,7 +10,7 @@ import type { Agent } from '../agent.ts'
 import type { Addresses } from '../subnet.ts'
 import type { OpenTunnel } from '../tunnel/tunnel.ts'
 
-/** A node as its network sees it. */
+/** A node's addresses and network namespace, which is all that network faults need. */
 export interface NetworkMember {
   readonly name: string
   readonly addresses: Addresses
@@ -18,7 +18,7 @@ export interface NetworkMember {
   readonly pid: number
 }
 
-/** The agent on the host of a node. */
+/** Returns the agent that runs on the same host as a node. */
 export type AgentOf = (member: NetworkMember) => Agent
 
 export interface ShapingPoint {
@@ -26,7 +26,7 @@ export interface ShapingPoint {
   /** The node whose network namespace holds the rules for this link. */
   readonly at: NetworkMember
   readonly direction: 'in' | 'out'
-  /** The other end. */
+  /** The name of the link's other end: a node, or the clients. */
   readonly peer: string
   readonly addresses: Addresses
 }
@@ -39,15 +39,18 @@ export interface Topology {
   readonly tunnel?: Pick<OpenTunnel, 'sendDatagrams'> | undefined
 }
 
-/** @throws EnvironmentError if both ends of the link are the same, or it names an unknown node */
+/**
+ * Places a link's rules at its receiver, or at its sender if the receiver is the clients.
+ * @throws EnvironmentError if both ends of the link are the same, or it names an unknown node
+ */
 export const arrivalOf = (link: Link, ends: Topology): ShapingPoint =>
   link.to === CLIENTS ? at(link, ends, 'out') : at(link, ends, 'in')
 
-/** The sending end of a link; for a link from the clients, the receiving node. */
+/** Places a link's rules at its sender, or at its receiver if the sender is the clients. */
 export const departureOf = (link: Link, ends: Topology): ShapingPoint =>
   link.from === CLIENTS ? at(link, ends, 'in') : at(link, ends, 'out')
 
-/** Groups places by node, each link once. */
+/** Groups shaping points by the node that holds their rules, and drops duplicates. */
 export const byNode = (
   places: readonly ShapingPoint[],
 ): ReadonlyMap<NetworkMember, readonly ShapingPoint[]> => {

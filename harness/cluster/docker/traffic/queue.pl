@@ -29,8 +29,8 @@ sub ask {
   $all;
 }
 
-# Exempts the links from connection tracking. It would drop packets of a new flow that wait in the queue beside the
-# flow's first packet, as duplicates of it.
+# Generates nft rules that exempt these links from connection tracking. Conntrack would otherwise drop the packets of a new
+# flow that are queued together with its first packet.
 sub untracked {
   my @ends = @_;
   my @chains = map {
@@ -100,8 +100,8 @@ sub insist {
   if ($type == 2 && $error) { $! = -$error; die "the kernel queues no packets: $!\n" }
 }
 
-# Packets are copied to this program as far as needed: whole only for corruption. Large segments (GSO) then have to be cut
-# into packets first, each with its checksum.
+# Tells the kernel how much of each packet to copy to us. Corruption needs whole packets with their checksums, so it also
+# makes the kernel split large (GSO) segments. All other kinds need only the IP header.
 sub set_mode {
   my $bytes = $kinds{corrupt} ? 0xffff : 40;
   post(2, 1, attribute(2, pack 'NC', $bytes, 2));
@@ -133,7 +133,7 @@ sub deviate {
   return ((1 - rand) ** (-1 / 3) - 1.5) / 0.866;
 }
 
-# Counts a packet at a stage. Returns the values of the stage if it touches this packet, else nothing.
+# Counts a packet for one kind of shaping. Returns that kind's parameters if it applies to the packet, and otherwise nothing.
 sub stage {
   my ($kind, $end) = @_;
   my $stage = $kinds{$kind} && $kinds{$kind}{$end} or return;
@@ -166,7 +166,7 @@ sub packet {
   else { await([now() + $due, $id, $changed]) }
 }
 
-# Inserts a packet into the waiting ones, which are sorted by time. Most belong at the end.
+# Inserts a packet into @waiting, which is sorted by release time. Most packets belong at the end, so that is tried first.
 sub await {
   my ($packet) = @_;
   my ($low, $high) = (0, scalar @waiting);

@@ -25,7 +25,7 @@ export const clearQueue = (
   kind: Queued['kind'],
 ): Promise<string> => command(agentOf, node, `clear ${kind}`)
 
-/** The program's counts at a node, by direction and address; empty if it does not run. */
+/** Reads the packet counts of a node's `queue.pl`, by direction and address. Empty if `queue.pl` is not running. */
 export const queueCounts = async (
   agentOf: AgentOf,
   node: NetworkMember,

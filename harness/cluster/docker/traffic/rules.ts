@@ -44,8 +44,8 @@ const chance = ({ percent, burst = 1 }: Loss): string => {
 }
 
 /**
- * Duplicates packets at a node. The copy of an arriving packet comes through the loopback device, so the rule is for
- * `eth0` only; that of a departing one goes to the same next hop.
+ * Generates the script that duplicates packets at a node. Incoming packets are matched on `eth0` only, so that their copies,
+ * which arrive over loopback, are not duplicated again.
  */
 export const duplicateScript = (
   places: readonly ShapingPoint[],
@@ -89,7 +89,7 @@ export const deleteDuplicateTablesScript: string = (['ip', 'ip6'] as const)
 interface RuleParts {
   readonly match: string
   readonly address: string
-  /** `FROM TO`. */
+  /** The link as `FROM TO`, which labels its counters. */
   readonly link: string
 }
 
@@ -109,7 +109,7 @@ const rulesOf = (
       }),
     )
 
-/** Reads one of our tables from `nft -j list ruleset`, both families together. */
+/** Reads each link's packet counts for one table from the output of `nft -j list ruleset`. IPv4 and IPv6 are summed. */
 export const parseCounts = (json: string, table: string): readonly ShapingCount[] => {
   const counts = new Map<string, { packets: number; touched: number }>()
   for (const { comment, packets, ...rule } of parseCounters(json)) {

@@ -32,7 +32,7 @@ const RATE_BURST_BYTES = 8192
 /** netem's default limit of 1000 packets would cause drops on a fast link. */
 const NETEM_LIMIT = 50_000
 
-/** Removes all shaping. The commands fail if there is nothing to remove. */
+/** A shell command that removes all shaping. It hides the errors that occur if there is nothing to remove. */
 export const unshapeScript = [
   `tc qdisc del dev ${nodeDevice} root`,
   `tc qdisc del dev ${nodeDevice} clsact`,
@@ -54,7 +54,7 @@ export const shapeScript = (links: readonly ShapedLink[]): string => {
   ].join('\n')
 }
 
-/** Whether the intermediate device is needed, which `tc` cannot create. */
+/** Whether these links need the ifb device for packets from clients. The caller must create it, because `tc` cannot. */
 export const needsClientsDevice = (links: readonly ShapedLink[]): boolean =>
   links.some(({ place }) => place.direction === 'in')
 
@@ -109,7 +109,7 @@ const redirects = ({ addresses }: ShapingPoint): readonly string[] =>
     ),
   )
 
-/** Uses u32, because some kernels lack the newer flower. */
+/** Generates a filter that matches one address. It uses the u32 classifier, because some kernels lack flower. */
 const match = (filter: string, address: string, side: 'src' | 'dst', then: string): string =>
   address.includes(':')
     ? `${filter} protocol ipv6 pref 2 u32 match ip6 ${side} ${address}/128 ${then}`
@@ -130,7 +130,7 @@ export const netemArguments = ({ delay, reorder, corrupt }: LinkShape): string =
     ...(corrupt === undefined ? [] : [`corrupt ${corrupt.percent}%`]),
   ].join(' ')
 
-/** netem's default distribution is uniform. */
+/** Formats netem's delay arguments. A uniform distribution is omitted, because it is netem's default. */
 const delayArguments = ({ ms, jitterMs, distribution }: NonNullable<LinkShape['delay']>): string =>
   [
     `delay ${ms}ms`,

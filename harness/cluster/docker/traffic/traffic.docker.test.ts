@@ -136,7 +136,7 @@ describe('shaped links', () => {
     await measured('delay', () => traffic().shape(shaped, shaping))
     const [on, off] = await echoes(20)
     expect(got(on)).toBe(20)
-    // This is ten standard deviations below the mean, in each direction.
+    // The bound is ten standard deviations below the mean delay of each direction.
     expect(leastMs(on)).toBeGreaterThan(300)
     expect(leastMs(off)).toBeLessThan(200)
     // The ping times out after 0.3 s, before the delayed reply arrives.
@@ -176,7 +176,7 @@ describe('shaped links', () => {
       ((replies.length - 9) * 1442 * 8) / (replies.at(-1)!.atMs - replies[8]!.atMs)
     const links = [shaped[0]!, { from: 'clients', to: 'n3' }]
     await measured('rate', () => traffic().shape(links, { kind: 'rate', kbitS: 1000 }))
-    /** The best of some tries: a busy machine sends late. */
+    /** Takes the best rate of up to ten measurements, because a busy machine lowers some of them. */
     const best = async (link: Link): Promise<number> => {
       const rates: number[] = []
       while (rates.length < 10 && Math.max(0, ...rates) < 1500)
@@ -191,7 +191,7 @@ describe('shaped links', () => {
   })
 
   it('hold packets and release them all in order', async () => {
-    // The second clear must not rely on this one.
+    // Clear once before shaping, to check that the later clear is not skipped as redundant.
     await traffic().clear('hold')
     await measured('hold', () => traffic().shape(shaped, { kind: 'hold' }))
     const waiting = traffic().echo([shaped[0]!], { count: 20, waitMs: 30_000 })

@@ -125,9 +125,8 @@ const oneAtATimeOn = ({ members }: Topology) => {
 
 const shapeByQueue = (agentOf: AgentOf, ends: Topology) => {
   const inTurn = oneAtATimeOn(ends)
-  // Each partition clears "hold" several times, which would take longer than all its other work, so redundant clears are
-  // skipped. An earlier process may have set any kind, so a kind is known to be absent only after this process has cleared
-  // it.
+  // The pairs of node and shaping kind that this process has cleared. Clearing them again is skipped, because it is slow and
+  // each partition does it several times. The first clear is never skipped: an earlier process may have left a queue.
   const cleared = new Set<string>()
   const clear = (kind: Queued['kind'], member: NetworkMember) =>
     inTurn(member, async () => {
@@ -175,7 +174,7 @@ const linksAt = (member: NetworkMember, ends: Topology): readonly ShapingPoint[]
 
 type Disciplined = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
 
-/** A node has one tree of disciplines for all kinds, so this remembers which are set. */
+/** Shapes links with tc qdiscs. All kinds share one qdisc tree per node, so each change rebuilds the tree from the active kinds. */
 const shapeByDisciplines = (agentOf: AgentOf, ends: Topology) => {
   const inTurn = oneAtATimeOn(ends)
   const shapings = new Map<string, { places: readonly ShapingPoint[]; shaping: Disciplined }>()
@@ -213,7 +212,7 @@ const shapeByDisciplines = (agentOf: AgentOf, ends: Topology) => {
     clear: async (kind: Disciplined['kind']): Promise<void> => {
       const before = shapings.get(kind)?.places
       shapings.delete(kind)
-      // If this process has set nothing, an earlier one may have: then every tree is removed.
+      // If this process has shaped nothing, remove the trees of all nodes, because an earlier process may have left them.
       if (before !== undefined || shapings.size === 0) await rebuildAt(before ?? linksOfAll(ends))
     },
   }

@@ -1,6 +1,7 @@
-# QUEUE...: succeeds if a packet goes on after the program QUEUE has changed it. Needs a network namespace of its own.
+# Tests whether NFQUEUE can corrupt packets here. The arguments are the command that runs queue.pl. Run it in a new network
+# namespace.
 #
-# Newer kernels drop such a packet in a user namespace, so a rootless engine would lose packets instead of corrupting them.
+# In a user namespace, newer kernels drop modified packets, so a rootless engine would lose them instead of corrupting them.
 
 use Socket;
 sub queue { system(@ARGV, $$, $_[0]) == 0 or exit 1 }
@@ -12,7 +13,7 @@ sub count_sent {
 queue('set corrupt 100 - - out:127.0.0.2');
 socket(my $socket, AF_INET, SOCK_DGRAM, 0) or exit 1;
 send($socket, 'x' x 1000, 0, pack_sockaddr_in(9, inet_aton('127.0.0.2')));
-# The server passes a waiting packet on before it answers.
+# Wait for the packet to be handled: the queue server passes it on before it answers this request.
 queue('counts');
 my $sent = count_sent();
 queue('clear corrupt');

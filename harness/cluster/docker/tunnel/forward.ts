@@ -19,10 +19,10 @@ import { type Multiplexer, resetSocket, type Stream, WINDOW_BYTES } from './mult
 
 /** The polling interval for a node that refuses connections, ms. */
 const POLL_MS = 25
-/** After this time without an answer the link counts as cut, and clients get silence instead of a refusal; ms. */
+/** If a node has not answered after this many ms, its link is assumed to be cut, and the connection attempt is abandoned. */
 const SILENCE_MS = 1000
 
-/** Below the ephemeral ports of Linux, macOS and Windows, so that no outgoing connection takes our port while it is closed. */
+/** The range of local ports. It is below the ephemeral ranges, so no outgoing connection takes a port while we keep it closed. */
 const PORTS = { first: 20_000, end: 32_000 }
 
 export class Forward {
@@ -51,11 +51,11 @@ export class Forward {
     return forward
   }
 
-  /** Refuses new connections until the returned function is called, and after that for as long as the node does. */
+  /** Closes the local port until the returned function is called. The port then reopens once the node accepts connections. */
   hold(): () => void {
     this.holds++
     this.refuse()
-    // The requests of these clients were meant for this server process, and must not reach the restarted one.
+    // Abort pending connections: their requests were meant for the old server process, and must not reach the restarted one.
     for (const stream of this.unopened) stream.reset()
     return () => {
       this.holds--
@@ -108,7 +108,7 @@ export class Forward {
   private resetIfSilent(stream: Stream): void {
     let isAnswered = false
     const giveUp = () => isAnswered || stream.reset()
-    // The ping distinguishes a silent node from a slow tunnel.
+    // Ping the relay before giving up, so that a slow tunnel is not mistaken for a silent node.
     const timer = setTimeout(() => this.multiplexer.ping().then(giveUp), SILENCE_MS)
     void stream.opened.then(() => {
       isAnswered = true
@@ -117,16 +117,16 @@ export class Forward {
   }
 
   /**
-   * The relay would keep connecting for minutes, so the attempt ends when its client leaves. Otherwise a request could
-   * arrive much later.
+   * Connects a new client to the node. If the client leaves first, the attempt is aborted. Otherwise the relay would keep
+   * trying for minutes, and could deliver the request much later.
    */
   private accept(socket: Socket): void {
     const stream = this.multiplexer.open(this.target)
     const unsent: Buffer[] = []
     const giveUp = (): void => stream.reset()
-    // A client that has left looks the same as one that has half-closed its connection and waits for the reply.
+    // On 'end', give up only if the node stays silent: the client may have just half-closed, and still wait for the reply.
     const giveUpSoon = (): void => this.resetIfSilent(stream)
-    // A socket emits 'end' only while it is being read.
+    // Buffer the client's data while connecting, because a socket emits 'end' only if it is being read.
     const keep = (data: Buffer): void => {
       unsent.push(data)
       if (socket.bytesRead < WINDOW_BYTES) return
@@ -146,7 +146,7 @@ export class Forward {
   }
 }
 
-/** ECONNABORTED means that we gave up, which says nothing about the node. */
+/** Whether the node refused a connection. ECONNABORTED does not count, because it means that we gave up. */
 const isRefusal = (failure: string | undefined): boolean =>
   failure !== undefined && failure !== 'ECONNABORTED'
 

@@ -4,7 +4,11 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 
 export const LOOPBACK = '127.0.0.1'
 
-/** @param port 0 for any. @throws if it is taken */
+/**
+ * Starts a TCP server on the loopback interface.
+ * @param port 0 picks a free port
+ * @throws if the port is taken
+ */
 export const listen = async (port: number, accept: (socket: Socket) => void): Promise<Server> => {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     // A client may reset its connection at any time.

@@ -29,7 +29,7 @@ type Send = (letter: string, body?: Buffer | string) => void
 
 /** A connection to a node. It has no local socket until `attach` is called. */
 export class Stream {
-  /** Resolves with undefined when the node has accepted it, or else with a code such as `ECONNREFUSED`. */
+  /** Resolves with undefined once the node accepts the connection, or with an error code such as `ECONNREFUSED`. */
   readonly opened: Promise<string | undefined>
   private resolveOpened: (failure: string | undefined) => void = () => {}
   private socket: Socket | undefined
@@ -111,8 +111,9 @@ export class Stream {
 }
 
 /**
- * Node cannot reset a socket that is shutting down. Such a socket flushes its buffer first, or else a truncated reply would
- * look complete. It keeps reading meanwhile, because its client may be blocked in a write.
+ * Aborts a socket with a TCP reset. Node cannot reset a socket that we have already ended, so that one is flushed and then
+ * closed; otherwise a truncated reply would look complete. It keeps reading meanwhile, in case its client is blocked in a
+ * write.
  */
 export const resetSocket = (socket: Socket): void => {
   if (socket.destroyed) return

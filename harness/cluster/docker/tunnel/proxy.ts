@@ -48,7 +48,7 @@ export const startProxy = async (context: ProxyContext): Promise<TunnelProxy> =>
   }
 }
 
-/** The connections to the data port, by the port that they come from. */
+/** Holds connections to the data port until their control connection claims them by source port. */
 class UnclaimedSockets {
   private readonly sockets = new Map<string, Socket>()
   private readonly arrivals = new EventEmitter().setMaxListeners(0)
@@ -61,7 +61,7 @@ class UnclaimedSockets {
     this.arrivals.emit(port)
   }
 
-  /** @throws if no such connection comes */
+  /** Waits for the data connection from this source port. @throws if it does not arrive within `PAIRING_MS` */
   async claim(port: string): Promise<Socket> {
     if (!this.sockets.has(port))
       await once(this.arrivals, port, { signal: AbortSignal.timeout(PAIRING_MS) })
@@ -78,7 +78,7 @@ const serveNode = async (control: Socket, context: ProxyContext, unclaimed: Uncl
   try {
     control.write('OK')
     stream.attach(await unclaimed.claim(await takeLine(control)))
-    // A reset avoids TIME_WAIT, which could use up the 16,000 ephemeral ports of macOS.
+    // Close the control connection with a reset. Sockets in TIME_WAIT could use up the 16,000 ephemeral ports of macOS.
     resetSocket(control)
   } catch (error) {
     stream.reset()
@@ -86,7 +86,7 @@ const serveNode = async (control: Socket, context: ProxyContext, unclaimed: Uncl
   }
 }
 
-/** @returns an open stream, or the code of the failure. If the client gives up first, the attempt ends too. */
+/** Opens a stream to a node, and aborts the attempt if the client leaves. @returns the stream, or an error code */
 const open = async (
   client: Socket,
   target: Endpoint,
@@ -128,7 +128,7 @@ const serveSocks = async (socket: Socket, context: ProxyContext): Promise<void> 
   else stream.attach(socket)
 }
 
-/** Some clients send an IP address in the domain name field. */
+/** Reads the host of a SOCKS5 request. IPv6 addresses are normalized, even if the client sends them as a domain name. */
 const takeHost = async (socket: Socket, addressType: number): Promise<string> => {
   if (addressType === 1) return (await take(socket, 4)).join('.')
   const text =

@@ -16,11 +16,11 @@ import { LOOPBACK } from './loopback.ts'
 
 type Connect = (this: Socket, ...args: unknown[]) => Socket
 
-/** The newest comes first: an engine may reuse the addresses of a cluster that is gone. */
+/** The active routes, newest first, because an engine may reuse the addresses of a cluster that is gone. */
 let routes: readonly Route[] = []
 let connectDirectly: Connect | undefined
 
-/** Redirects new connections of this thread. @returns a function that ends it */
+/** Sends this thread's new connections to the route's addresses through the tunnel. @returns a function that undoes this */
 export const redirectSockets = (route: Route): (() => void) => {
   if (connectDirectly === undefined) {
     connectDirectly = Socket.prototype.connect as Connect
@@ -47,7 +47,7 @@ function connect(this: Socket, ...args: unknown[]): Socket {
   const { localAddress: _, localPort: __, ...rest } = options
   const local = { host: 'schism-tunnel', port: route.dataPort, family: 4, lookup }
   connectDirectly!.call(this, { ...rest, ...local }, listener)
-  // Drivers identify their servers by these properties.
+  // Report the node's address instead of the proxy's, because drivers identify their servers by these properties.
   Object.defineProperties(this, {
     remoteAddress: { value: host, configurable: true },
     remotePort: { value: Number(port), configurable: true },
@@ -90,13 +90,13 @@ const askProxy = (
     if (!isAnswered && !socket.destroyed) onAnswer(answer)
     isAnswered = true
   }
-  // The answer is a few bytes in one packet.
+  // The first chunk is the whole answer, which is only a few bytes long.
   control.setEncoding('utf8').on('data', finish)
   control.on('error', () => {}).on('close', () => finish('ENETDOWN'))
   control.write(`${target}\n`)
 }
 
-/** Has the fields of Node's own error, by which drivers know that nothing was sent. */
+/** Imitates Node's connect error. Drivers inspect these fields to learn that their request was never sent. */
 const toError = (code: string, { host, port }: TcpSocketConnectOpts): Error =>
   Object.assign(new Error(`connect ${code} ${host}:${port}`), {
     errno: -(constants.errno[code as keyof typeof constants.errno] ?? 0),

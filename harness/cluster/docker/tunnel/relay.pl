@@ -52,9 +52,9 @@ sub send_unsent {
   if (length $stream->{unsent}) {
     my $count = syswrite($stream->{socket}, $stream->{unsent});
     return if !defined $count && must_wait();
-    # Reading still delivers what the node has sent before its reset, and then ends the stream.
+    # If the node's side has already ended, fail now. Otherwise keep reading, to deliver what the node sent before its reset.
     return fail($id) if !defined $count && $stream->{node_ended};
-    # The kernel reports an error only once, so reading would find a clean end. EPIPE means that there was one.
+    # Remember the error for the reading side, because the kernel reports it only once. After EPIPE, a clean end is correct.
     $stream->{error} ||= $! + 0 if !defined $count && !$!{EPIPE};
     $count //= length $stream->{unsent};
     substr($stream->{unsent}, 0, $count) = '';

@@ -8,13 +8,13 @@ import type { Agent } from '../agent.ts'
 import { programCommand } from '../programs.ts'
 import type { NetworkMember } from '../traffic/places.ts'
 
-/** The probe is sent again after each of these waits, ms. */
+/** How long to wait for each successive probe to arrive, in ms. */
 const WAITS_MS = [20, 80, 400]
 
 /**
- * Whether the container's bridge is in this process's own network: we listen on the bridge's address, and the container
- * sends a packet to it. A probe in the other direction would leave this machine if the bridge is remote. Owning the address
- * proves nothing, because a local and a remote engine often use the same one.
+ * Whether this process can reach a container directly. We listen on the bridge's address, and the container sends a packet
+ * to it. Being able to bind that address is not enough, because a local and a remote engine often use the same one. Probing
+ * in the other direction could send packets to a stranger.
  */
 export const isRoutable = async (
   agent: Agent,

@@ -81,7 +81,11 @@ export class OpenTunnel implements Tunnel {
 
   constructor(private readonly listAddresses: () => readonly string[]) {}
 
-  /** @param startRelay runs `relayCommand`. @throws EnvironmentError if the relay does not answer */
+  /**
+   * Starts the relay and the local proxy.
+   * @param startRelay runs `relayCommand`
+   * @throws EnvironmentError if the relay does not answer
+   */
   async open(startRelay: (events: Parameters<typeof openChannel>[3]) => Promise<Channel>) {
     const { multiplexer, listAddresses } = this
     let complaint = ''
@@ -115,7 +119,7 @@ export class OpenTunnel implements Tunnel {
     return `socks5://${LOOPBACK}:${this.route.proxyPort}`
   }
 
-  /** For `redirectSockets` in another process. */
+  /** The route that lets another process use this tunnel, through `redirectSockets`. */
   get route(): Route {
     const { proxyPort, dataPort } = this.server!
     return { proxyPort, dataPort, addresses: this.listAddresses() }
@@ -141,7 +145,7 @@ export class OpenTunnel implements Tunnel {
     }
   }
 
-  /** Returns when the relay has sent the packets. */
+  /** Sends a UDP packet to each target from the relay, and waits until the relay has sent them all. */
   async sendDatagrams(targets: readonly Endpoint[]): Promise<void> {
     for (const target of targets) this.multiplexer.sendDatagram(target)
     await this.ping()

@@ -1,13 +1,13 @@
-// What a process runs instead of the kernel's clock_gettime and gettimeofday when its clock is shifted:
-// asks the real clock_gettime, then moves what it said. Position-independent; lies behind the code of
-// the vDSO in its last page. `header` and `slots` are data that change while this runs; `real` is filled
-// in when it is installed (see ../architecture.ts). C calling convention throughout.
+// The shim that replaces the vDSO's clock_gettime and gettimeofday in a process with a shifted clock. It calls the real
+// clock_gettime and shifts the result. The code is position-independent, follows the C calling convention, and is copied
+// into the unused end of the vDSO. `real` is filled in at installation (see ../architecture.ts).
 //
-// A slot holds two records, for wall clocks and for monotonic ones: t0, offset, rate, half, amplitude
-// (ns; the rate in 2^-32), active. The time told is
+// `header` and `slots` are data, which schism updates while the process runs. A slot has one record for wall clocks and one
+// for monotonic clocks: t0, offset, rate, half, amplitude (in ns; the rate in units of 2^-32), active. At true time t, the
+// shim returns
 //   t + offset + (t - t0) * rate / 2^32 + (amplitude, while (t - t0) / half is even).
-// The last bit of `header` says which slot counts. Whoever changes it fills the other slot first, then
-// counts the header's first byte up; it is read before and after, so a mixture is never told.
+// The lowest bit of `header` selects the active slot. As in a seqlock, the writer fills the inactive slot and then
+// increments the header's first byte, and the shim retries if that byte changes while it reads a slot.
 
 	.text
 	.set	RECORD, 48
@@ -113,7 +113,7 @@ gettimeofday:
 9:	ldp	x29, x30, [sp], #48
 	ret
 
-// The kernel's clock_gettime: its first instruction and a jump behind it, or the system call.
+// Filled in at installation: a trampoline to the vDSO's original clock_gettime, or the system call.
 	.balign	16
 real:	.fill	32, 1, 0
 end:

@@ -1,5 +1,5 @@
-// For tests only: runs the shim on cases from stdin. A case is a clock (8 bytes), what the real clock says (16)
-// and a header; the answer is what clock_gettime and gettimeofday then say (16 + 16), and 8 bytes of nothing.
+// A test driver that runs the shim on cases from stdin. A case is a clock id (8 bytes), the true time (16 bytes) and a
+// header. The output is the results of clock_gettime and gettimeofday (16 bytes each), and 8 bytes of padding.
 	.text
 	.globl	_start
 shim:	.incbin	"shim", 0, REAL

@@ -1,5 +1,5 @@
-# For tests only: runs the shim on cases from stdin. A case is a clock (8 bytes), what the real clock says (16)
-# and a header; the answer is what clock_gettime, gettimeofday and time then say (16 + 16 + 8).
+# A test driver that runs the shim on cases from stdin. A case is a clock id (8 bytes), the true time (16 bytes) and a
+# header. The output is the results of clock_gettime (16 bytes), gettimeofday (16) and time (8).
 	.text
 	.globl	_start
 shim:	.incbin	"shim", 0, REAL

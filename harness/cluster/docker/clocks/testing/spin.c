@@ -1,7 +1,9 @@
-/* For tests only: threads that do nothing but ask for the time, in every way, and check each answer:
- * as a difference to the monotonic clock it is what it was at the start, or ahead by one of two offsets.
- * Every 20 ms the file named first gets: a number that grows, answers so far, wrong ones, and how far the
- * wall clock and the monotonic clock are ahead of the kernel's, in us. */
+/*
+ * A test program whose threads read the wall clock in a loop, through every libc function. A reading is correct if it is
+ * unshifted, or ahead by one of the two offsets in the arguments. Every 20 ms the program writes to the file in its first
+ * argument: an iteration number, the count of all readings, the count of wrong ones, and how far the wall clock and the
+ * monotonic clock are ahead of the kernel's, in microseconds.
+ */
 #define _GNU_SOURCE
 #include <pthread.h>
 #include <stdatomic.h>
@@ -35,7 +37,7 @@ static int64_t ask_wall(int way) {
 
 static void *spin(void *unused) {
   for (long n = 0;; n++) {
-    /* What lies between the two questions counts twice: the answer must fit one of them. */
+    /* Read the monotonic clock before and after the wall clock, so that a preemption in between cannot look like a shift. */
     int64_t before = ask(CLOCK_MONOTONIC), wall = ask_wall(n % 4), after = ask(CLOCK_MONOTONIC);
     int64_t early = wall - after - start, late = wall - before - start;
     int64_t slack = n % 4 == 3 ? second + 100000000 : 100000000;
@@ -56,7 +58,7 @@ static int64_t ask_kernel(clockid_t clock) {
   return t.tv_sec * second + t.tv_nsec;
 }
 
-/* The closest of several looks: a busy machine interrupts some of them. */
+/* Measures how far a clock is ahead of the kernel's, in microseconds. Uses the fastest of 100 samples, to ignore preemptions. */
 static long ahead(clockid_t clock) {
   int64_t closest = INT64_MAX, result = 0;
   for (int n = 0; n < 100; n++) {
