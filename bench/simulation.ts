@@ -122,7 +122,7 @@ const bareLoopUs = async (steps: number): Promise<number> => {
       if (--left > 0) scheduler.at(scheduler.now() + 1e6, step)
       if (left > 0) return
       resolve()
-      scheduler.stir()
+      scheduler.notifyPromiseSettled()
     }
     for (let one = 0; one < PENDING_EVENTS; one++) scheduler.at(one, step)
   })

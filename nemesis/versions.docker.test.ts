@@ -3,7 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { bytesOf, toySystem, withCluster } from '../harness/cluster/docker/testing/toy-cluster.ts'
+import {
+  readCounter,
+  toySystem,
+  withCluster,
+} from '../harness/cluster/docker/testing/toy-cluster.ts'
 import upgrade from './upgrade.ts'
 
 const packages = ['iputils-ping']
@@ -24,7 +28,7 @@ test('an interrupted upgrade leaves two versions, and healing finishes it', asyn
       return (await Promise.all(all)).map((text) => text.split('.')[0])
     }
     expect(await releases()).toEqual(['12', '12'])
-    const before = await bytesOf(cluster, 'n1')
+    const before = await readCounter(cluster, 'n1')
     const injection = await upgrade.inject(cluster, { order: 'rolling', nodes: 1 })
     expect(await upgrade.observe(cluster, injection)).toMatchObject({ held: true })
     expect(await releases()).toEqual(['13', '12'])
@@ -32,7 +36,7 @@ test('an interrupted upgrade leaves two versions, and healing finishes it', asyn
     await upgrade.heal(cluster)
     expect(await upgrade.healed(cluster, injection)).toMatchObject({ held: true })
     expect(await releases()).toEqual(['13', '13'])
-    expect(await bytesOf(cluster, 'n1')).toBeGreaterThan(before)
+    expect(await readCounter(cluster, 'n1')).toBeGreaterThan(before)
     const folder = mkdtempSync(join(tmpdir(), 'schism-logs-'))
     await cluster.saveLogs(folder)
     // The saved log covers both versions, so it has two start lines.

@@ -14,7 +14,7 @@ import {
   PINS_FILE,
   readPins,
 } from '../harness/cluster/docker/pins.ts'
-import { findSource, toCondaPlatform } from '../harness/cluster/docker/processor.ts'
+import { findImageSource, toCondaPlatform } from '../harness/cluster/docker/processor.ts'
 import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
 import { messageOf } from '../harness/errors.ts'
 import { debianReleases } from '../harness/plugin/container.ts'
@@ -27,7 +27,7 @@ const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
   image,
   ...Object.values(versions),
 ])
-const listSources = (one: string) => images.flatMap((image) => findSource(image, one) ?? [])
+const listSources = (one: string) => images.flatMap((image) => findImageSource(image, one) ?? [])
 const condaFiles = { ...old.condaFiles }
 
 /** Returns a pin for each name, and looks up only the names that are not in `known`. */

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import {
   assembleCommand,
   parseShim,
-  sources,
+  shimSources,
 } from '../harness/cluster/docker/clocks/testing/assemble.ts'
 
 const folder = join(import.meta.dirname, '..', 'harness', 'cluster', 'docker', 'clocks')
@@ -32,7 +32,7 @@ export interface Shim {
 const lines = (code: string): string =>
   (code.match(/.{1,92}/g) ?? []).map((part) => `    '${part}'`).join(' +\n')
 
-const shims = Object.entries(sources).map(([name, { file, tools }]) => {
+const shims = Object.entries(shimSources).map(([name, { file, tools }]) => {
   const command = assembleCommand(join(folder, 'asm', file), tools)
   const { code, labels } = parseShim(execFileSync('sh', ['-c', command], { encoding: 'utf8' }))
   const labelLines = Object.entries(labels).map(([label, offset]) => `    ${label}: ${offset},`)

@@ -25,8 +25,8 @@ const simulate = (reason) => {
 
 const runContainers = async () => {
   // Docker may respond and still be unable to start a container or to cut a network link.
-  const { missing } = await import(probe.href)
-  const obstacle = await missing().catch((error) => error.message)
+  const { whyNoCluster } = await import(probe.href)
+  const obstacle = await whyNoCluster().catch((error) => error.message)
   if (obstacle !== undefined) return simulate(obstacle)
   const exitCode = schism(real)
   // Do not fall back to a simulation if the run reached a verdict (0 or 1) or the user interrupted it (130).

@@ -8,7 +8,7 @@ import { isInside, relativePath } from '../../results/platform.ts'
 import type { RunSpec } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { mapPaths } from '../../results/user-system.ts'
-import { compareVersions, findVersion, versionsOf } from '../cluster/versions.ts'
+import { compareVersions, findVersion, listSystemVersions } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
 import { git } from '../executor/checkout.ts'
 import { describeResult, type Executor, type Job } from '../executor/executor.ts'
@@ -29,7 +29,7 @@ export const listVersions = (
   system: System,
   newest = system.version,
 ): readonly Build[] => {
-  const all = versionsOf(system)
+  const all = listSystemVersions(system)
   const [from, to] = (asked ?? `..${newest}`).split('..') as [string, string?]
   const isWithin = (one: string): boolean =>
     (from === '' || compareVersions(findVersion(system, from), one) <= 0) &&

@@ -7,7 +7,7 @@ import { wallTime } from '../clock.ts'
 import type { Executor } from '../executor/executor.ts'
 import type { Progress } from '../run/progress.ts'
 import { version } from '../version.ts'
-import { digestOf } from '../vm/cache.ts'
+import { computeDigest } from '../vm/cache.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
 import { Events } from './events.ts'
@@ -76,7 +76,7 @@ export const runMatrix = async (options: Matrix): Promise<CiRecord> => {
     tookMs: Math.round(timeBudget.tookMs()),
     host: hostname(),
     config: source,
-    matrixDigest: digestOf(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
+    matrixDigest: computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
     ...defined({ shard, budgetMs }),
     ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
     code,

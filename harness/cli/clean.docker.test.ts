@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
-import { triedAbilities } from '../cluster/docker/abilities.ts'
+import { testableAbilities } from '../cluster/docker/abilities.ts'
 
 const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
 
@@ -20,6 +20,6 @@ test('clean --json prints a document that matches its schema', async () => {
 
 test('doctor connects to a container, and sees the effect of each kind of fault', async () => {
   const { support } = await readDocument('doctor')
-  for (const name of ['clients', ...triedAbilities])
+  for (const name of ['clients', ...testableAbilities])
     expect(support).toContainEqual(expect.objectContaining({ name, state: 'ok' }))
 })

@@ -14,8 +14,8 @@ import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import { openEngine } from '../cluster/docker/engine.ts'
 import { findArchitecture, listMissingVersions } from '../cluster/docker/processor.ts'
-import { missing } from '../cluster/docker/require-engine.ts'
-import { versionsOf } from '../cluster/versions.ts'
+import { whyNoCluster } from '../cluster/docker/require-engine.ts'
+import { listSystemVersions } from '../cluster/versions.ts'
 import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
@@ -40,7 +40,7 @@ interface Entry {
 
 async function list(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
-  const reason = await missing()
+  const reason = await whyNoCluster()
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
   const contents = describeCatalog(catalog, reason, processor)
   if (args.json) printJson(contents)
@@ -58,7 +58,7 @@ export const describeCatalog = (
   return {
     systems: entriesOf(catalog.systems, (system) => ({
       version: system.version,
-      versions: versionsOf(system),
+      versions: listSystemVersions(system),
       nodes: system.sizes,
       workloads: listWorkloadsWithClient(system, catalog),
       options: system.options,
@@ -85,7 +85,7 @@ export const describeCatalog = (
 const describeMissing = (system: System, processor: string | undefined) => {
   const versions = processor === undefined ? [] : listMissingVersions(system, processor)
   if (versions.length === 0) return {}
-  if (versions.length < versionsOf(system).length) return { unavailableVersions: versions }
+  if (versions.length < listSystemVersions(system).length) return { unavailableVersions: versions }
   return { unavailable: `no image for ${processor}, the engine's processor` }
 }
 

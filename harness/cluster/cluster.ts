@@ -57,7 +57,7 @@ export interface ContainerAddress {
 }
 
 /** How a process reaches containers whose addresses it cannot route to (`docker/tunnel/proxy.ts`). */
-export interface Route {
+export interface TunnelRoute {
   /** The proxy's ports on the loopback interface. */
   readonly proxyPort: number
   readonly dataPort: number
@@ -68,7 +68,7 @@ export interface Route {
 export interface ContainerAccess {
   list(): Promise<readonly ContainerAddress[]>
   /** Returns the route for `redirectSockets` in another process, or undefined if the containers are directly reachable. */
-  findRoute(): Route | undefined
+  findRoute(): TunnelRoute | undefined
   /** The last lines that a container has printed, across restarts. */
   readLog(name: string, lines: number): Promise<readonly string[]>
   /** Runs a command in a container and returns its output, like `Cluster.exec`. */
@@ -80,7 +80,7 @@ export interface ContainerAccess {
 export type Outage = Extract<Observation, { readonly kind: 'outage' }>
 
 /** Monitors the controller's connection to a cluster that runs outside its own process. */
-export interface Contact {
+export interface ContactMonitor {
   /** Aborts with an EnvironmentError when contact is lost for good. */
   readonly lost: AbortSignal
   /** Reports each outage when it ends. @returns a function that stops watching */
@@ -90,7 +90,7 @@ export interface Contact {
 }
 
 export interface RunningCluster extends Cluster {
-  readonly contact?: Contact
+  readonly contact?: ContactMonitor
   /** Absent if the nodes are not containers. */
   readonly access?: ContainerAccess
   /** Describes the environment for the report: engine, kernel, image and subnet. */
@@ -160,7 +160,7 @@ export interface CleanReport {
 }
 
 /** The result of checking one requirement or optional feature of a kind of cluster on this machine. */
-export interface Support {
+export interface SupportCheck {
   readonly name: string
   /** `missing` prevents all runs; `limited` only rules out some faults. */
   readonly state: 'ok' | 'limited' | 'missing'
@@ -180,11 +180,11 @@ export interface ClusterKind {
    * Checks which requirements and abilities this machine has. Abilities can be tested only once the images exist.
    * @param building if given, missing images are built first
    */
-  support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly Support[]>
+  support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
 }
 
 /** The nodes and helpers that clients connect to. */
-export const listServing = ({ nodes, helpers = [] }: Cluster): readonly ClusterNode[] =>
+export const listServingNodes = ({ nodes, helpers = [] }: Cluster): readonly ClusterNode[] =>
   [...nodes, ...helpers].filter(({ serves }) => serves)
 
 /** @throws EnvironmentError when there is no such node */

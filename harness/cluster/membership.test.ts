@@ -95,7 +95,7 @@ class Toy {
   }
 }
 
-describe('a removal', () => {
+describe('removing a member', () => {
   it('is requested from another node, then kills and wipes the removed node', async () => {
     const toy = new Toy()
     await toy.membership.remove('n1')
@@ -130,7 +130,7 @@ describe('a removal', () => {
   })
 })
 
-describe('an addition', () => {
+describe('adding a member', () => {
   it('is not retried if only its response was lost, and starts the node with its join files', async () => {
     const toy = new Toy()
     toy.fates = ['unanswered']
@@ -141,7 +141,7 @@ describe('an addition', () => {
   })
 })
 
-describe('restoring', () => {
+describe('restoring the original members', () => {
   it('does nothing if all members are present, even if one is down', async () => {
     const toy = new Toy()
     toy.down.add('n2')

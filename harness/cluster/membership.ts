@@ -32,8 +32,8 @@ interface MembershipParts {
 }
 
 const DEADLINE_MS = 30_000
-const ANSWER_MS = 1_000
-const PAUSE_MS = 100
+const REQUEST_TIMEOUT_MS = 1_000
+const POLL_MS = 100
 
 /**
  * Prevents faults from starting nodes that are not members. If the system supports membership changes, a wiped node also
@@ -109,7 +109,7 @@ class Changes {
       }),
     )
     const lists = Object.values(views)
-    const list = lists.find((one) => isDecided(one, views)) ?? mostFrequent(lists)
+    const list = lists.find((one) => hasMajority(one, views)) ?? mostFrequent(lists)
     if (list === undefined) throw new EnvironmentError('no node answers with the list of members')
     return { ...list, views }
   }
@@ -120,8 +120,8 @@ class Changes {
     const deadline = clock.now() + milliseconds(deadlineMs ?? DEADLINE_MS)
     for (;;) {
       const members = await this.view()
-      if (isDecided(members, members.views) || clock.now() > deadline) return members
-      await sleep(clock, milliseconds(PAUSE_MS))
+      if (hasMajority(members, members.views) || clock.now() > deadline) return members
+      await sleep(clock, milliseconds(POLL_MS))
     }
   }
 
@@ -134,7 +134,7 @@ class Changes {
       await processes.kill([name])
       await processes.wipe([name])
     }
-    const taken = await this.until('taking in', name, isKnown, async (via) => {
+    const taken = await this.pollUntil('taking in', name, isKnown, async (via) => {
       // Kill and wipe the node first, or the others would mistake its old process for the new member.
       await stop()
       await this.ask((signal) => protocol.add(via, node, signal, messages))
@@ -144,12 +144,12 @@ class Changes {
       return processes.start([name])
     }
     await stop()
-    const [via] = this.others(taken, name)
+    const [via] = this.listRequestTargets(taken, name)
     const files = this.ask((signal) => protocol.joining(via!, node, this.nodes, signal))
     await write(name, await files)
     outside.delete(name)
     await processes.start([name])
-    await this.until('the start of', name, ({ members }) => members.includes(name))
+    await this.pollUntil('the start of', name, ({ members }) => members.includes(name))
   }
 
   async remove(name: string): Promise<void> {
@@ -157,7 +157,7 @@ class Changes {
     const node = findNode(this.nodes, name)
     const isGone = ({ members, pending }: Members) =>
       !members.includes(name) && !pending.includes(name)
-    await this.until('the removal of', name, isGone, (via) =>
+    await this.pollUntil('the removal of', name, isGone, (via) =>
       this.ask((signal) => protocol.remove(via, node, signal, messages)),
     )
     this.parts.outside.add(name)
@@ -172,7 +172,7 @@ class Changes {
   }
 
   /** Polls until a majority agrees on a list that satisfies `holds`. Meanwhile, sends `request` to each node in turn. */
-  private async until(
+  private async pollUntil(
     what: string,
     name: string,
     holds: (members: Members) => boolean,
@@ -184,28 +184,28 @@ class Changes {
     for (let turn = 0; ; turn++) {
       try {
         const members = await this.view()
-        if (isDecided(members, members.views) && holds(members)) return members
-        const vias = this.others(members, name)
+        if (hasMajority(members, members.views) && holds(members)) return members
+        const vias = this.listRequestTargets(members, name)
         await request?.(vias[turn % vias.length]!)
       } catch (error) {
         reason = messageOf(error)
       }
       if (clock.now() > deadline)
         throw new EnvironmentError(`${what} ${name} is undecided: ${reason}`)
-      await sleep(clock, milliseconds(PAUSE_MS))
+      await sleep(clock, milliseconds(POLL_MS))
     }
   }
 
   /** The nodes that can take a request about `name`: the other responding nodes, or the node itself if there are none. */
-  private others({ views }: Members, name: string): readonly ClusterNode[] {
+  private listRequestTargets({ views }: Members, name: string): readonly ClusterNode[] {
     const answering = this.nodes.filter((node) => node.name in views)
-    const others = answering.filter((node) => node.name !== name)
-    return others.length > 0 ? others : answering
+    const listRequestTargets = answering.filter((node) => node.name !== name)
+    return listRequestTargets.length > 0 ? listRequestTargets : answering
   }
 
   private async ask<T>(question: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const late = new AbortController()
-    const cancel = this.parts.clock.after(milliseconds(ANSWER_MS), () => late.abort())
+    const cancel = this.parts.clock.after(milliseconds(REQUEST_TIMEOUT_MS), () => late.abort())
     try {
       return await question(late.signal)
     } finally {
@@ -218,7 +218,7 @@ const keyOf = ({ members, pending }: MemberList): string =>
   [members.toSorted().join(), pending.toSorted().join()].join('/')
 
 /** Whether a majority of the members in this list report the same list. Removed nodes may still report a stale one. */
-const isDecided = (list: MemberList, views: Members['views']): boolean => {
+const hasMajority = (list: MemberList, views: Members['views']): boolean => {
   const key = keyOf(list)
   const agree = list.members.filter((name) => views[name] && keyOf(views[name]) === key)
   return agree.length > list.members.length / 2

@@ -5,7 +5,7 @@ import { MESSAGE_LOG } from '../../results/report/message-lines.ts'
 import type { Clock } from '../clock.ts'
 import type { Message } from '../plugin/program.ts'
 
-const MOST_BYTES = 200e6
+const MAX_LOG_BYTES = 200e6
 const LINE_CHARACTERS = 2000
 /** Lines are kept in buffers of this size, which need a fraction of the memory of strings. */
 const CHUNK_CHARACTERS = 2 ** 16
@@ -36,7 +36,7 @@ export class MessageLog {
   }
 
   private get isFull(): boolean {
-    return this.chunks.length * CHUNK_CHARACTERS > MOST_BYTES
+    return this.chunks.length * CHUNK_CHARACTERS > MAX_LOG_BYTES
   }
 
   private addMessage({ src, dest, body }: Message, arrow: string, fate: string): void {

@@ -4,7 +4,7 @@ import type { ClusterRequest, RunningCluster } from './cluster.ts'
 import { ReusedClusters } from './reuse.ts'
 
 /** A fake cluster provider that numbers its clusters, and records what happens to each. */
-const playing = (reset?: () => Promise<void>) => {
+const createFakeClusters = (reset?: () => Promise<void>) => {
   const events: string[] = []
   let started = 0
   const clusters = new ReusedClusters({
@@ -27,20 +27,27 @@ const playing = (reset?: () => Promise<void>) => {
 }
 
 test('the next run reuses the containers if it has the same size and needs no new abilities', async () => {
-  const { events, clusters, play } = playing()
+  const { events, clusters, play } = createFakeClusters()
   await play(3, 'partition', 'clock')
   await play(3, 'clock')
   await play(3, 'volume')
   await play(5)
   await clusters.close()
   expect(events).toEqual([
-    ...['cluster 1 up', 'cluster 1 reset', 'cluster 1 down'],
-    ...['cluster 2 up', 'cluster 2 down', 'cluster 3 up', 'cluster 3 down'],
+    'cluster 1 up',
+    'cluster 1 reset',
+    'cluster 1 down',
+    'cluster 2 up',
+    'cluster 2 down',
+    'cluster 3 up',
+    'cluster 3 down',
   ])
 })
 
 test('containers that cannot be reset are replaced', async () => {
-  const { events, play } = playing(() => Promise.reject(new Error('a node does not end')))
+  const { events, play } = createFakeClusters(() =>
+    Promise.reject(new Error('a node does not end')),
+  )
   await play(3)
   await play(3)
   expect(events).toEqual(['cluster 1 up', 'cluster 1 reset', 'cluster 1 down', 'cluster 2 up'])

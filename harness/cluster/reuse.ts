@@ -5,14 +5,14 @@
 import { settleAll, succeeds } from '../promises.ts'
 import type { ClusterKind, ClusterRequest, RunningCluster } from './cluster.ts'
 
-interface Kept {
+interface ReusableCluster {
   readonly key: string
   readonly cluster: RunningCluster
   readonly needs: ReadonlySet<string>
 }
 
 export class ReusedClusters implements Pick<ClusterKind, 'up'> {
-  private free: Kept[] = []
+  private free: ReusableCluster[] = []
 
   constructor(private readonly kind: Pick<ClusterKind, 'up'>) {}
 
@@ -40,7 +40,7 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
     await settleAll(free.map(({ cluster }) => cluster.down()))
   }
 
-  private lend(kept: Kept): RunningCluster {
+  private lend(kept: ReusableCluster): RunningCluster {
     const { cluster } = kept
     if (cluster.reset === undefined) return cluster
     return {

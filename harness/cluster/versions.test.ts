@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest'
 import { UsageError } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
-import { formatVersions, imageFor, parsePerNode, readVersions, versionsOf } from './versions.ts'
+import {
+  chooseImage,
+  formatVersions,
+  listSystemVersions,
+  parsePerNode,
+  readVersions,
+} from './versions.ts'
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 const system = {
@@ -20,7 +26,7 @@ const read = (asked?: string): string =>
   formatVersions(members, readVersions(system, members, asked))
 
 test('versions are sorted numerically', () => {
-  expect(versionsOf(system)).toEqual(['3.4.23', '3.5.4', '3.5.16', '3.10.1'])
+  expect(listSystemVersions(system)).toEqual(['3.4.23', '3.5.4', '3.5.16', '3.10.1'])
 })
 
 test.each([
@@ -30,7 +36,7 @@ test.each([
   ['n2=3.5', 'n1=3.4.23,n2=3.5.16,n3=3.4.23'],
   ['3.10,n1=3.5.4', 'n1=3.5.4,n2=3.10.1,n3=3.10.1'],
   ['n1=3.5,n2=3.5.16,n3=3.5', '3.5.16'],
-])('%s means %s', (asked, meant) => {
+])('--version %s resolves to %s', (asked, meant) => {
   expect(read(asked)).toBe(meant)
   expect(read(meant)).toBe(meant)
 })
@@ -41,18 +47,18 @@ test.each([
   ['n1=3.5,n1=3.10', 'n1=3.5,n1=3.10: expected one value for n1'],
   ['n1=', 'n1=: expected one value for n1'],
   ['n4=3.5', 'n4=3.5: no node is called n4; nodes: n1, n2, n3'],
-])('%s is refused', (asked, message) => {
+])('--version %s is rejected', (asked, message) => {
   expect(() => read(asked)).toThrow(new UsageError(message))
 })
 
 test('each version has its own image, which the user can override', () => {
   const [n1] = members as [(typeof members)[0]]
-  expect(imageFor(system, n1, '3.5.4', undefined)).toEqual({ conda: ['kv=3.5.4'] })
-  expect(imageFor(system, n1, '3.4.23', undefined)).toBe(system.image)
-  expect(imageFor(system, n1, '3.4.23', 'own/kv:1')).toEqual({ reference: 'own/kv:1' })
+  expect(chooseImage(system, n1, '3.5.4', undefined)).toEqual({ conda: ['kv=3.5.4'] })
+  expect(chooseImage(system, n1, '3.4.23', undefined)).toBe(system.image)
+  expect(chooseImage(system, n1, '3.4.23', 'own/kv:1')).toEqual({ reference: 'own/kv:1' })
 })
 
-test('images may be given by node', () => {
+test('an image can be given for a single node', () => {
   const imageOf = parsePerNode('n3=own/kv:1', members)
   expect(members.map(({ name }) => imageOf(name))).toEqual([undefined, undefined, 'own/kv:1'])
   expect(() => parsePerNode('n4=own/kv:1', members)).toThrow('no node is called n4')

@@ -26,7 +26,7 @@ export const parsePerNode = (
 }
 
 /** All versions of a system, oldest first. */
-export const versionsOf = ({ version, versions = {} }: System): readonly string[] =>
+export const listSystemVersions = ({ version, versions = {} }: System): readonly string[] =>
   [...new Set([version, ...Object.keys(versions)])].toSorted(compareVersions)
 
 export const compareVersions = (a: string, b: string): number =>
@@ -38,9 +38,9 @@ export const UNKNOWN_VERSION = 'custom-image'
 /** Resolves a prefix to the newest matching version, such as `3.5` to `3.5.30`. @throws UsageError if none matches */
 export const findVersion = (system: System, asked: string): string => {
   if (asked === UNKNOWN_VERSION) return system.version
-  const all = versionsOf(system)
-  const isMeant = (one: string) => one.startsWith(`${asked}.`) || one.startsWith(`${asked}+`)
-  const found = all.includes(asked) ? asked : all.findLast(isMeant)
+  const all = listSystemVersions(system)
+  const hasPrefix = (one: string) => one.startsWith(`${asked}.`) || one.startsWith(`${asked}+`)
+  const found = all.includes(asked) ? asked : all.findLast(hasPrefix)
   if (found !== undefined) return found
   throw new UsageError(`--version ${asked}: unknown${suggestion(asked, all)}`)
 }
@@ -78,7 +78,7 @@ export const formatVersions = (
  * Chooses a member's image. In order of priority: the system's `imageOf`, the user's image, the version's image.
  * @param reference the user's image
  */
-export const imageFor = (
+export const chooseImage = (
   system: System,
   member: Member,
   version: string,

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { describePlanned } from '../cluster/docker/planned-subnet.ts'
+import { describePlannedSubnet } from '../cluster/docker/planned-subnet.ts'
 import { planNetwork, reportNetworkDifferences } from './networks.ts'
 import { ComposeProject } from './read.ts'
 
@@ -39,7 +39,7 @@ networks:
   inner: {enable_ipv6: true, ipam: {config: [{subnet: 10.93.7.0/24, gateway: 10.93.7.254}, {subnet: "fd00:7::/64"}]}}
 `)
   const nodes = members.map(({ name }) => ({ name, role: 'server', serves: true }))
-  const subnet = describePlanned('x', plan, nodes)
+  const subnet = describePlannedSubnet('x', plan, nodes)
   expect(subnet).toMatchObject({
     ipv4: '10.93.7.0/24',
     ipv6: 'fd00:7::/64',

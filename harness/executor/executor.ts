@@ -16,7 +16,7 @@ import type { ReportText } from '../judge/report.ts'
 import { backends } from '../run/backends.ts'
 import type { RunProgress } from '../run/progress.ts'
 import type { ViolationPolicy } from '../run/run.ts'
-import type { Requests } from '../vm/job.ts'
+import type { RunControlRequests } from '../vm/job.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 
 /** A commit of the repository in the working directory, and the shell command that builds it. */
@@ -57,7 +57,7 @@ export interface Job {
   /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
   readonly commit?: Commit
   /** In the virtual machine: switches to a different timing perturbation from this moment on. */
-  readonly branch?: NonNullable<Requests['branch']>
+  readonly branch?: NonNullable<RunControlRequests['branch']>
   /** Only for the local executor. */
   readonly onViolation?: ViolationPolicy
 }

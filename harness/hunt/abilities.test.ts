@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Catalog } from '../catalog.ts'
-import type { Support } from '../cluster/cluster.ts'
+import type { SupportCheck } from '../cluster/cluster.ts'
 import { describeSkippedFaults } from './abilities.ts'
 
-const support: readonly Support[] = [
+const support: readonly SupportCheck[] = [
   { name: 'partition', state: 'ok', says: 'rules' },
   { name: 'volume', state: 'limited', says: 'not possible here' },
 ]

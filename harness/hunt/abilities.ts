@@ -1,7 +1,7 @@
 /** Finds out which faults a hunt of a real system can draw. */
 import type { ClusterName } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
-import type { ClusterRequest, Support } from '../cluster/cluster.ts'
+import type { ClusterRequest, SupportCheck } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { collectDefaults } from '../define.ts'
 import { EnvironmentError } from '../errors.ts'
@@ -38,7 +38,7 @@ export const findAbilities = async (
  * @throws EnvironmentError if the user has named one of those, or if no run can start
  */
 export const describeSkippedFaults = (
-  support: readonly Support[],
+  support: readonly SupportCheck[],
   { faults }: Pick<Catalog, 'faults'>,
   named: readonly string[] | undefined,
 ): readonly string[] =>

@@ -20,7 +20,7 @@ import {
 import { EnvironmentError } from '../errors.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { version } from '../version.ts'
-import { digestOf } from '../vm/cache.ts'
+import { computeDigest } from '../vm/cache.ts'
 import { measureRun } from './size.ts'
 import type { Violation } from './violation.ts'
 
@@ -110,7 +110,7 @@ export const isSeeded = ({ options }: FindingPlan): boolean =>
 export const nameFinding = (plan: FindingPlan): string => {
   const name = `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
   if (plan.machine)
-    return `${name}-${digestOf(JSON.stringify([plan.options, plan.schedule])).slice(0, 4)}`
+    return `${name}-${computeDigest(JSON.stringify([plan.options, plan.schedule])).slice(0, 4)}`
   return isSeeded(plan) ? plan.options.bug! : name
 }
 

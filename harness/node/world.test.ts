@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { wallTime } from '../clock.ts'
-import { nodeMessages } from '../cluster/docker/messages.ts'
+import { createTcpMessages } from '../cluster/docker/messages.ts'
 import { DefiniteError } from '../errors.ts'
 import type { Program, StartProgram, World } from '../plugin/program.ts'
 import { onLoopback } from '../testing/loopback.ts'
@@ -44,7 +44,7 @@ const start = (ports: readonly number[], self: number, handle: Handle): NodeProc
   return node
 }
 
-const open = (port: number) => nodeMessages(onLoopback(port).cluster.nodes).open('n1')
+const open = (port: number) => createTcpMessages(onLoopback(port).cluster.nodes).open('n1')
 
 /** Replies with the request's own fields. */
 const echo: Handle =

@@ -6,7 +6,7 @@ import { withForwardSlashes } from '../../results/platform.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { explainVariable, listReferences } from '../secret-references.ts'
 import { version } from '../version.ts'
-import { digestOf } from '../vm/cache.ts'
+import { computeDigest } from '../vm/cache.ts'
 
 export interface Inputs {
   /** schism's version, with a digest of its code. */
@@ -32,7 +32,7 @@ const readBuild = (): string => {
       .filter((path) => path.endsWith('.js') && !/(^|\/)(page|testing)\//.test(path))
       .toSorted()
       .map((path) => readFileSync(join(root, folder, path)))
-  return `${version}+${digestOf(...CODE.flatMap(readCode)).slice(0, 8)}`
+  return `${version}+${computeDigest(...CODE.flatMap(readCode)).slice(0, 8)}`
 }
 
 /** The build that this process started with. */
@@ -78,7 +78,7 @@ export const listNeededVariables = (
 }
 
 const digestFile = (path: string): string | undefined =>
-  existsSync(path) && statSync(path).isFile() ? digestOf(readFileSync(path)) : undefined
+  existsSync(path) && statSync(path).isFile() ? computeDigest(readFileSync(path)) : undefined
 
 const readCommit = (): string | undefined =>
   execaSync('git', ['rev-parse', 'HEAD'], { reject: false }).stdout?.match(/^\w{40,}$/)?.[0]

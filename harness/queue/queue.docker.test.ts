@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openEngine } from '../cluster/docker/engine.ts'
-import { leftOf } from '../cluster/docker/testing/toy-cluster.ts'
+import { listLeftovers } from '../cluster/docker/testing/toy-cluster.ts'
 import { startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-queue-'))
@@ -27,7 +27,7 @@ test('a killed worker leaves no containers, and another one repeats its run', as
   await expect.poll(findRun, { timeout: 500_000, interval: 200 }).toBeDefined()
   const runId = (await findRun())!.Labels['schism.run']!
   doomed.child.kill('SIGKILL')
-  await expect.poll(() => leftOf(runId), { timeout: 120_000, interval: 500 }).toEqual([])
+  await expect.poll(() => listLeftovers(runId), { timeout: 120_000, interval: 500 }).toEqual([])
   await queue.startWorker('heir', { cwd }, '--cluster', 'docker')
   const { stdout, exitCode } = await hunt.child
   expect(exitCode, hunt.printed()).toBe(0)

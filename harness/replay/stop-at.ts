@@ -7,7 +7,7 @@ import { listRegularFiles, readRegularFile } from '../../results/regular-file.ts
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
 import { files, withFileError } from '../../results/store.ts'
 import { catchMessages, UsageError } from '../errors.ts'
-import type { Requests } from '../vm/job.ts'
+import type { RunControlRequests } from '../vm/job.ts'
 
 export type StopAt = { readonly event: number } | { readonly ns: number } | { readonly log: RegExp }
 
@@ -48,7 +48,10 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
  * @param folder contains the history and, for a `log:` stop, the nodes' logs
  * @throws UsageError if the run has no such instant
  */
-export const findStop = (stop: StopAt, folder: string): Requests & { readonly says: string } => {
+export const findStop = (
+  stop: StopAt,
+  folder: string,
+): RunControlRequests & { readonly says: string } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>
     withFileError(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))

@@ -3,7 +3,7 @@
  * it.
  */
 import { type Clock, milliseconds, sleep } from '../clock.ts'
-import type { Contact, Outage } from '../cluster/cluster.ts'
+import type { ContactMonitor, Outage } from '../cluster/cluster.ts'
 
 /** How long the run gets to stop by itself after losing contact, ms. Requests to a hung Docker engine never return. */
 const STOP_MS = 3000
@@ -11,7 +11,7 @@ const STOP_MS = 3000
 export class ContactWatch {
   private readonly loss = new AbortController()
   private readonly ended = new AbortController()
-  private contact: Contact | undefined
+  private contact: ContactMonitor | undefined
   readonly lost: AbortSignal = this.loss.signal
 
   constructor(
@@ -19,7 +19,7 @@ export class ContactWatch {
     private readonly onOutage: (outage: Outage) => void,
   ) {}
 
-  begin(contact: Contact | undefined): void {
+  begin(contact: ContactMonitor | undefined): void {
     if (contact === undefined) return
     this.contact = contact
     const { signal } = this.ended

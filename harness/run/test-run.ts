@@ -15,7 +15,7 @@ import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
 import {
   type KeptNode,
-  listServing,
+  listServingNodes,
   type NodeWatch,
   type RunningCluster,
 } from '../cluster/cluster.ts'
@@ -301,7 +301,7 @@ export class TestRun {
   /** Returns an interpreter with a client on every serving node. Creates a new one if some nodes have no client yet. */
   private reachEachNode(cluster: RunningCluster): Interpreter<Call> {
     const { placement, concurrency } = this.run
-    const serving = listServing(cluster).length
+    const serving = listServingNodes(cluster).length
     return placement === 'spread' && concurrency >= serving
       ? this.interpreters[0]!
       : this.startClients(cluster, serving, 'spread')
@@ -327,7 +327,7 @@ export class TestRun {
     placement = this.run.placement,
   ): Interpreter<Call> {
     const { run, workload, clock, recorder, plan } = this
-    const serving = listServing(cluster)
+    const serving = listServingNodes(cluster)
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
     // The cast is safe because the client is looked up by the workload's data type.
     const open = this.system.clients[workload.client] as OpenClient

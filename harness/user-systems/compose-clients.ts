@@ -4,7 +4,7 @@
  */
 import type { Catalog } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
-import { listServing } from '../cluster/cluster.ts'
+import { listServingNodes } from '../cluster/cluster.ts'
 import { BrokenClient, messageOf, UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { Cluster } from '../plugin/cluster.ts'
@@ -79,7 +79,10 @@ class ServiceAccess {
     return {
       ...context,
       node: this.redirected(node),
-      cluster: { ...cluster, nodes: listServing(cluster).map((other) => this.redirected(other)) },
+      cluster: {
+        ...cluster,
+        nodes: listServingNodes(cluster).map((other) => this.redirected(other)),
+      },
       environment: this.serviceOf(node).environment,
       command: [],
       ...this.learned.get(node.name),
@@ -94,7 +97,7 @@ class ServiceAccess {
 
   async ready(cluster: Cluster, signal: AbortSignal): Promise<void> {
     await Promise.all(
-      [...new Set([...cluster.nodes, ...listServing(cluster)])].map(async (node) => {
+      [...new Set([...cluster.nodes, ...listServingNodes(cluster)])].map(async (node) => {
         const { health } = this.serviceOf(node)
         if (health !== undefined) await cluster.exec(node.name, health)
         if (!node.serves) return

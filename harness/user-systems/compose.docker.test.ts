@@ -7,7 +7,7 @@ import { loadCatalog } from '../catalog.ts'
 import type { RunningCluster } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { baseImage } from '../cluster/docker/dockerfile.ts'
-import { leftOf } from '../cluster/docker/testing/toy-cluster.ts'
+import { listLeftovers } from '../cluster/docker/testing/toy-cluster.ts'
 import { resolveSystem } from './resolve.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-composed-'))
@@ -90,7 +90,7 @@ describe('services of a compose file in containers', () => {
   afterAll(async () => {
     await cluster?.down()
     rmSync(folder, { recursive: true, force: true })
-    expect(await leftOf(runId)).toEqual([])
+    expect(await listLeftovers(runId)).toEqual([])
   })
 
   test('become nodes that start after their dependencies', async () => {

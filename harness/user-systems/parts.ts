@@ -2,7 +2,7 @@
  * Builds a user's system from parts: other systems that run beside its own nodes, and the clients of a protocol. A part
  * sees only its own nodes, so it does not depend on the combined system.
  */
-import { findVersion, imageFor } from '../cluster/versions.ts'
+import { chooseImage, findVersion } from '../cluster/versions.ts'
 import { BrokenClient, messageOf, UsageError } from '../errors.ts'
 import { parseOptions } from '../options.ts'
 import type { ClientContext } from '../plugin/client.ts'
@@ -127,7 +127,7 @@ export const withParts = (own: System, given: Readonly<Record<string, Part>>): S
     imageOf: (member) => {
       const part = partOf(member)
       if (part === undefined) return own.imageOf?.(member)
-      return imageFor(part.system, part.restore(member), part.version, undefined)
+      return chooseImage(part.system, part.restore(member), part.version, undefined)
     },
     spec: (node, peers, options) => {
       const part = partOf(node)

@@ -22,11 +22,11 @@ import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
 import { listSubfolders } from '../../results/finding.ts'
 import { wallTime } from '../clock.ts'
-import { findLiveness, ownController } from '../cluster/docker/controller.ts'
+import { findLiveness, identifyOwnController } from '../cluster/docker/controller.ts'
 import { cacheFolder } from '../cluster/docker/saved-images.ts'
 import { catchMessages, EnvironmentError, messageOf, UsageError } from '../errors.ts'
 
-const USUAL_LIMIT = '10GB'
+const DEFAULT_SIZE_LIMIT = '10GB'
 /** The free disk space that is required before a cache entry is created. */
 const NEEDED_BYTES = 2 * 2 ** 30
 /** The disk counts as full if it has fewer free bytes than this. */
@@ -34,9 +34,9 @@ const FULL_BYTES = 20 * 2 ** 20
 /** An entry that was used this recently is never evicted, because a run may be about to start from it. */
 const IN_USE_MS = 600_000
 
-export const machineCache = (): string => cacheFolder('vm')
+export const locateMachineCache = (): string => cacheFolder('vm')
 
-export const digestOf = (...parts: readonly (string | Buffer)[]): string =>
+export const computeDigest = (...parts: readonly (string | Buffer)[]): string =>
   parts
     .reduce((hash, part) => hash.update(part), createHash('sha256'))
     .digest('hex')
@@ -54,12 +54,12 @@ export interface WaitOptions {
  * Returns the folder of an entry. Creates it if it is missing, or waits if another run is creating it.
  * @throws EnvironmentError if the disk is full or the folder cannot be written
  */
-export const ensureEntry = async (
+export const ensureCacheEntry = async (
   name: string,
   { progress, signal }: WaitOptions,
   make: MakeEntry,
 ): Promise<string> => {
-  const folder = join(machineCache(), name)
+  const folder = join(locateMachineCache(), name)
   for (let turn = 0; !existsSync(folder); turn++) {
     if (tryLock(folder)) await makeEntry(folder, make, signal)
     else {
@@ -86,13 +86,13 @@ const unfinishedFolder = (folder: string, owner: string): string =>
 
 const tryLock = (folder: string): boolean => {
   try {
-    mkdirSync(machineCache(), { recursive: true })
-    symlinkSync(ownController(), `${folder}.lock`)
+    mkdirSync(locateMachineCache(), { recursive: true })
+    symlinkSync(identifyOwnController(), `${folder}.lock`)
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
       throw new EnvironmentError(
-        `cannot write to ${machineCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
+        `cannot write to ${locateMachineCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
       )
     removeIfAbandoned(folder)
     return false
@@ -106,8 +106,8 @@ const removeUnfinished = (folder: string, owner: string): void => {
 
 /** Removes the locks and unfinished entries of dead processes. */
 const removeAbandoned = (): void => {
-  for (const lock of readdirSync(machineCache()).filter((name) => name.endsWith('.lock')))
-    removeIfAbandoned(join(machineCache(), basename(lock, '.lock')))
+  for (const lock of readdirSync(locateMachineCache()).filter((name) => name.endsWith('.lock')))
+    removeIfAbandoned(join(locateMachineCache(), basename(lock, '.lock')))
 }
 
 const removeIfAbandoned = (folder: string): void => {
@@ -126,7 +126,7 @@ const isLocked = (folder: string): boolean => {
 }
 
 const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) => {
-  const unfinished = unfinishedFolder(folder, ownController())
+  const unfinished = unfinishedFolder(folder, identifyOwnController())
   const full = new AbortController()
   const checkSpace = (): void => {
     for (const problem of catchMessages(() => requireSpace(FULL_BYTES)))
@@ -150,27 +150,27 @@ const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) =
     removeLeastUsed()
   } finally {
     clearInterval(watch)
-    removeUnfinished(folder, ownController())
+    removeUnfinished(folder, identifyOwnController())
   }
 }
 
-const requireSpace = (least = NEEDED_BYTES): void => {
-  const { bavail, bsize } = statfsSync(machineCache())
-  if (bavail * bsize < least)
+const requireSpace = (minBytes = NEEDED_BYTES): void => {
+  const { bavail, bsize } = statfsSync(locateMachineCache())
+  if (bavail * bsize < minBytes)
     throw new EnvironmentError(
-      `${machineCache()}: the disk has ${bytes(bavail * bsize)} free, and the machine needs at least ${bytes(NEEDED_BYTES)}: ` +
+      `${locateMachineCache()}: the disk has ${bytes(bavail * bsize)} free, and the machine needs at least ${bytes(NEEDED_BYTES)}: ` +
         'run "schism clean", or set XDG_CACHE_HOME to another disk',
     )
 }
 
 const removeLeastUsed = (): void => {
-  const text = process.env.SCHISM_SNAPSHOTS_SIZE || USUAL_LIMIT
+  const text = process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
   let left = bytes.parse(text)
   if (left === null)
     throw new UsageError(`SCHISM_SNAPSHOTS_SIZE=${text}: expected a size such as 10GB`)
-  const entries = listSubfolders(machineCache())
+  const entries = listSubfolders(locateMachineCache())
     .filter((name) => !name.includes('.'))
-    .map((name) => join(machineCache(), name))
+    .map((name) => join(locateMachineCache(), name))
     .map((folder) => ({ folder, usedMs: statSync(folder).mtimeMs }))
     .toSorted((a, b) => b.usedMs - a.usedMs)
   for (const { folder, usedMs } of entries) {
@@ -182,7 +182,7 @@ const removeLeastUsed = (): void => {
 
 /** Removes all entries except those that are being made. Running machines keep their open files. @returns the paths */
 export const cleanMachineCache = (): readonly string[] => {
-  const root = machineCache()
+  const root = locateMachineCache()
   const unused = (existsSync(root) ? readdirSync(root) : [])
     .filter((name) => !isLocked(join(root, name.split('.')[0]!)))
     .map((name) => join(root, name))

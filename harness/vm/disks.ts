@@ -6,24 +6,39 @@ import { pipeline } from 'node:stream/promises'
 import type { Container } from 'dockerode'
 import { extract } from 'tar-stream'
 import type { PreparedImage } from '../cluster/docker/build.ts'
-import { attempt, type Engine } from '../cluster/docker/engine.ts'
-import { labelKeys, labelsOfRun } from '../cluster/docker/labels.ts'
+import { callEngine, type Engine } from '../cluster/docker/engine.ts'
+import { createRunLabels, labelKeys } from '../cluster/docker/labels.ts'
 import { joinFrames } from '../cluster/docker/logs.ts'
 import { removeLabelled } from '../cluster/docker/remove.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
-import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
+import { computeDigest, ensureCacheEntry, type WaitOptions } from './cache.ts'
 import { HOLD_ADDRESS } from './qemu.ts'
 
 /** The guest operating system. Debian 13 has Node 20, so the guest needs no binaries from the host. */
 export const machineImage = {
   release: 'trixie',
   packages: [
-    ...['linux-image-cloud-amd64', 'tiny-initramfs', 'seabios', 'busybox-static', 'kmod'],
-    ...['docker.io', 'crun', 'nodejs', 'e2fsprogs', 'iproute2'],
+    'linux-image-cloud-amd64',
+    'tiny-initramfs',
+    'seabios',
+    'busybox-static',
+    'kmod',
+    'docker.io',
+    'crun',
+    'nodejs',
+    'e2fsprogs',
+    'iproute2',
     // For make-disk.sh.
-    ...['erofs-utils', 'binutils', 'cpio', 'xz-utils'],
+    'erofs-utils',
+    'binutils',
+    'cpio',
+    'xz-utils',
     // For the shell of "schism replay --stop-at".
-    ...['docker-cli', 'gdb-minimal', 'less', 'nftables', 'procps'],
+    'docker-cli',
+    'gdb-minimal',
+    'less',
+    'nftables',
+    'procps',
   ],
 } as const
 
@@ -34,7 +49,7 @@ export interface Disk {
   readonly digest: string
 }
 
-const readOwn = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
+const readSource = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
 /** Disks of equal size can be swapped in a booted machine, so each is a sparse file padded to a multiple of this size. */
 const DISK_UNIT_BYTES = 4 * 2 ** 30
@@ -61,21 +76,21 @@ export const ensureDisk = async (
   waiting: WaitOptions,
 ): Promise<Disk> => {
   const kind = image.id === machine.id ? 'machine' : 'image'
-  const script = readOwn('make-disk.sh')
+  const script = readSource('make-disk.sh')
   const variables = [
     `KIND=${kind}`,
-    `BOOT_SCRIPT=${readOwn('guest/boot.sh')}`,
-    `HOLD_SOURCE=${readOwn('guest/hold.s')}`,
+    `BOOT_SCRIPT=${readSource('guest/boot.sh')}`,
+    `HOLD_SOURCE=${readSource('guest/hold.s')}`,
     `HOLD_ADDRESS=${HOLD_ADDRESS.toString(16)}`,
   ]
   const results = ['disk', 'digest', ...(kind === 'machine' ? ['kernel', 'initrd', 'bios'] : [])]
-  const name = `disk-${digestOf(image.id, machine.id, script, ...variables)}`
-  const folder = await ensureEntry(name, waiting, async (into, abortSignal) => {
+  const name = `disk-${computeDigest(image.id, machine.id, script, ...variables)}`
+  const folder = await ensureCacheEntry(name, waiting, async (into, abortSignal) => {
     waiting.progress(`image ${image.name}: making a disk of it`)
     chmodSync(into, 0o700)
     const runId = `${name}-${randomUUID()}`
-    const common = { Labels: { ...labelsOfRun(runId) }, NetworkDisabled: true }
-    await attempt(`make a disk of ${image.name}`, async () => {
+    const common = { Labels: { ...createRunLabels(runId) }, NetworkDisabled: true }
+    await callEngine(`make a disk of ${image.name}`, async () => {
       const maker = await engine.createContainer({
         ...common,
         Image: machine.id,
@@ -94,8 +109,8 @@ export const ensureDisk = async (
       }
       await maker.start()
       if ((await maker.wait({ abortSignal })).StatusCode !== 0) {
-        const said = joinFrames(await maker.logs({ stdout: true, stderr: true, tail: 3 }))
-        throw new EnvironmentError(`cannot make a disk of ${image.name}: ${messageOf(said)}`)
+        const output = joinFrames(await maker.logs({ stdout: true, stderr: true, tail: 3 }))
+        throw new EnvironmentError(`cannot make a disk of ${image.name}: ${messageOf(output)}`)
       }
       for (const file of results) await fetchResult(maker, file, into, abortSignal)
     }).finally(() => removeLabelled(engine, (labels) => labels[labelKeys.run] === runId))

@@ -11,7 +11,7 @@ import { type Catalog, findPlugInFile, listPlugInNames } from '../catalog.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findOwnModule } from '../judge/user-file.ts'
 import type { ArchivedFile } from './archive.ts'
-import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
+import { computeDigest, ensureCacheEntry, type WaitOptions } from './cache.ts'
 
 /**
  * Tells the guest how to load a system. Without `data`, the system is the default export of `file`. With `data`, that export
@@ -84,7 +84,7 @@ const changedMs = (path: string): number => statSync(path, { throwIfNoEntry: fal
 
 /** Bundling takes a second or two, so the bundle is kept until one of its files changes. */
 const ensureBundle = async (text: string, waiting: WaitOptions): Promise<string> => {
-  const folder = await ensureEntry(`program-${digestOf(text)}`, waiting, async (into) => {
+  const folder = await ensureCacheEntry(`program-${computeDigest(text)}`, waiting, async (into) => {
     const { code, moduleIds } = await bundleGuest(text)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
     const times = files.map((file) => [file, changedMs(file)])

@@ -16,7 +16,7 @@ import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { MAX_DELAY_US } from '../../results/machine.ts'
 import { readGuide, runGuideStep } from '../testing/guide.ts'
-import { cleanMachineCache, machineCache } from './cache.ts'
+import { cleanMachineCache, locateMachineCache } from './cache.ts'
 
 const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
@@ -41,8 +41,9 @@ const SIGNAL_UNTIL_END = `
 
 /** Makes a new snapshot and replays a finding while signals constantly wake QEMU's main loop, to imitate a busy host. */
 const replayUnderSignals = async (finding: string): Promise<string> => {
-  for (const entry of readdirSync(machineCache()))
-    if (/^(booted|snapshot)-/.test(entry)) rmSync(join(machineCache(), entry), { recursive: true })
+  for (const entry of readdirSync(locateMachineCache()))
+    if (/^(booted|snapshot)-/.test(entry))
+      rmSync(join(locateMachineCache(), entry), { recursive: true })
   const replaying = execa('node_modules/.bin/schism', ['replay', finding], {
     cwd: folder,
     reject: false,
@@ -85,7 +86,7 @@ test('two replays of a stored finding share a new snapshot, and give the same hi
   expect(all).toMatch(/^2 of 2 replays gave the recorded|these inputs have changed/m)
 }, 2_400_000)
 
-test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
+test('the commands in the replay guide find a violation, and its finding replays exactly', async () => {
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(join(root, 'bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
   const { steps } = readGuide('guides/replay.md')[0]!
@@ -123,5 +124,5 @@ test('the guide leads from a violation to the log line, and its finding replays 
   expect(slow.stdout).toContain('1 of 1 fault installed (slow)')
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
-  expect(readdirSync(machineCache())).toEqual([])
+  expect(readdirSync(locateMachineCache())).toEqual([])
 }, 2_400_000)

@@ -18,10 +18,10 @@ import { setTimeout } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import type { ClusterRequest } from '../cluster/cluster.ts'
-import { ownController } from '../cluster/docker/controller.ts'
+import { identifyOwnController } from '../cluster/docker/controller.ts'
 import { readOwnOptions } from '../options.ts'
 import { planRun } from '../run/plan.ts'
-import { ensureEntry, machineCache } from './cache.ts'
+import { ensureCacheEntry, locateMachineCache } from './cache.ts'
 import { chooseDisturbance, encodeJob } from './job.ts'
 import { listChangedInputs } from './machine.ts'
 import type { Mailbox } from './mailbox.ts'
@@ -51,7 +51,7 @@ test.each(['make-disk.sh', 'guest/boot.sh', 'guest/init.sh', 'guest/disturb.pl']
   },
 )
 
-describe('a job', () => {
+describe('the job for the guest', () => {
   const run = planRun(request, catalog)
   const disturbance = chooseDisturbance(run)
 
@@ -138,22 +138,22 @@ describe('the cache', () => {
 
   test('creates an entry only once for concurrent runs', async () => {
     const make = vi.fn(fill)
-    await Promise.all([1, 2, 3].map(() => ensureEntry('a', waiting, make)))
+    await Promise.all([1, 2, 3].map(() => ensureCacheEntry('a', waiting, make)))
     expect(make).toHaveBeenCalledOnce()
   })
 
   test('removes a failed entry, and the unfinished entries of dead processes', async () => {
     // One dead process was in our PID namespace. The other has not touched its lock for a long time.
-    const scopes = { a: ownController().split(':')[2], other: '0123456789ab' }
+    const scopes = { a: identifyOwnController().split(':')[2], other: '0123456789ab' }
     for (const [name, scope] of Object.entries(scopes)) {
-      const lock = join(machineCache(), `${name}.lock`)
-      mkdirSync(join(machineCache(), `${name}.999999999-1-${scope}`), { recursive: true })
+      const lock = join(locateMachineCache(), `${name}.lock`)
+      mkdirSync(join(locateMachineCache(), `${name}.999999999-1-${scope}`), { recursive: true })
       symlinkSync(`999999999:1:${scope}`, lock)
       if (name === 'other') lutimesSync(lock, 0, 0)
     }
     const fail = (into: string) => fill(into).then(() => Promise.reject(new Error('no')))
-    await expect(ensureEntry('a', waiting, fail)).rejects.toThrow('no')
-    expect(readdirSync(machineCache())).toEqual([])
+    await expect(ensureCacheEntry('a', waiting, fail)).rejects.toThrow('no')
+    expect(readdirSync(locateMachineCache())).toEqual([])
   })
 
   test('aborts work that hangs on a full disk', async () => {
@@ -166,25 +166,25 @@ describe('the cache', () => {
         syncBuiltinESMExports()
       })
     }
-    await expect(ensureEntry('a', waiting, hang)).rejects.toThrow('the disk has 0B free')
-    expect(readdirSync(machineCache())).toEqual([])
+    await expect(ensureCacheEntry('a', waiting, hang)).rejects.toThrow('the disk has 0B free')
+    expect(readdirSync(locateMachineCache())).toEqual([])
   })
 
   test('keeps the entry of another process that took the same lock and was faster', async () => {
-    const entry = join(machineCache(), 'a')
-    await ensureEntry('a', waiting, async (into) => {
+    const entry = join(locateMachineCache(), 'a')
+    await ensureCacheEntry('a', waiting, async (into) => {
       mkdirSync(entry)
       writeFileSync(join(entry, 'theirs'), '')
       await fill(into)
     })
-    expect(readdirSync(machineCache(), { recursive: true })).toEqual(['a', 'a/theirs'])
+    expect(readdirSync(locateMachineCache(), { recursive: true })).toEqual(['a', 'a/theirs'])
   })
 
   test('evicts the least recently used entries', async () => {
     vi.stubEnv('SCHISM_SNAPSHOTS_SIZE', '100KB')
-    utimesSync(await ensureEntry('a', waiting, fill), 2, 2)
-    utimesSync(await ensureEntry('b', waiting, fill), 1, 1)
-    await ensureEntry('c', waiting, fill)
-    expect(readdirSync(machineCache())).toEqual(['a', 'c'])
+    utimesSync(await ensureCacheEntry('a', waiting, fill), 2, 2)
+    utimesSync(await ensureCacheEntry('b', waiting, fill), 1, 1)
+    await ensureCacheEntry('c', waiting, fill)
+    expect(readdirSync(locateMachineCache())).toEqual(['a', 'c'])
   })
 })

@@ -14,14 +14,14 @@ import { classifyError } from '../classify-error.ts'
 import { readOwnOptions } from '../options.ts'
 import type { RemoteContext, RemoteEnvironment, RunPhases } from '../run/run.ts'
 import type { SystemSource } from './guest-program.ts'
-import { chooseDisturbance, encodeJob, encodeRequests, type Requests } from './job.ts'
+import { chooseDisturbance, encodeJob, encodeRequests, type RunControlRequests } from './job.ts'
 import { Mailbox } from './mailbox.ts'
 import { type GuestMessage, mailboxLayout } from './protocol.ts'
 import { Qemu, requireQemu } from './qemu.ts'
 import { listAbilities } from './setup.ts'
 import { ensureSnapshot, runMachine, type Snapshot } from './snapshot.ts'
 
-export interface MachineOptions extends Requests {
+export interface MachineOptions extends RunControlRequests {
   /** The script to run in the guest after a stop, on the serial line `qemu.shell`. */
   readonly shell?: { readonly script: string; attach(qemu: Qemu): void }
   /** Called before the run if the snapshot's inputs differ from those recorded in the plan. */

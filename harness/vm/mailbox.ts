@@ -12,13 +12,13 @@ import {
 import { join } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
 import { withFileError } from '../../results/store.ts'
-import { machineCache } from './cache.ts'
+import { locateMachineCache } from './cache.ts'
 import { type GuestMessage, mailboxLayout } from './protocol.ts'
 
 /** Opens an unlinked file, which disappears when the last process closes it. */
 const openUnnamed = (): number =>
-  withFileError(machineCache(), 'cannot be written to', () => {
-    const path = join(machineCache(), randomUUID())
+  withFileError(locateMachineCache(), 'cannot be written to', () => {
+    const path = join(locateMachineCache(), randomUUID())
     const file = openSync(path, 'wx+')
     rmSync(path, { force: true })
     return file
@@ -37,7 +37,7 @@ export class Mailbox {
   }
 
   write(part: keyof typeof mailboxLayout, bytes: NodeJS.ArrayBufferView): void {
-    withFileError(machineCache(), 'cannot be written to', () =>
+    withFileError(locateMachineCache(), 'cannot be written to', () =>
       writeSync(this.file, bytes, 0, bytes.byteLength, mailboxLayout[part]),
     )
   }

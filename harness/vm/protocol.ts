@@ -35,7 +35,7 @@ export const mailboxLayout = {
 export const GUEST_RUN_ID = 'vm'
 
 /** The cluster that a snapshot contains. */
-export interface Setup {
+export interface GuestSetup {
   readonly systemName: string
   readonly nodes: number
   readonly options: OptionValues
@@ -55,7 +55,7 @@ export interface Setup {
 }
 
 /** The run that the guest executes. It omits all fields that differ between two executions of the same plan. */
-export interface Job {
+export interface GuestJob {
   readonly run: RunRecord
   readonly disturbance: Disturbance
 }

@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
-import type { Support } from '../cluster/cluster.ts'
+import type { SupportCheck } from '../cluster/cluster.ts'
 import { catchMessages, EnvironmentError, messageOf } from '../errors.ts'
 import { processGroupOptions, whyVmUnsupported } from '../platform.ts'
 import type { Mailbox } from './mailbox.ts'
@@ -29,17 +29,28 @@ export const MEMORY_BYTES = 6 * 2 ** 30
 export const DATA_BYTES = 8 * 2 ** 30
 
 const kernelOptions = [
-  ...['console=ttyS0', 'quiet', 'panic=-1', 'tsc=reliable', 'no_timer_check', 'nokaslr'],
+  'console=ttyS0',
+  'quiet',
+  'panic=-1',
+  'tsc=reliable',
+  'no_timer_check',
+  'nokaslr',
   // Turn off hardening and self-tests, which only cost time here.
-  ...['mitigations=off', 'norandmaps', 'audit=0', 'init_on_alloc=0', 'apparmor=0', 'nowatchdog'],
-  ...['cryptomgr.notests', 'lsm=capability', 'randomize_kstack_offset=off', 'psi=0'],
-  ...[
-    'clearcpuid=rep_good',
-    'transparent_hugepage=never',
-    'i8042.nokbd',
-    'i8042.noaux',
-    'tsc_early_khz=1000000',
-  ],
+  'mitigations=off',
+  'norandmaps',
+  'audit=0',
+  'init_on_alloc=0',
+  'apparmor=0',
+  'nowatchdog',
+  'cryptomgr.notests',
+  'lsm=capability',
+  'randomize_kstack_offset=off',
+  'psi=0',
+  'clearcpuid=rep_good',
+  'transparent_hugepage=never',
+  'i8042.nokbd',
+  'i8042.noaux',
+  'tsc_early_khz=1000000',
 ]
 
 /**
@@ -56,13 +67,30 @@ const CLOCK = 'shift=0,sleep=off,rr=record,rrfile=/dev/null'
 export const HOLD_ADDRESS = 0x5000_0000_0000
 
 /** The arguments that are the same for all machines. */
-export const hardware: readonly string[] = [
-  ...['-accel', 'tcg,thread=single,tb-size=512', '-icount', CLOCK, '-seed', '1'],
-  ...['-rtc', 'base=2027-01-01T00:00:00,clock=vm', '-cpu', `${CPU_MODEL},enforce`, '-smp', '1'],
-  ...['-machine', 'pc-i440fx-7.2,nvdimm=on,memory-backend=ram,smm=off,vmport=off'],
-  ...['-m', `${MEMORY_BYTES}B,slots=32,maxmem=128G`, '-nodefaults', '-no-user-config'],
-  ...['-display', 'none', '-no-reboot'],
-  ...['-append', kernelOptions.join(' ')],
+export const hardwareArguments: readonly string[] = [
+  '-accel',
+  'tcg,thread=single,tb-size=512',
+  '-icount',
+  CLOCK,
+  '-seed',
+  '1',
+  '-rtc',
+  'base=2027-01-01T00:00:00,clock=vm',
+  '-cpu',
+  `${CPU_MODEL},enforce`,
+  '-smp',
+  '1',
+  '-machine',
+  'pc-i440fx-7.2,nvdimm=on,memory-backend=ram,smm=off,vmport=off',
+  '-m',
+  `${MEMORY_BYTES}B,slots=32,maxmem=128G`,
+  '-nodefaults',
+  '-no-user-config',
+  '-display',
+  'none',
+  '-no-reboot',
+  '-append',
+  kernelOptions.join(' '),
 ]
 
 /** Returns the version of QEMU. @throws EnvironmentError with what to install */
@@ -85,7 +113,7 @@ export const requireQemu = async (): Promise<string> => {
 }
 
 /** Reports to `schism doctor` whether QEMU is usable. */
-export const checkQemu = (): Promise<Support> =>
+export const checkQemu = (): Promise<SupportCheck> =>
   requireQemu().then(
     (version) => ({
       name: 'vm',
@@ -120,17 +148,27 @@ const listArguments = ({ disks }: MachineFiles, start: StartMode): readonly stri
     ...disks.map((path, nth) => memory(`disk${nth + 2}`, path, statSync(path).size)),
   ]
   return [
-    ...hardware.with(-1, `${hardware.at(-1)} disks=${all.length}`),
+    ...hardwareArguments.with(-1, `${hardwareArguments.at(-1)} disks=${all.length}`),
     ...memory('ram', 'memory', MEMORY_BYTES),
-    ...all.flatMap((words, nth) => [...words, '-device', `nvdimm,memdev=disk${nth}`]),
+    ...all.flatMap((args, nth) => [...args, '-device', `nvdimm,memdev=disk${nth}`]),
     ...['bios', 'kernel', 'initrd'].flatMap((file) => [`-${file}`, join(disks[0]!, '..', file)]),
-    ...['-serial', 'file:/proc/self/fd/4'],
+    '-serial',
+    'file:/proc/self/fd/4',
     // Attach the shell's serial port with `-device`. With `-serial`, record mode would queue its input.
-    ...['-chardev', 'socket,id=shell,fd=5', '-device', 'isa-serial,chardev=shell,index=1'],
+    '-chardev',
+    'socket,id=shell,fd=5',
+    '-device',
+    'isa-serial,chardev=shell,index=1',
     ...(start === 'resume' ? [] : ['-chardev', 'socket,id=stub,fd=6', '-gdb', 'chardev:stub']),
     // Do not expect the configuration and description sections, which `saveSnapshot` does not write.
-    ...['-global', 'migration.send-configuration=off', '-machine', 'suppress-vmdesc=on'],
-    ...['-qmp', 'stdio', '-S', ...(start === 'boot' ? [] : ['-incoming', 'defer'])],
+    '-global',
+    'migration.send-configuration=off',
+    '-machine',
+    'suppress-vmdesc=on',
+    '-qmp',
+    'stdio',
+    '-S',
+    ...(start === 'boot' ? [] : ['-incoming', 'defer']),
   ]
 }
 
@@ -263,9 +301,9 @@ export class Qemu {
     // A write to a memory-mapped file on a full disk raises SIGBUS.
     if (signalCode === 'SIGBUS')
       return new EnvironmentError('the machine stopped because the disk is full', 'disk-full')
-    const said = this.errors || signalCode || this.mailbox.readConsole()
+    const output = this.errors || signalCode || this.mailbox.readConsole()
     const why = messageOf(
-      said
+      output
         .trim()
         .split('\n')
         .filter(

@@ -13,7 +13,7 @@ import { listRequiredAbilities } from '../schedule/generate.ts'
 import { type ArchivedFile, readTree } from './archive.ts'
 
 /** The abilities that must be prepared when the cluster starts, and so need their own snapshot. All others are always available. */
-const PREPARED: readonly Ability[] = ['volume', 'membership', 'spare', 'versions']
+const STARTUP_ABILITIES: readonly Ability[] = ['volume', 'membership', 'spare', 'versions']
 
 export const listAbilities = (
   { schedule, machine }: RunRecord,
@@ -25,7 +25,7 @@ export const listAbilities = (
   ]
   // Give all disk faults the same ability, `volume`, so that they share one snapshot.
   if (needs.includes('files') || needs.includes('disk-rate')) needs.push('volume')
-  return PREPARED.filter((ability) => needs.includes(ability))
+  return STARTUP_ABILITIES.filter((ability) => needs.includes(ability))
 }
 
 const listSpecs = (
@@ -57,15 +57,15 @@ export const keepServerOptions = (
     )
   const wanted = describe(request.options)
   const options = { ...request.options }
-  for (const [name, { default: usual }] of Object.entries(request.system.options))
-    if (describe({ ...options, [name]: usual }) === wanted) options[name] = usual
+  for (const [name, { default: defaultValue }] of Object.entries(request.system.options))
+    if (describe({ ...options, [name]: defaultValue }) === wanted) options[name] = defaultValue
   return options
 }
 
 /** Returns the members' node specs as plain data, and the host files that they mount or copy. */
 export const serializeSpecs = async (request: ClusterRequest, members: readonly Member[]) => {
   const paths: string[] = []
-  const carry = ({ from, to }: Copy): Copy => {
+  const toGuestPath = ({ from, to }: Copy): Copy => {
     if (!paths.includes(from)) paths.push(from)
     return { from: `/host/${paths.indexOf(from)}`, to }
   }
@@ -81,7 +81,7 @@ export const serializeSpecs = async (request: ClusterRequest, members: readonly 
       ...(spec.files && { files: Object.fromEntries(await Promise.all(texts)) }),
       settings: {
         ...spec.settings,
-        ...defined({ binds: binds?.map(carry), copies: copies?.map(carry) }),
+        ...defined({ binds: binds?.map(toGuestPath), copies: copies?.map(toGuestPath) }),
       },
     }
   }

@@ -8,22 +8,22 @@ import { execa } from 'execa'
 import type { Catalog } from '../catalog.ts'
 import type { ClusterRequest } from '../cluster/cluster.ts'
 import type { PreparedImage } from '../cluster/docker/build.ts'
-import { membersOf } from '../cluster/docker/docker.ts'
-import { attempt, type Engine, openEngine } from '../cluster/docker/engine.ts'
-import { ensureBuilt, type Images, prepareImages } from '../cluster/docker/images.ts'
+import { listMembersWithSpare } from '../cluster/docker/docker.ts'
+import { callEngine, type Engine, openEngine } from '../cluster/docker/engine.ts'
+import { ensureDebianImage, prepareImages, type RunImages } from '../cluster/docker/images.ts'
 import { EnvironmentError, NotReady } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import { packFiles } from './archive.ts'
-import { digestOf, ensureEntry, type WaitOptions } from './cache.ts'
+import { computeDigest, ensureCacheEntry, type WaitOptions } from './cache.ts'
 import { ensureDisk, machineImage } from './disks.ts'
 import { listGuestFiles, type SystemSource } from './guest-program.ts'
 import { Mailbox } from './mailbox.ts'
-import { type GuestMessage, mailboxLayout, type Setup } from './protocol.ts'
+import { type GuestMessage, type GuestSetup, mailboxLayout } from './protocol.ts'
 import {
   CPU_MODEL,
   DATA_BYTES,
-  hardware,
+  hardwareArguments,
   type MachineFiles,
   MEMORY_BYTES,
   Qemu,
@@ -50,7 +50,7 @@ export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot
   const engine = openEngine()
   const [{ setup, files, images }, machine, program] = await settleAll([
     describeCluster(engine, request),
-    ensureBuilt(engine, 'machine', machineImage, request),
+    ensureDebianImage(engine, 'machine', machineImage, request),
     listGuestFiles(request.source, request.catalog, request),
   ] as const)
   const made = await settleAll(
@@ -60,17 +60,17 @@ export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot
   const inputs = {
     qemu: request.qemuVersion,
     cpu: CPU_MODEL,
-    machine: digestOf(made[0]!.digest, ...hardware),
-    schism: digestOf(await packFiles(program)),
+    machine: computeDigest(made[0]!.digest, ...hardwareArguments),
+    schism: computeDigest(await packFiles(program)),
     images: made
       .slice(1)
       .map(({ digest }) => digest)
       .join(' '),
-    configuration: digestOf(await packFiles(cluster)),
+    configuration: computeDigest(await packFiles(cluster)),
   }
   const disks = made.map(({ folder }) => join(folder, 'disk'))
-  const name = `snapshot-${digestOf(JSON.stringify(inputs))}`
-  const folder = await ensureEntry(name, request, async (into) =>
+  const name = `snapshot-${computeDigest(JSON.stringify(inputs))}`
+  const folder = await ensureCacheEntry(name, request, async (into) =>
     makeSnapshot(
       { folder: into, disks },
       inputs,
@@ -81,12 +81,12 @@ export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot
   return { folder, disks, inputs, imageNames: images.slice(1).map((image) => image.name) }
 }
 
-const preparedImages = new WeakMap<System, Map<string, Images>>()
+const preparedImages = new WeakMap<System, Map<string, RunImages>>()
 
 /** Caches `prepareImages`, so that all runs of one command test the same images, even if their sources change meanwhile. */
 const prepareOnce: typeof prepareImages = async (engine, request, members) => {
   const { system, version, image, needs } = request
-  const known = preparedImages.get(system) ?? new Map<string, Images>()
+  const known = preparedImages.get(system) ?? new Map<string, RunImages>()
   preparedImages.set(system, known)
   const key = JSON.stringify([members, version, image, needs])
   if (!known.has(key)) known.set(key, await prepareImages(engine, request, members))
@@ -96,7 +96,7 @@ const prepareOnce: typeof prepareImages = async (engine, request, members) => {
 const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   const { system, systemName, nodes, version, needs = {} } = request
   const { helpers = [] } = system
-  const all = [...membersOf(request), ...helpers]
+  const all = [...listMembersWithSpare(request), ...helpers]
   const prepared = await prepareOnce(engine, request, all)
   const images = [prepared.agent]
   const numberOf = (image: PreparedImage): number => {
@@ -107,7 +107,7 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   const steps = abilities.includes('versions') ? (system.upgrades?.steps ?? []) : []
   const options = keepServerOptions(request, all)
   const { specs, files } = await serializeSpecs({ ...request, options }, all)
-  const setup: Setup = {
+  const setup: GuestSetup = {
     systemName,
     nodes,
     options,
@@ -128,7 +128,7 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
 
 /** Reads the settings of an image that affect its containers. Empty ones are dropped, because engines write them differently. */
 const readSettings = async (engine: Engine, { id, name }: PreparedImage): Promise<object> => {
-  const { Config } = await attempt(`inspect ${name}`, () => engine.getImage(id).inspect())
+  const { Config } = await callEngine(`inspect ${name}`, () => engine.getImage(id).inspect())
   const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
   return Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
 }
@@ -149,8 +149,8 @@ const ensureBooted = async (
     { name: 'init.sh', content: readFileSync(join(import.meta.dirname, 'guest/init.sh')) },
   ])
   const sizes = others.map((path) => statSync(path).size)
-  return ensureEntry(
-    `booted-${digestOf(qemu!, machine!, sizes.join(), init)}`,
+  return ensureCacheEntry(
+    `booted-${computeDigest(qemu!, machine!, sizes.join(), init)}`,
     waiting,
     (folder) => {
       waiting.progress('snapshot: booting the machine, once for all systems')

@@ -8,12 +8,12 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
 import { explainMissingAbility } from './advice.ts'
 import type { Agent } from './agent.ts'
-import { type Controller, hasController } from './cgroups.ts'
+import { type CgroupController, hasController } from './cgroups.ts'
 import { tryClock } from './clocks/trial.ts'
-import { makeJail, mountPointOf } from './disks/jail.ts'
-import { mountNew, mountOptions } from './disks/storage.ts'
+import { locateDataMount, makeJail } from './disks/jail.ts'
+import { createFileSystem, mountOptions } from './disks/storage.ts'
 import { describeEngine, type Engine } from './engine.ts'
-import { programCommand } from './programs.ts'
+import { buildProgramCommand } from './programs.ts'
 
 interface TrialContext {
   readonly agent: Agent
@@ -25,11 +25,11 @@ interface TrialContext {
 type Trial = (context: TrialContext) => Promise<true | string>
 
 /** Runs each script in a new network namespace. The trial passes if any of them succeeds. */
-const oneOf =
-  (scripts: readonly string[], refusal: string, words: readonly string[] = []): Trial =>
+const tryAnyScript =
+  (scripts: readonly string[], refusal: string, args: readonly string[] = []): Trial =>
   async ({ agent }) => {
     for (const script of scripts) {
-      const command = ['sh', '-c', `ip link set lo up && ${script}`, 'sh', ...words]
+      const command = ['sh', '-c', `ip link set lo up && ${script}`, 'sh', ...args]
       if (await agent.succeeds(['unshare', '-n', ...command])) return true
     }
     return refusal
@@ -52,50 +52,50 @@ const rate = [
   'tc qdisc add dev schism0 parent 1:10 tbf rate 1mbit burst 8192 latency 400ms',
 ].join(' && ')
 
-const netemOrQueue = oneOf([netem, queue], 'the kernel has neither netem nor NFQUEUE')
+const netemOrQueue = tryAnyScript([netem, queue], 'the kernel has neither netem nor NFQUEUE')
 
 const isRealRoot = 'grep -q 4294967295 /proc/self/uid_map'
 
 const trafficTrials = {
-  partition: oneOf(['nft add table inet schism'], 'nf_tables is missing'),
-  loss: oneOf(
+  partition: tryAnyScript(['nft add table inet schism'], 'nf_tables is missing'),
+  loss: tryAnyScript(
     [rule('inet', 'input', 'numgen random mod 10000 < 1 counter drop')],
     'nf_tables lacks numgen',
   ),
-  duplicate: oneOf(
+  duplicate: tryAnyScript(
     [rule('ip', 'prerouting', 'numgen random mod 10000 < 1 dup to 127.0.0.1')],
     'nf_tables cannot duplicate',
   ),
   delay: netemOrQueue,
   reorder: netemOrQueue,
-  corrupt: oneOf(
+  corrupt: tryAnyScript(
     [netem, `${queue} && { ${isRealRoot} || exec "$@"; }`],
     'the kernel has no netem, and does not let this engine change packets in NFQUEUE',
-    programCommand('traffic/try-corrupt.pl', programCommand('traffic/queue.pl')),
+    buildProgramCommand('traffic/try-corrupt.pl', buildProgramCommand('traffic/queue.pl')),
   ),
-  hold: oneOf([queue], 'the kernel has no NFQUEUE'),
-  rate: oneOf([rate], 'the kernel lacks htb, tbf, u32 or ifb'),
-  reset: oneOf(
+  hold: tryAnyScript([queue], 'the kernel has no NFQUEUE'),
+  rate: tryAnyScript([rate], 'the kernel lacks htb, tbf, u32 or ifb'),
+  reset: tryAnyScript(
     ['exec "$@"'],
     'the kernel cannot abort connections',
-    programCommand('traffic/try-reset.pl'),
+    buildProgramCommand('traffic/try-reset.pl'),
   ),
 } satisfies Partial<Record<Ability, Trial>>
 
 /** Tests whether a simulated power failure drops unsynced writes. Returns true, or the reason why it does not work. */
 export const tryVolume = async (agent: Agent): Promise<true | string> => {
   const jail = '/tmp/schism-trial'
-  const clean = `umount ${mountPointOf(jail)}; rm -f ${jail}.img`
+  const clean = `umount ${locateDataMount(jail)}; rm -f ${jail}.img`
   try {
     await makeJail(agent, jail)
-    const device = await mountNew(agent, jail, '16M')
-    const said = await agent.runProgram('simulate a power failure', 'disks/power.pl', [
+    const device = await createFileSystem(agent, jail, '16M')
+    const output = await agent.runProgram('simulate a power failure', 'disks/power.pl', [
       'lose',
       mountOptions,
       jail,
       device,
     ])
-    if (said.startsWith('1 1 ')) return true
+    if (output.startsWith('1 1 ')) return true
     return 'an ext4 that is shut down keeps what was not synced, or loses what was'
   } catch (error) {
     return `no ext4 on a loop device: ${messageOf(error)}`
@@ -115,48 +115,48 @@ const tryJail = async (agent: Agent): Promise<true | string> => {
   }
 }
 
-const shell =
+const tryShellScript =
   (script: string, refusal: string): Trial =>
   async ({ agent }) =>
     (await agent.succeeds(['sh', '-c', script])) || refusal
 
-const controller =
-  (name: Controller): Trial =>
+const tryController =
+  (name: CgroupController): Trial =>
   async ({ agent }) =>
     (await hasController(agent, name)) || `the engine gives containers no control group for ${name}`
 
-const always: Trial = async () => true
+const alwaysAvailable: Trial = async () => true
 
-const changesMembers: Trial = async ({ system }) =>
+const tryMembership: Trial = async ({ system }) =>
   system === undefined || system.membership !== undefined
     ? true
     : 'schism cannot add or remove nodes of this system'
 
 const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   ...trafficTrials,
-  processes: always,
-  signals: always,
+  processes: alwaysAvailable,
+  signals: alwaysAvailable,
   // Pausing always works: without a cgroup freezer, schism uses SIGSTOP.
-  freezer: always,
-  cpu: controller('cpu'),
-  memory: controller('memory'),
+  freezer: alwaysAvailable,
+  cpu: tryController('cpu'),
+  memory: tryController('memory'),
   clock: ({ agent }) => tryClock(agent),
   files: ({ agent }) => tryJail(agent),
   volume: ({ agent }) => tryVolume(agent),
-  'disk-rate': controller('io'),
+  'disk-rate': tryController('io'),
   versions: async ({ system }) =>
     system === undefined || system.upgrades !== undefined
       ? true
       : 'schism cannot change the version of this system',
-  membership: changesMembers,
-  spare: changesMembers,
-  fds: shell('prlimit --pid $$ --nofile=100:', 'prlimit is refused'),
+  membership: tryMembership,
+  spare: tryMembership,
+  fds: tryShellScript('prlimit --pid $$ --nofile=100:', 'prlimit is refused'),
 }
 
 /** `schism doctor` reports a machine as unusable if it lacks one of these. */
-export const basicAbilities: readonly Ability[] = ['partition', 'processes', 'freezer']
+export const essentialAbilities: readonly Ability[] = ['partition', 'processes', 'freezer']
 
-export const triedAbilities = Object.keys(trials) as readonly Ability[]
+export const testableAbilities = Object.keys(trials) as readonly Ability[]
 
 /** Returns true, or the reason why the ability is missing. */
 export const tryAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
@@ -171,11 +171,11 @@ export const requireAbilities = async (
   needs: Readonly<Record<string, readonly Ability[]>>,
   context: TrialContext & { readonly engine: Engine },
 ): Promise<void> => {
-  const faultOf = new Map<Ability, string>()
+  const faultByAbility = new Map<Ability, string>()
   for (const [fault, abilities] of Object.entries(needs).toReversed())
-    for (const ability of abilities) faultOf.set(ability, fault)
+    for (const ability of abilities) faultByAbility.set(ability, fault)
   await Promise.all(
-    [...faultOf].map(async ([ability, fault]) => {
+    [...faultByAbility].map(async ([ability, fault]) => {
       const answer = await tryAbility(ability, context)
       if (answer === true) return
       const reason = explainMissingAbility(ability, answer, await describeEngine(context.engine))

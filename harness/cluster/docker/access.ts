@@ -9,7 +9,7 @@ import { requireAbilities } from './abilities.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
 import type { Engine } from './engine.ts'
-import { lastLines } from './logs.ts'
+import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 
@@ -23,7 +23,7 @@ interface AccessParts {
   readonly tunnel: OpenTunnel | undefined
 }
 
-export const containerAccess = (parts: AccessParts): ContainerAccess => {
+export const createContainerAccess = (parts: AccessParts): ContainerAccess => {
   const { hosts, nodes, members } = parts
   const { system, needs: prepared = {} } = parts.request ?? {}
   const tried = new Set(Object.values(prepared).flat())
@@ -47,10 +47,10 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
     readLog: async (name, lines) => {
       const node = findNode(nodes, name)
       const versions = [...node.earlier, node.container]
-      const logs = versions.map((container) => lastLines({ ...node, container }, lines))
+      const logs = versions.map((container) => readLastLines({ ...node, container }, lines))
       return (await Promise.all(logs)).flat().slice(-lines)
     },
-    exec: async (name, argv) => execute(findNode(nodes, name), argv),
+    exec: async (name, argv) => execInNode(findNode(nodes, name), argv),
     requireAbilities: (fault, needs) =>
       inTurn(async () => {
         // Test each ability only once: some trials leave files in the agent's container, and would fail a second time.
@@ -63,7 +63,7 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
 }
 
 /** Runs a command in a node's container and returns its output. @throws EnvironmentError if the exit code is not 0 */
-export const execute = async (
+export const execInNode = async (
   { name, engine, container }: DockerNode,
   argv: readonly string[],
 ): Promise<string> => {

@@ -1,6 +1,6 @@
 /** Tells the user how to enable a missing ability. The advice depends on the product that provides the kernel. */
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
-import { findProduct, type Product } from './connection/products.ts'
+import { type EngineProduct, findProduct } from './connection/products.ts'
 import { type EngineInfo, engineAddress } from './engine.ts'
 
 const queue = 'nfnetlink_queue xt_NFQUEUE'
@@ -47,7 +47,7 @@ export const explainMissingAbility = (
   return advice === undefined ? reason : `${reason}; ${advice}`
 }
 
-const adviseOnRights = (ability: Ability, { cgroup }: Host, product?: Product) => {
+const adviseOnRights = (ability: Ability, { cgroup }: Host, product?: EngineProduct) => {
   const rootful = product?.howToGetRoot ?? 'use an engine that runs as root'
   if (ability === 'volume') return `a rootless engine may not use loop devices: ${rootful}`
   const controller = controllers[ability]
@@ -57,7 +57,7 @@ const adviseOnRights = (ability: Ability, { cgroup }: Host, product?: Product) =
   return `let systemd delegate ${controller} to users ("Delegate=cpu io memory pids" for user@.service), or ${rootful}`
 }
 
-const adviseOnKernel = (ability: Ability, { kernel }: Host, product?: Product) => {
+const adviseOnKernel = (ability: Ability, { kernel }: Host, product?: EngineProduct) => {
   const [needed, option] = [modules[ability], kernelOptions[ability]]
   if (needed === undefined && option === undefined) return undefined
   if (/microsoft/i.test(kernel)) return 'WSL provides the kernel: run "wsl --update"'

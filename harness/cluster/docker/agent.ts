@@ -10,12 +10,12 @@
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../errors.ts'
 import { type Channel, openChannel } from './channel.ts'
-import type { Moment } from './clocks/skews.ts'
-import { attempt, describeEngine, type Engine, type EngineInfo } from './engine.ts'
+import type { ClockSample } from './clocks/skews.ts'
+import { callEngine, describeEngine, type Engine, type EngineInfo } from './engine.ts'
 import { type Labels, labelKeys } from './labels.ts'
 import { createVdsoAccess, type VdsoAccess } from './memory.ts'
 import { createAgentOnPodman, createWithVolumes } from './podman.ts'
-import { programCommand, readPerl } from './programs.ts'
+import { buildProgramCommand, readPerl } from './programs.ts'
 
 export interface Agent {
   /** The full id of the agent's container. */
@@ -37,7 +37,7 @@ export interface Agent {
   /** Reads cgroup files (`CONTROLLER/FILE`) of the container that runs `pid`. Returns lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
   /** Reads the clocks of the engine's kernel, which may differ from this machine's clocks. */
-  readTime(): Promise<Moment>
+  readTime(): Promise<ClockSample>
   readonly memory: VdsoAccess
   /** Aborts when the connection has broken and cannot be opened again. */
   readonly gone: AbortSignal
@@ -113,7 +113,7 @@ export const startAgent = async (
   const config = hostConfig(storage, info)
   const hasDevices = config.DeviceCgroupRules !== undefined
   const create = info.product === 'Podman' && hasDevices ? createAgentOnPodman : createWithVolumes
-  const id = await attempt(`start the agent ${name}`, async () => {
+  const id = await callEngine(`start the agent ${name}`, async () => {
     const container = await create(engine, {
       name,
       Image: image,
@@ -150,7 +150,7 @@ class AgentChannel implements Agent {
   readonly #pending = new Map<number, Request>()
   #channel: Promise<Channel> | undefined
   #unread = ''
-  #complaint = ''
+  #errorOutput = ''
   #lastId = 0
   #isClosed = false
   readonly #gone = new AbortController()
@@ -177,7 +177,7 @@ class AgentChannel implements Agent {
   }
 
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string> {
-    return this.runTask(task, programCommand(file, args))
+    return this.runTask(task, buildProgramCommand(file, args))
   }
 
   runTask(task: string, argv: readonly string[]): Promise<string> {
@@ -217,7 +217,7 @@ class AgentChannel implements Agent {
     return (await this.#request(`groups ${pid} ${files.join(' ')}`)).out
   }
 
-  async readTime(): Promise<Moment> {
+  async readTime(): Promise<ClockSample> {
     const { out } = await this.#request('time')
     const [wall = '', monotonic = ''] = out.split(' ')
     return { wall: BigInt(wall), monotonic: BigInt(monotonic) }
@@ -266,11 +266,11 @@ class AgentChannel implements Agent {
 
   #open(): Promise<Channel> {
     this.#unread = ''
-    const argv = ['perl', '-e', agentProgram(), this.containerId]
+    const argv = ['perl', '-e', readAgentProgram(), this.containerId]
     return openChannel(this.#engine, this.#container, argv, {
       onOutput: (bytes) => this.#read(bytes.toString()),
       onErrorOutput: (text) => {
-        this.#complaint = text.trim()
+        this.#errorOutput = text.trim()
       },
       onEnd: () => this.#reopen(),
     })
@@ -295,7 +295,7 @@ class AgentChannel implements Agent {
     if (this.#pending.size === 0) this.run(['true']).catch(() => {})
     for (const [id, request] of this.#pending) {
       if (request.attempts < 2) this.#send(id)
-      else this.#giveUp(request, this.#broken(this.#complaint || 'the connection ended twice'))
+      else this.#giveUp(request, this.#broken(this.#errorOutput || 'the connection ended twice'))
     }
   }
 
@@ -313,7 +313,7 @@ class AgentChannel implements Agent {
   }
 }
 
-export const agentProgram = (): string => readPerl('clocks/vdso.pl', 'agent.pl')
+export const readAgentProgram = (): string => readPerl('clocks/vdso.pl', 'agent.pl')
 
 const toHex = (text: string): string => (text === '' ? '-' : Buffer.from(text).toString('hex'))
 const fromHex = (hex: string): string => (hex === '-' ? '' : Buffer.from(hex, 'hex').toString())

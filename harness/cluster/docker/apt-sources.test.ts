@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import {
-  debianSources,
-  downloadSettings,
-  mirrorOf,
-  printLists,
+  extractDownloadSettings,
+  findMirror,
+  parseDebianSources,
+  printListUrisArguments,
   renderSources,
-  sourcesOf,
+  translateSources,
 } from './apt-sources.ts'
 
 const deb822 = `# The main archive
@@ -50,8 +50,8 @@ const sourcesIn = (files: Readonly<Record<string, string>>): readonly string[] =
   try {
     for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content)
     const places = ['-o', 'Dir::Etc::SourceList=/dev/null', '-o', `Dir::Etc::SourceParts=${folder}`]
-    const argv = [...places, ...printLists]
-    return debianSources(execFileSync('apt-get', argv, { encoding: 'utf8', stdio: 'pipe' }))
+    const argv = [...places, ...printListUrisArguments]
+    return parseDebianSources(execFileSync('apt-get', argv, { encoding: 'utf8', stdio: 'pipe' }))
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -80,9 +80,9 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('the Debian sources', () => {
   it('are read back unchanged from the file rendered for an image', () => {
     expect(sourcesIn({ 'schism.list': renderSources(expected) })).toEqual(expected)
   })
-  it('name the mirror of the release, not of its security updates', () => {
-    expect(mirrorOf('bookworm', expected.toReversed())).toBe('http://mirror.test/debian')
-    expect(mirrorOf('bookworm', [])).toBeUndefined()
+  it('yield the main mirror of a release, and not its security mirror', () => {
+    expect(findMirror('bookworm', expected.toReversed())).toBe('http://mirror.test/debian')
+    expect(findMirror('bookworm', [])).toBeUndefined()
   })
 })
 
@@ -92,20 +92,20 @@ describe('the sources of another release', () => {
     'http://m/debian bookworm-updates main',
     'http://s bookworm-security main',
   ]
-  it('are on the same mirrors', () => {
-    expect(sourcesOf('bookworm', own)).toEqual(own)
-    expect(sourcesOf('trixie', own)).toEqual([
+  it('use the same mirrors as the sources of this machine', () => {
+    expect(translateSources('bookworm', own)).toEqual(own)
+    expect(translateSources('trixie', own)).toEqual([
       'http://m/debian trixie main',
       'http://s trixie-security main',
     ])
-    expect(sourcesOf('sid', own)).toEqual(['http://m/debian sid main'])
+    expect(translateSources('sid', own)).toEqual(['http://m/debian sid main'])
   })
 })
 
-describe('downloadSettings', () => {
-  it('keeps proxies and date checks only', () => {
+describe('extractDownloadSettings', () => {
+  it('keeps only the apt settings for proxies and date checks', () => {
     const dump = 'APT "";\nAcquire::http::Proxy "http://p:1";\nAcquire::Check-Date "false";\n'
     const kept = 'Acquire::http::Proxy "http://p:1";\nAcquire::Check-Date "false";\n'
-    expect(downloadSettings(dump)).toBe(kept)
+    expect(extractDownloadSettings(dump)).toBe(kept)
   })
 })

@@ -8,16 +8,16 @@ import { type DebianRelease, debianReleases } from '../../plugin/container.ts'
 export const defaultRelease: DebianRelease = 'bookworm'
 
 /** Debian's keyring, which every Debian system has. */
-export const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg'
+export const debianKeyringPath = '/usr/share/keyrings/debian-archive-keyring.gpg'
 
 /** Makes apt print the URL of every package list that it would download. */
-export const printLists = ['update', '--print-uris'] as const
+export const printListUrisArguments = ['update', '--print-uris'] as const
 
 /**
  * Extracts Debian's own sources from apt's output, as `URI SUITE COMPONENT`. They are recognized by their `main` component,
  * which third-party repositories for the same release lack.
  */
-export const debianSources = (printed: string): readonly string[] => {
+export const parseDebianSources = (printed: string): readonly string[] => {
   const lists = printed.matchAll(/^'(https?:.*)\/dists\/([\w-]+)\/([\w-]+)\/binary-\w+\/Packages/gm)
   const sources = new Set([...lists].map(([, ...source]) => source.join(' ')))
   const suites = debianReleases.flatMap((one) => [one, `${one}-updates`, `${one}-security`])
@@ -28,7 +28,7 @@ export const debianSources = (printed: string): readonly string[] => {
 }
 
 /** Translates this machine's sources to the given release, on the same mirrors. */
-export const sourcesOf = (
+export const translateSources = (
   release: DebianRelease,
   sources: readonly string[],
 ): readonly string[] => {
@@ -44,15 +44,17 @@ export const sourcesOf = (
 }
 
 /** Finds the URL of the mirror that serves the release itself, as opposed to its update suites. */
-export const mirrorOf = (release: DebianRelease, sources: readonly string[]): string | undefined =>
-  sources.find((source) => source.split(' ')[1] === release)?.split(' ')[0]
+export const findMirror = (
+  release: DebianRelease,
+  sources: readonly string[],
+): string | undefined => sources.find((source) => source.split(' ')[1] === release)?.split(' ')[0]
 
 /** The sources as a `.list` file for an image. */
 export const renderSources = (sources: readonly string[]): string =>
-  sources.map((source) => `deb [signed-by=${keyring}] ${source}\n`).join('')
+  sources.map((source) => `deb [signed-by=${debianKeyringPath}] ${source}\n`).join('')
 
 /** The settings of `apt-config dump` that decide whether downloads work: proxies and date checks. */
-export const downloadSettings = (dump: string): string =>
+export const extractDownloadSettings = (dump: string): string =>
   dump
     .split('\n')
     .filter((line) => /^Acquire::(https?::Proxy|Check-)\S* "/.test(line))

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { type Header, type Pack, pack } from 'tar-stream'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 
-export interface Entry {
+export interface ArchiveEntry {
   /** The tar header. `name` uses forward slashes on every platform. */
   readonly header: Partial<Header> & { readonly name: string }
   /** The local file from which the entry's content is read. */
@@ -19,7 +19,7 @@ export const describeFile = async (
   name: string,
   found: Stats,
   platform = process.platform,
-): Promise<Entry | undefined> => {
+): Promise<ArchiveEntry | undefined> => {
   const isWindows = platform === 'win32'
   // Windows has no executable bit, so docker sets it on every file.
   const mode = isWindows ? (found.mode & 0o755) | 0o111 : found.mode & 0o7777
@@ -35,7 +35,7 @@ export const describeFile = async (
 
 /** Streams a tar archive, reading each file only when the engine is ready for it. Stream errors are EnvironmentErrors. */
 export const packEntries = (
-  entries: Iterable<Entry> | AsyncIterable<Entry>,
+  entries: Iterable<ArchiveEntry> | AsyncIterable<ArchiveEntry>,
 ): NodeJS.ReadableStream => {
   const archive = pack()
   const fill = async () => {
@@ -50,7 +50,7 @@ export const packEntries = (
 const cannotSend = (error: unknown): Error =>
   new EnvironmentError(`cannot send a file to the engine: ${messageOf(error)}`)
 
-const add = async (archive: Pack, { header, path, text = '' }: Entry): Promise<void> => {
+const add = async (archive: Pack, { header, path, text = '' }: ArchiveEntry): Promise<void> => {
   if (path === undefined || !header.size) {
     archive.entry({ ...header }, text)
     return

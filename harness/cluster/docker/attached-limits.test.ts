@@ -45,6 +45,9 @@ test.each([
   ['another network', container('db', {}, ['back']), [], links],
   ['an active partition', container('db'), ['partition'], endings],
   ['an active kill', container('db'), ['kill'], links],
-])('a container with %s rejects the faults that would not work or heal', (_, db, active, more) => {
-  expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
-})
+])(
+  'an attached container with %s refuses the faults that could not be injected or healed',
+  (_, db, active, more) => {
+    expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
+  },
+)

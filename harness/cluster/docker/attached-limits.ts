@@ -4,7 +4,7 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { UNLIMITED_BYTES } from './resources.ts'
 
-export interface Inspected {
+export interface InspectedContainer {
   readonly name: string
   readonly info: ContainerInspectInfo
 }
@@ -15,7 +15,7 @@ export interface PlannedFault extends Pick<Fault, 'acts' | 'harm'> {
   readonly needs: readonly Ability[]
 }
 
-const OWN_CLUSTER = 'start the containers with startCluster instead'
+const START_CLUSTER_ADVICE = 'start the containers with startCluster instead'
 
 /**
  * Returns the reason why a fault cannot be injected into these containers, or undefined if it can.
@@ -24,12 +24,12 @@ const OWN_CLUSTER = 'start the containers with startCluster instead'
 export const findObstacle = (
   fault: PlannedFault,
   active: readonly PlannedFault[],
-  containers: readonly Inspected[],
+  containers: readonly InspectedContainer[],
 ): string | undefined => {
   if (needsAny(fault, 'files', 'volume', 'disk-rate') || fault.harm === 'deletes-data')
-    return `schism touches only data in volumes that it has created; ${OWN_CLUSTER}`
+    return `schism touches only data in volumes that it has created; ${START_CLUSTER_ADVICE}`
   if (needsAny(fault, 'membership', 'spare', 'versions'))
-    return `schism does not know which system runs in these containers; ${OWN_CLUSTER}`
+    return `schism does not know which system runs in these containers; ${START_CLUSTER_ADVICE}`
   const clash = active.find((other) => losesRules(fault, other) || losesRules(other, fault))
   if (clash !== undefined)
     return `a container loses its network rules when it ends, so heal ${clash.name} first`
@@ -69,10 +69,14 @@ const findOwnObstacle = (
  * Network faults need all containers on the same single network. The rules match one address per container, so traffic over
  * a second network would bypass a partition.
  */
-const findNetworkObstacle = (containers: readonly Inspected[]): string | undefined => {
-  const places = containers.map(({ name, info }) => ({ name, info, networks: listNetworks(info) }))
-  const first = places[0]
-  for (const { name, info, networks } of places) {
+const findNetworkObstacle = (containers: readonly InspectedContainer[]): string | undefined => {
+  const attachments = containers.map(({ name, info }) => ({
+    name,
+    info,
+    networks: listNetworks(info),
+  }))
+  const first = attachments[0]
+  for (const { name, info, networks } of attachments) {
     if (!info.State.Running) return `${name} does not run, so it has no network`
     if (networks.length === 0)
       return `${name} has no address of its own (network mode ${info.HostConfig.NetworkMode})`

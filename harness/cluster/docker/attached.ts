@@ -17,30 +17,35 @@ import {
   findNode,
   type RunningCluster,
 } from '../cluster.ts'
-import { containerAccess, execute } from './access.ts'
+import { createContainerAccess, execInNode } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
-import { findObstacle, type Inspected, listNetworks, type PlannedFault } from './attached-limits.ts'
-import { nodeClocks } from './clocks/clocks.ts'
+import {
+  findObstacle,
+  type InspectedContainer,
+  listNetworks,
+  type PlannedFault,
+} from './attached-limits.ts'
+import { createNodeClocks } from './clocks/clocks.ts'
 import { EngineContact } from './contact.ts'
-import { agentStorage } from './disks/storage.ts'
+import { describeAgentStorage } from './disks/storage.ts'
 import { removeLeftovers, removeRun } from './docker.ts'
 import { agentPackages } from './dockerfile.ts'
-import { attempt, describeEngine, type Engine, openEngine } from './engine.ts'
+import { callEngine, describeEngine, type Engine, openEngine } from './engine.ts'
 import { ExitWatcher } from './exits.ts'
-import { ensureBuilt } from './images.ts'
-import { labelsOfRun } from './labels.ts'
+import { ensureDebianImage } from './images.ts'
+import { createRunLabels } from './labels.ts'
 import { saveLogs } from './logs.ts'
-import { nodeNetwork } from './network.ts'
+import { createNodeNetwork } from './network.ts'
 import { containerName, type DockerNode } from './node.ts'
-import { nodeProcesses } from './processes.ts'
+import { createNodeProcesses } from './processes.ts'
 import { awaitReady } from './ready.ts'
-import { nodeResources } from './resources.ts'
+import { createNodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
-import { addressesIn } from './traffic/places.ts'
-import { nodeTraffic } from './traffic/traffic.ts'
-import { closingForwards } from './tunnel/processes.ts'
+import { listIpAddresses } from './traffic/places.ts'
+import { createNodeTraffic } from './traffic/traffic.ts'
+import { closeForwardsOnStop } from './tunnel/processes.ts'
 import { isRoutable } from './tunnel/routable.ts'
-import { type OpenTunnel, RELAY, startTunnel } from './tunnel/tunnel.ts'
+import { type OpenTunnel, RELAY_NAME, startTunnel } from './tunnel/tunnel.ts'
 
 export interface AttachRequest extends Pick<ClusterRequest, 'runId' | 'progress' | 'signal'> {
   /** Node name → ID or name of a container. */
@@ -63,18 +68,23 @@ export const attachCluster = async (request: AttachRequest): Promise<AttachedClu
   await describeEngine(engine)
   const containers = await inspectAll(engine, request.containers)
   await removeLeftovers(engine, request)
-  const image = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
-  const labels = labelsOfRun(runId)
+  const image = await ensureDebianImage(engine, 'agent', { packages: agentPackages }, request)
+  const labels = createRunLabels(runId)
   const name = containerName(runId, 'agent')
-  const storage = agentStorage('plain', new Map(), labels)
+  const storage = describeAgentStorage('plain', new Map(), labels)
   let agent: Agent | undefined
   let attached: Attached | undefined
   try {
     agent = await startAgent(engine, { name, image: image.name, labels, storage })
-    const [first] = listPlaces(containers)
+    const [first] = listNetworkMembers(containers)
     const isDirect = first === undefined || (await isRoutable(agent, first, first.host.ipv4))
     // On the host network, the relay can reach all container networks, and has the same address as traffic to published ports.
-    const relay = { name: containerName(runId, RELAY), image: image.name, labels, network: 'host' }
+    const relay = {
+      name: containerName(runId, RELAY_NAME),
+      image: image.name,
+      labels,
+      network: 'host',
+    }
     const listAddresses = () => attached?.listAddresses() ?? []
     const started = isDirect ? undefined : await startTunnel(engine, { ...relay, listAddresses })
     attached = new Attached(engine, agent, started?.tunnel, containers, request)
@@ -87,10 +97,10 @@ export const attachCluster = async (request: AttachRequest): Promise<AttachedClu
 }
 
 const inspect = (engine: Engine, name: string, id: string) =>
-  attempt(`inspect ${name}`, () => engine.getContainer(id).inspect(), [404])
+  callEngine(`inspect ${name}`, () => engine.getContainer(id).inspect(), [404])
 
 const inspectAll = async (engine: Engine, ids: AttachRequest['containers']) => {
-  const found: Inspected[] = []
+  const found: InspectedContainer[] = []
   for (const [name, id] of Object.entries(ids)) {
     const info = await inspect(engine, name, id)
     if (info === undefined) throw new UsageError(`${name}: the engine has no container ${id}`)
@@ -109,8 +119,8 @@ class Attached implements AttachedCluster {
   private readonly nodes: DockerNode[]
   private readonly exits = new ExitWatcher()
   private readonly inTurn = oneAtATime()
-  private links: ReturnType<typeof linksOf>
-  private limits: ReturnType<typeof limitsOf>
+  private links: ReturnType<typeof createNetworkFaults>
+  private limits: ReturnType<typeof createNodeFaults>
   /** For each node, the exposed ports on which it has ever listened. A restarted node is ready once all are open again. */
   private readonly ports = new Map<string, ReadonlySet<number>>()
 
@@ -118,12 +128,12 @@ class Attached implements AttachedCluster {
     private readonly engine: Engine,
     private readonly agent: Agent,
     private readonly tunnel: OpenTunnel | undefined,
-    private containers: readonly Inspected[],
+    private containers: readonly InspectedContainer[],
     private readonly request: AttachRequest,
   ) {
-    this.nodes = containers.map((container) => nodeOf(engine, container))
-    this.links = linksOf(agent, tunnel, containers)
-    this.limits = limitsOf(engine, agent, this.nodes, request)
+    this.nodes = containers.map((container) => toDockerNode(engine, container))
+    this.links = createNetworkFaults(agent, tunnel, containers)
+    this.limits = createNodeFaults(engine, agent, this.nodes, request)
     this.running = this.describe()
   }
 
@@ -132,7 +142,9 @@ class Attached implements AttachedCluster {
   }
 
   listAddresses(): readonly string[] {
-    return listPlaces(this.containers).flatMap(({ addresses }) => addressesIn(addresses))
+    return listNetworkMembers(this.containers).flatMap(({ addresses }) =>
+      listIpAddresses(addresses),
+    )
   }
 
   private describeRemoval(): string | undefined {
@@ -153,13 +165,16 @@ class Attached implements AttachedCluster {
       )
       const now = found.flat()
       this.containers = now
-      const kept = now.map((one) => Object.assign(findNode(nodes, one.name), nodeOf(engine, one)))
+      const kept = now.map((one) =>
+        Object.assign(findNode(nodes, one.name), toDockerNode(engine, one)),
+      )
       nodes.splice(0, nodes.length, ...kept)
       // Rebuild the network faults when a PID changes. The old PID may now belong to an unrelated process on the host.
-      if (listPids(now) !== listPids(before)) this.links = linksOf(agent, this.tunnel, now)
+      if (listPids(now) !== listPids(before))
+        this.links = createNetworkFaults(agent, this.tunnel, now)
       if (now.length === before.length) return
       this.limits.clocks.close()
-      this.limits = limitsOf(engine, agent, nodes, this.request)
+      this.limits = createNodeFaults(engine, agent, nodes, this.request)
     })
   }
 
@@ -167,9 +182,13 @@ class Attached implements AttachedCluster {
     const { engine, agent, nodes, exits, tunnel } = this
     const attached = this
     const contact = new EngineContact([{ engine, agent }], tunnel)
-    const processes = closingForwards(nodeProcesses(engine, agent, nodes, exits), nodes, tunnel)
-    const members = nodes.map(memberOf)
-    const access = containerAccess({ hosts: [{ engine, agent }], nodes, members, tunnel })
+    const processes = closeForwardsOnStop(
+      createNodeProcesses(engine, agent, nodes, exits),
+      nodes,
+      tunnel,
+    )
+    const members = nodes.map(toClusterNode)
+    const access = createContainerAccess({ hosts: [{ engine, agent }], nodes, members, tunnel })
     const list = async () => {
       await this.refresh()
       const found = await access.list()
@@ -179,7 +198,7 @@ class Attached implements AttachedCluster {
     const ask = async () => this.requireServing(await list(), processes)
     return {
       get nodes() {
-        return nodes.map(memberOf)
+        return nodes.map(toClusterNode)
       },
       get network() {
         return attached.links.network
@@ -200,7 +219,7 @@ class Attached implements AttachedCluster {
       access: { ...access, list },
       uptimeMs: monotonicMs,
       sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
-      exec: async (name, argv) => execute(findNode(nodes, name), argv),
+      exec: async (name, argv) => execInNode(findNode(nodes, name), argv),
       primaries: async () => [],
       awaitReady: (deadlineMs, signal) =>
         awaitReady({ systemName: 'the cluster', nodes, deadlineMs, signal, ask }),
@@ -242,11 +261,13 @@ class Attached implements AttachedCluster {
   }
 }
 
-const listPids = (containers: readonly Inspected[]): string =>
+const listPids = (containers: readonly InspectedContainer[]): string =>
   containers.map(({ info }) => info.State.Pid).join()
 
 /** A container's addresses, and those of this machine in its network. */
-const findAddresses = ({ info }: Inspected): { own: Addresses; host: Addresses } | undefined => {
+const findAddresses = ({
+  info,
+}: InspectedContainer): { own: Addresses; host: Addresses } | undefined => {
   const network = info.NetworkSettings.Networks[listNetworks(info)[0] ?? '']
   if (network === undefined) return undefined
   const addresses = (ipv4: string, ipv6: string) => ({ ipv4, ipv6: ipv6 || undefined })
@@ -258,7 +279,7 @@ const findAddresses = ({ info }: Inspected): { own: Addresses; host: Addresses }
 
 const LOOPBACK: Addresses = { ipv4: '127.0.0.1', ipv6: undefined }
 
-const nodeOf = (engine: Engine, container: Inspected): DockerNode => {
+const toDockerNode = (engine: Engine, container: InspectedContainer): DockerNode => {
   const { name, info } = container
   return {
     name,
@@ -280,7 +301,7 @@ const nodeOf = (engine: Engine, container: Inspected): DockerNode => {
   }
 }
 
-const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode => ({
+const toClusterNode = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode => ({
   name,
   role: 'server',
   serves: true,
@@ -289,7 +310,7 @@ const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode 
 })
 
 /** Lists the containers that network faults can target. A container without its own address may share the host's network. */
-const listPlaces = (containers: readonly Inspected[]) =>
+const listNetworkMembers = (containers: readonly InspectedContainer[]) =>
   containers.flatMap((container) => {
     const { name, info } = container
     const found = findAddresses(container)
@@ -297,22 +318,25 @@ const listPlaces = (containers: readonly Inspected[]) =>
     return [{ name, pid: info.State.Pid, addresses: found.own, host: found.host }]
   })
 
-const linksOf = (
+const createNetworkFaults = (
   agent: Agent,
   tunnel: OpenTunnel | undefined,
-  containers: readonly Inspected[],
+  containers: readonly InspectedContainer[],
 ) => {
-  const places = listPlaces(containers)
+  const places = listNetworkMembers(containers)
   const ends = { members: places, host: places[0]?.host ?? LOOPBACK, tunnel }
-  return { network: nodeNetwork(() => agent, ends), traffic: nodeTraffic(() => agent, ends) }
+  return {
+    network: createNodeNetwork(() => agent, ends),
+    traffic: createNodeTraffic(() => agent, ends),
+  }
 }
 
-const limitsOf = (
+const createNodeFaults = (
   engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
   { progress }: AttachRequest,
 ) => ({
-  clocks: nodeClocks({ agent, nodes, ask: async () => undefined, warn: progress }),
-  resources: nodeResources(engine, agent, nodes),
+  clocks: createNodeClocks({ agent, nodes, ask: async () => undefined, warn: progress }),
+  resources: createNodeResources(engine, agent, nodes),
 })

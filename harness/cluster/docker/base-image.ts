@@ -8,18 +8,18 @@ import { execa } from 'execa'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { DebianRelease } from '../../plugin/container.ts'
 import {
-  debianSources,
-  downloadSettings,
-  keyring,
-  mirrorOf,
-  printLists,
+  debianKeyringPath,
+  extractDownloadSettings,
+  findMirror,
+  parseDebianSources,
+  printListUrisArguments,
   renderSources,
-  sourcesOf,
+  translateSources,
 } from './apt-sources.ts'
-import { baseImageOf } from './dockerfile.ts'
-import { attempt, type Engine } from './engine.ts'
+import { nameBaseImage } from './dockerfile.ts'
+import { callEngine, type Engine } from './engine.ts'
 import { findDebianImage, NOT_PINNED, nameDebianImage } from './pins.ts'
-import { findArchitecture, requireNative } from './processor.ts'
+import { findArchitecture, requireNativeImage } from './processor.ts'
 import { awaitProgressStream, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -30,10 +30,10 @@ export const ensureBaseImage = async (
   progress: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> => {
-  const name = baseImageOf(release)
-  const known = await imageId(engine, name)
+  const name = nameBaseImage(release)
+  const known = await findImageId(engine, name)
   if (known !== undefined) {
-    await requireNative(engine, name)
+    await requireNativeImage(engine, name)
     return known
   }
   const [repo, tag] = name.split(':') as [string, string]
@@ -42,20 +42,20 @@ export const ensureBaseImage = async (
   const failure = await pullImage(engine, published, signal).then(() => undefined, messageOf)
   signal.throwIfAborted()
   if (failure === undefined)
-    await attempt(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
+    await callEngine(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
   else {
     const sources = await findSources(release, failure)
     progress('base image: no registry provides it, making it from Debian packages (about 45 s)')
     await bootstrap(engine, { release, sources }, { repo, tag }, signal)
   }
-  const id = await imageId(engine, name)
+  const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`${name} was made but is not there`)
   return id
 }
 
 /** The id of a local image; undefined when there is none of that name. */
-export const imageId = async (engine: Engine, name: string): Promise<string | undefined> =>
-  (await attempt(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404]))?.Id
+export const findImageId = async (engine: Engine, name: string): Promise<string | undefined> =>
+  (await callEngine(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404]))?.Id
 
 /** Finds the apt sources for bootstrapping the base image. @throws EnvironmentError with advice for this machine */
 const findSources = async (release: DebianRelease, failure: string): Promise<readonly string[]> => {
@@ -64,19 +64,21 @@ const findSources = async (release: DebianRelease, failure: string): Promise<rea
       steps.length === 0 ? '' : `; or ${steps.join(', ')}, and schism makes it from Debian packages`
     throw new EnvironmentError(
       `no base image: ${failure}. Let the engine reach a registry or a mirror of one; ` +
-        `or "docker load" ${nameDebianImage(release)} and tag it as ${baseImageOf(release)}${own}`,
+        `or "docker load" ${nameDebianImage(release)} and tag it as ${nameBaseImage(release)}${own}`,
     )
   }
   if (process.platform !== 'linux') refuse()
-  const printed = await execa('apt-get', printLists, { reject: false })
+  const printed = await execa('apt-get', printListUrisArguments, { reject: false })
   if (printed.code === 'ENOENT') refuse()
-  const sources = sourcesOf(release, debianSources(String(printed.stdout ?? '')))
+  const sources = translateSources(release, parseDebianSources(String(printed.stdout ?? '')))
   const isRoot = process.getuid?.() === 0
   // debootstrap is in /usr/sbin, which only root has in PATH.
   const isInstalled =
     !isRoot || !(await execa('debootstrap', ['--version'], { reject: false })).failed
   const steps = [
-    ...(mirrorOf(release, sources) === undefined ? ['add a Debian mirror to the apt sources'] : []),
+    ...(findMirror(release, sources) === undefined
+      ? ['add a Debian mirror to the apt sources']
+      : []),
     ...(isInstalled ? [] : ['run apt-get install debootstrap']),
     ...(isRoot ? [] : ['run once as root with debootstrap installed']),
   ]
@@ -96,7 +98,7 @@ const bootstrap = (
     await slim(folder)
     await configureApt(folder, sources)
     const tar = execa('tar', ['-C', folder, '-c', '.'], { buffer: false, cancelSignal: signal })
-    await attempt('import the base image', async () => {
+    await callEngine('import the base image', async () => {
       await awaitProgressStream(engine, await engine.importImage(tar.stdout, name))
       await tar
     })
@@ -109,8 +111,8 @@ const debootstrap = async (
   sources: readonly string[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const mirror = mirrorOf(release, sources)!
-  const options = ['--variant=minbase', `--arch=${processor}`, `--keyring=${keyring}`]
+  const mirror = findMirror(release, sources)!
+  const options = ['--variant=minbase', `--arch=${processor}`, `--keyring=${debianKeyringPath}`]
   const argv = [...options, release, folder, mirror]
   const result = await execa('debootstrap', argv, {
     reject: false,
@@ -156,7 +158,7 @@ const configureApt = async (folder: string, sources: readonly string[]): Promise
     'Dir::Cache::pkgcache "";',
     'Dir::Cache::srcpkgcache "";',
     'Acquire::Languages "none";',
-    downloadSettings(String(dump.stdout ?? '')),
+    extractDownloadSettings(String(dump.stdout ?? '')),
   ]
   await writePublicFile(join(apt, 'apt.conf.d/schism'), settings.join('\n'))
   // Exit code 101 keeps packages from starting their services while an image is built.

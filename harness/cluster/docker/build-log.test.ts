@@ -27,7 +27,7 @@ test.each([
   )
 })
 
-test('the last lines are quoted if none is an error, and many errors are cut to the first and last three', () => {
+test('the summary quotes the last lines if there is no error line, and at most six of many errors', () => {
   expect(findBuildError('Step 1/1 : RUN x\none\ntwo')).toBe('one; two')
   const errors = Array.from({ length: 99 }, (_, nth) => `error ${nth}`).join('\n')
   expect(findBuildError(errors)).toBe('error 0; error 1; error 2; …; error 96; error 97; error 98')

@@ -39,5 +39,5 @@ const shorten = (lines: readonly string[]): readonly string[] =>
     : [...lines.slice(0, LINES / 2), '…', ...lines.slice(-LINES / 2)]
   ).map((line) => cut(line))
 
-const cut = (line: string, most = 200): string =>
-  line.length <= most ? line : `${line.slice(0, most - 1)}…`
+const cut = (line: string, maxLength = 200): string =>
+  line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`

@@ -1,10 +1,10 @@
 /** Builds an image through the engine. If that fails, the error quotes what the builder printed about it. */
 import { EnvironmentError, messageOf } from '../../errors.ts'
-import { imageId } from './base-image.ts'
+import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import type { Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
-import { buildKitOutput } from './protobuf.ts'
+import { parseBuildKitOutput } from './protobuf.ts'
 import { awaitProgressStream, type ProgressEvent } from './pull.ts'
 
 export interface PreparedImage {
@@ -40,7 +40,7 @@ export const buildImage = async (
   const { name, args, labels, dockerfile, target, hosts, buildKit, session, signal } = options
   const output: string[] = []
   const keep = ({ stream, error, aux }: ProgressEvent) =>
-    output.push(stream ?? '', typeof aux === 'string' ? buildKitOutput(aux) : '', error ?? '')
+    output.push(stream ?? '', typeof aux === 'string' ? parseBuildKitOutput(aux) : '', error ?? '')
   try {
     const stream = await engine.buildImage(context, {
       t: name,
@@ -63,7 +63,7 @@ export const buildImage = async (
     const why = findBuildError(output.join('')) ?? messageOf(error)
     throw new EnvironmentError(`image ${name} does not build: ${why}`, 'build-failed')
   }
-  const id = await imageId(engine, name)
+  const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was built but is not there`)
   return { name, id }
 }

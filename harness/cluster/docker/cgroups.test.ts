@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { showsController } from './cgroups.ts'
-import { cpuUse, parseReadings } from './resources.ts'
+import { parseCpuUse, parseReadings } from './resources.ts'
 
 it('cgroup v1 and v2 values are parsed by file and key', () => {
   const text = [
@@ -28,7 +28,7 @@ it.each([
   ['unified cpu.max max 100000\nunified cpu.stat nr_throttled 3', undefined],
 ])('the CPU limit is read from %j', (text, cores) => {
   const limit = cores === undefined ? {} : { limitCores: cores }
-  expect(cpuUse(parseReadings(text))).toEqual({ throttled: 3, ...limit })
+  expect(parseCpuUse(parseReadings(text))).toEqual({ throttled: 3, ...limit })
 })
 
 it.each([

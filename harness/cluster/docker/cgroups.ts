@@ -4,7 +4,7 @@
  */
 import type { Agent } from './agent.ts'
 
-export type Controller = 'freezer' | 'cpu' | 'memory' | 'io'
+export type CgroupController = 'freezer' | 'cpu' | 'memory' | 'io'
 
 /** The files whose content shows that a controller is available: first for cgroup v1, then for v2. */
 const files = [
@@ -18,7 +18,7 @@ const files = [
   'unified/cgroup.controllers',
 ]
 
-const signs: Readonly<Record<Controller, RegExp>> = {
+const controllerPatterns: Readonly<Record<CgroupController, RegExp>> = {
   freezer: /^(freezer|unified cgroup\.freeze) /m,
   cpu: /^(cpu|unified cpu\.max) /m,
   memory: /^(memory|unified memory\.max) /m,
@@ -26,12 +26,15 @@ const signs: Readonly<Record<Controller, RegExp>> = {
 }
 
 /** Whether the cgroup files show that a controller is available. @param readings lines `CONTROLLER FILE LINE` */
-export const showsController = (readings: string, controller: Controller): boolean =>
-  signs[controller].test(readings)
+export const showsController = (readings: string, controller: CgroupController): boolean =>
+  controllerPatterns[controller].test(readings)
 
 const known = new WeakMap<Agent, string>()
 
-export const hasController = async (agent: Agent, controller: Controller): Promise<boolean> => {
+export const hasController = async (
+  agent: Agent,
+  controller: CgroupController,
+): Promise<boolean> => {
   if (!known.has(agent)) known.set(agent, await agent.readGroups('self', files))
   return showsController(known.get(agent)!, controller)
 }

@@ -1,6 +1,6 @@
 /** Runs commands in containers, either with stdin kept open (for the agent and the tunnel) or to completion. */
 import { PassThrough } from 'node:stream'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 
 export interface Channel {
   write(data: Buffer | string): void
@@ -21,7 +21,7 @@ export const openChannel = async (
   argv: readonly string[],
   events: ChannelEvents,
 ): Promise<Channel> => {
-  const { stream, output, errors } = await attempt(`run ${argv[0]} in ${container}`, () =>
+  const { stream, output, errors } = await callEngine(`run ${argv[0]} in ${container}`, () =>
     execute(engine, container, argv, true),
   )
   output.on('data', events.onOutput)
@@ -47,7 +47,7 @@ export const runCommand = (
   container: string,
   argv: readonly string[],
 ): Promise<CommandResult> =>
-  attempt(`run ${argv[0]} in ${container}`, async () => {
+  callEngine(`run ${argv[0]} in ${container}`, async () => {
     const { exec, stream, output, errors } = await execute(engine, container, argv, false)
     const texts = Promise.all([readBeginning(output), readBeginning(errors)])
     await new Promise<void>((resolve, reject) => {
@@ -60,11 +60,12 @@ export const runCommand = (
   })
 
 /** A command's output is truncated at about this many characters, because a node's program may print forever. */
-const MOST_OUTPUT = 16 * 2 ** 20
+const MAX_OUTPUT_CHARACTERS = 16 * 2 ** 20
 
 const readBeginning = async (stream: PassThrough): Promise<string> => {
   let text = ''
-  for await (const chunk of stream.setEncoding('utf8')) if (text.length < MOST_OUTPUT) text += chunk
+  for await (const chunk of stream.setEncoding('utf8'))
+    if (text.length < MAX_OUTPUT_CHARACTERS) text += chunk
   return text
 }
 

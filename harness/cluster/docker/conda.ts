@@ -10,7 +10,7 @@ import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { settleAll } from '../../promises.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
 import { packContext } from './context.ts'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -32,10 +32,13 @@ export interface CondaPackages {
 }
 
 /** Renders a pseudo-Dockerfile that lists these packages. It is never built, only hashed for the image's tag. */
-export const condaRecipe = (base: string, { packages, files = [] }: CondaPackages): string => {
-  const odd = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
-  if (packages.length === 0 || odd !== undefined)
-    throw new UsageError(`image.conda: ${odd ?? 'an empty list'} is no package of conda-forge`)
+export const renderCondaRecipe = (
+  base: string,
+  { packages, files = [] }: CondaPackages,
+): string => {
+  const invalid = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
+  if (packages.length === 0 || invalid !== undefined)
+    throw new UsageError(`image.conda: ${invalid ?? 'an empty list'} is no package of conda-forge`)
   return `FROM ${base}\n# ${[...packages.toSorted(), ...files].join(' ')}\nCOPY conda ${FOLDER}\nENV PATH=${FOLDER}/bin:$PATH\n`
 }
 
@@ -74,7 +77,7 @@ export const buildFromConda = (
       `FROM ${base} AS install`,
       // This label lets `schism clean` remove the intermediate image of this stage.
       `LABEL ${labelKeys.image}=${options.name}`,
-      `ADD ${nameOf(installer)} /installer/`,
+      `ADD ${toFileName(installer)} /installer/`,
       'COPY . /downloads',
       `RUN set -f && /installer/bin/micromamba ${[...create, ...wanted].join(' ')} && rm -r /tmp/conda`,
       `FROM ${base}`,
@@ -89,7 +92,9 @@ export const buildFromConda = (
   })
 
 const findInstaller = async (engine: Engine, base: string): Promise<string> => {
-  const { Architecture } = await attempt(`inspect ${base}`, () => engine.getImage(base).inspect())
+  const { Architecture } = await callEngine(`inspect ${base}`, () =>
+    engine.getImage(base).inspect(),
+  )
   const installer = installers[Architecture]
   if (installer !== undefined) return installer
   throw new EnvironmentError(
@@ -97,11 +102,11 @@ const findInstaller = async (engine: Engine, base: string): Promise<string> => {
   )
 }
 
-const nameOf = (file: string): string => posix.basename(file.split('#')[0]!)
+const toFileName = (file: string): string => posix.basename(file.split('#')[0]!)
 
 /** Renders an explicit spec file, which makes micromamba install exactly these downloaded files. */
 const listFiles = (files: readonly string[]): string =>
-  ['@EXPLICIT', ...files.map((file) => `file:///downloads/${nameOf(file)}`), ''].join('\n')
+  ['@EXPLICIT', ...files.map((file) => `file:///downloads/${toFileName(file)}`), ''].join('\n')
 
 /** The base image has no CA certificates, so the build uses Node's, including those in NODE_EXTRA_CA_CERTS. */
 const listTrustedCertificates = async (): Promise<string> => {
@@ -129,7 +134,7 @@ export const downloadPinned = async (
     const content = Buffer.from(await response.arrayBuffer())
     const found = createHash('sha256').update(content).digest('hex')
     if (found !== digest) throw new Error(`it has the digest ${found}, expected ${digest}`)
-    await writeFile(join(folder, nameOf(url)), content)
+    await writeFile(join(folder, toFileName(url)), content)
   } catch (error) {
     signal.throwIfAborted()
     throw new EnvironmentError(`cannot download ${url}: ${messageOf(Object(error).cause ?? error)}`)

@@ -28,7 +28,7 @@ const forwardEngine = async (path: string) => {
 }
 
 test.concurrent.for(['always', 'auto'])(
-  'a run that loses its engine gives one reason and keeps its history (tunnel: %s)',
+  'a run that loses its engine reports a single error and keeps its history (tunnel: %s)',
   async (tunnel, { skip, onTestFinished }) => {
     skip(!engineAddress().startsWith('unix://'), 'needs an engine on a Unix socket')
     const store = mkdtempSync(join(tmpdir(), 'schism-contact-'))

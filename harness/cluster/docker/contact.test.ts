@@ -24,14 +24,14 @@ const listOutages = async (roundTripMs: number, pauseMs = 0): Promise<Outage[]> 
   return outages
 }
 
-test('a fast tunnel has no outage', async () => {
+test('no outage is reported while the tunnel answers pings quickly', async () => {
   expect(await listOutages(50)).toEqual([])
 })
 
-test('a tunnel that answers every ping, but slowly, has an outage', async () => {
+test('an outage is reported if the tunnel answers every ping, but slowly', async () => {
   expect(await listOutages(700)).toEqual([{ kind: 'outage', forMs: 10_700 }])
 })
 
-test('a suspended controller has an outage', async () => {
+test('an outage is reported if the controller was suspended', async () => {
   expect(await listOutages(50, 6000)).toHaveLength(1)
 })

@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { monotonicMs, realClock, withDeadline } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { succeeds } from '../../promises.ts'
-import type { Contact, Outage } from '../cluster.ts'
+import type { ContactMonitor, Outage } from '../cluster.ts'
 import type { Agent } from './agent.ts'
 import { type Engine, engineAddress } from './engine.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
@@ -17,16 +17,16 @@ export const SLOW_ROUND_TRIP_MS = 200
 /** A gap in contact of this length is reported as an outage, even if the cause is that this process was suspended. */
 const OUTAGE_MS = 2000
 /** Contact is lost for good after this many missed heartbeats. They are counted, not timed, so a laptop may sleep meanwhile. */
-const MOST_MISSED = 60
+const MAX_MISSED_HEARTBEATS = 60
 /** The timeout for pinging the engine after contact was lost. */
-const ENGINE_MS = 3000
+const ENGINE_PING_TIMEOUT_MS = 3000
 
 interface Host {
   readonly engine: Engine
   readonly agent: Agent
 }
 
-export class EngineContact implements Contact {
+export class EngineContact implements ContactMonitor {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined
@@ -58,7 +58,10 @@ export class EngineContact implements Contact {
     if (this.lost.aborted) return
     const answered = new AbortController()
     const signal = AbortSignal.any([this.lost, answered.signal])
-    await Promise.race([this.ask(), succeeds(wait(2 * MOST_MISSED * HEARTBEAT_MS, 0, { signal }))])
+    await Promise.race([
+      this.ask(),
+      succeeds(wait(2 * MAX_MISSED_HEARTBEATS * HEARTBEAT_MS, 0, { signal })),
+    ])
     answered.abort()
     if (this.tunnel !== undefined && !this.lost.aborted) this.reportOutageUntilNow()
   }
@@ -82,8 +85,10 @@ export class EngineContact implements Contact {
   }
 
   private async beat(): Promise<void> {
-    if (++this.missed <= MOST_MISSED) return this.pingTunnel()
-    this.lose(`nothing came through the tunnel for ${(MOST_MISSED * HEARTBEAT_MS) / 1000} s`)
+    if (++this.missed <= MAX_MISSED_HEARTBEATS) return this.pingTunnel()
+    this.lose(
+      `nothing came through the tunnel for ${(MAX_MISSED_HEARTBEATS * HEARTBEAT_MS) / 1000} s`,
+    )
   }
 
   private async pingTunnel(): Promise<void> {
@@ -122,6 +127,8 @@ export class EngineContact implements Contact {
 
   private pingEngines(): Promise<boolean> {
     const ping = () => Promise.all(this.hosts.map(({ engine }) => engine.ping()))
-    return succeeds(withDeadline(realClock(), ENGINE_MS, ping, () => new Error('no answer')))
+    return succeeds(
+      withDeadline(realClock(), ENGINE_PING_TIMEOUT_MS, ping, () => new Error('no answer')),
+    )
   }
 }

@@ -6,7 +6,7 @@ import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
 import { isSchismOutput } from '../../../results/store.ts'
-import { describeFile, type Entry, packEntries } from './archive.ts'
+import { type ArchiveEntry, describeFile, packEntries } from './archive.ts'
 
 interface ContextOptions {
   /** The Dockerfile's path in the folder, with forward slashes. It is sent even if `.dockerignore` lists it. */
@@ -21,9 +21,9 @@ export const packContext = (folder: string, options: ContextOptions): NodeJS.Rea
 const listContext = async function* (
   folder: string,
   { dockerfile, files }: ContextOptions,
-): AsyncGenerator<Entry> {
+): AsyncGenerator<ArchiveEntry> {
   const isIgnored = await readIgnored(folder, dockerfile)
-  for (const name of await pathsIn(folder, '')) {
+  for (const name of await listPaths(folder, '')) {
     if (Object.hasOwn(files, name) || (isIgnored(name) && name !== dockerfile)) continue
     const path = join(folder, name)
     const entry = await describeFile(path, name, await lstat(path))
@@ -34,16 +34,16 @@ const listContext = async function* (
 }
 
 /** Lists a folder recursively, each folder before its contents. */
-const pathsIn = async (root: string, below: string): Promise<readonly string[]> => {
+const listPaths = async (root: string, below: string): Promise<readonly string[]> => {
   const entries = await readdir(join(root, below), { withFileTypes: true })
   const found: string[] = []
   for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const path = posix.join(below, entry.name)
     if (isSchismOutput(join(root, path))) continue
-    const inner = entry.isDirectory() ? await pathsIn(root, path) : []
+    const inner = entry.isDirectory() ? await listPaths(root, path) : []
     // Keep an empty folder, but skip a folder that contains only schism's results.
-    const isLeft = entry.isDirectory() && inner.length === 0
-    if (!isLeft || (await readdir(join(root, path))).length === 0) found.push(path, ...inner)
+    const hasNoEntries = entry.isDirectory() && inner.length === 0
+    if (!hasNoEntries || (await readdir(join(root, path))).length === 0) found.push(path, ...inner)
   }
   return found
 }

@@ -12,15 +12,15 @@ export type Liveness = 'alive' | 'dead' | 'unknown'
 
 let own: string | undefined
 
-export const ownController = (): string => {
+export const identifyOwnController = (): string => {
   own ??= `${process.pid}:${readStartTime('self') ?? '0'}:${findScope()}`
   return own
 }
 
-/** @example findLiveness(ownController()) // 'alive' */
+/** @example findLiveness(identifyOwnController()) // 'alive' */
 export const findLiveness = (controller: string): Liveness => {
   const [, pid, start, scope] = /^([1-9]\d*):(\d+):(\w+)$/.exec(controller) ?? []
-  if (pid === undefined || scope !== ownController().split(':')[2]) return 'unknown'
+  if (pid === undefined || scope !== identifyOwnController().split(':')[2]) return 'unknown'
   const current = readStartTime(pid)
   if (current !== undefined) return current === start ? 'alive' : 'dead'
   try {

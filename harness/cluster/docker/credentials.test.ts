@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { findCredentials, registryOf } from './credentials.ts'
+import { findCredentials, parseRegistry } from './credentials.ts'
 import type { Engine } from './engine.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -25,6 +25,6 @@ test.each([
 ])('%s is pulled with the login of its own registry, or with none', (image, expected) =>
   withTempFolder(async (folder) => {
     writeFileSync(join(folder, 'config.json'), JSON.stringify(config))
-    expect(await findCredentials(engine, registryOf(image), folder)).toEqual(expected)
+    expect(await findCredentials(engine, parseRegistry(image), folder)).toEqual(expected)
   }),
 )

@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { addSecret } from '../../secrets.ts'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 
 export interface Credentials {
   readonly serveraddress: string
@@ -25,7 +25,7 @@ interface DockerConfig {
  * Extracts the registry from an image reference; undefined means the default registry. As in Docker, a first path component
  * with a dot, a colon or a capital letter is a host name.
  */
-export const registryOf = (reference: string): string | undefined =>
+export const parseRegistry = (reference: string): string | undefined =>
   /^(localhost|[^/]*[.:A-Z][^/]*)\//.exec(reference)?.[1]
 
 /** Looks up a registry's login. Returns undefined if there is none or it cannot be read, since public images need none. */
@@ -50,21 +50,23 @@ export const findCredentials = async (
   return { serveraddress, ...found }
 }
 
-const hostOf = (address: string): string => address.replace(/^\w+:\/\/|\/.*$/g, '')
+const extractHost = (address: string): string => address.replace(/^\w+:\/\/|\/.*$/g, '')
 
 /** Returns the key under which `docker login` stores a registry. All host names of the default registry share one key. */
 const findAddress = async (engine: Engine, registry: string | undefined): Promise<string> => {
-  const info = await attempt('ask the engine for its registry', () => engine.info())
-  const usual = String(info.IndexServerAddress ?? '')
-  const domain = /^index\.(.+)/.exec(hostOf(usual))?.[1]
+  const info = await callEngine('ask the engine for its registry', () => engine.info())
+  const defaultRegistry = String(info.IndexServerAddress ?? '')
+  const domain = /^index\.(.+)/.exec(extractHost(defaultRegistry))?.[1]
   const names = domain === undefined ? [] : [domain, `index.${domain}`, `registry-1.${domain}`]
-  return registry === undefined || names.includes(registry) ? usual : registry
+  return registry === undefined || names.includes(registry) ? defaultRegistry : registry
 }
 
 type Login = Omit<Credentials, 'serveraddress'>
 
 const readStoredRun = ({ auths }: DockerConfig, address: string): Login | undefined => {
-  const stored = Object.entries(auths ?? {}).find(([key]) => hostOf(key) === hostOf(address))?.[1]
+  const stored = Object.entries(auths ?? {}).find(
+    ([key]) => extractHost(key) === extractHost(address),
+  )?.[1]
   if (stored?.identitytoken) return { identitytoken: stored.identitytoken }
   const [username = '', ...rest] = Buffer.from(stored?.auth ?? '', 'base64')
     .toString()
@@ -73,10 +75,10 @@ const readStoredRun = ({ auths }: DockerConfig, address: string): Login | undefi
 }
 
 /** The timeout for a credential helper. It is long, because the helper may ask the user to unlock a keychain. */
-const HELPER_MS = 60_000
+const HELPER_TIMEOUT_MS = 60_000
 
 const askHelper = (helper: string, address: string): Promise<Login | undefined> =>
-  execa(`docker-credential-${helper}`, ['get'], { input: address, timeout: HELPER_MS })
+  execa(`docker-credential-${helper}`, ['get'], { input: address, timeout: HELPER_TIMEOUT_MS })
     .then(({ stdout }) => {
       const { Username, Secret } = JSON.parse(stdout) as { Username: string; Secret: string }
       return Username === '<token>'

@@ -45,7 +45,7 @@ USER x`)
     ['COPY <<EOF /a\n$HOME\nEOF', /EOF has variables/],
     ['RUN <<EOF\n#!/usr/bin/python3\nEOF', /begins with #!/],
     ['RUN <<EOF\ntrue', /EOF does not end/],
-  ])('rejects %j', (text, message) => {
+  ])('rejects the untranslatable instruction %j', (text, message) => {
     expect(() => translateDockerfile(text)).toThrow(message)
   })
 

@@ -38,8 +38,8 @@ export const translateDockerfile = (dockerfile: string): Translated => {
     const here = /^(run|copy|add)$/i.test(name) ? takeHereDocuments(rest, lines) : []
     if (here.length === 0)
       out.push(/^(copy|add)$/i.test(name) ? withoutLink(instruction) : instruction)
-    else if (/^run$/i.test(name)) out.push(`${name} ${runOf(rest, here, shell)}`)
-    else out.push(`${name} ${copyOf(withoutLink(rest), here, files)}`)
+    else if (/^run$/i.test(name)) out.push(`${name} ${translateRun(rest, here, shell)}`)
+    else out.push(`${name} ${translateCopy(withoutLink(rest), here, files)}`)
   }
   return { text: out.join('\n'), files }
 }
@@ -55,11 +55,11 @@ const nextInstruction = (lines: string[]): string => {
   return taken.join('\n')
 }
 
-const marks = /<<-?(["']?)([A-Za-z0-9_][\w.-]*)\1/g
+const hereDocumentMarkers = /<<-?(["']?)([A-Za-z0-9_][\w.-]*)\1/g
 
 /** Consumes the instruction's here-documents, one for each `<<NAME`, from the start of `lines`. */
 const takeHereDocuments = (rest: string, lines: string[]): readonly HereDocument[] =>
-  [...rest.matchAll(marks)].map(([mark, quote = '', name = '']) => {
+  [...rest.matchAll(hereDocumentMarkers)].map(([mark, quote = '', name = '']) => {
     const isIndented = mark.startsWith('<<-')
     const end = lines.findIndex((line) => (isIndented ? line.replace(/^\t+/, '') : line) === name)
     if (end < 0) throw new EnvironmentError(`Dockerfile: here-document ${name} does not end`)
@@ -68,16 +68,20 @@ const takeHereDocuments = (rest: string, lines: string[]): readonly HereDocument
     return { name, isLiteral: quote !== '', text }
   })
 
-const flagsOf = (rest: string): readonly [flags: string, command: string] => {
+const splitFlags = (rest: string): readonly [flags: string, command: string] => {
   const [flags = ''] = /^(--\S+(\s|\\\n)+)*/.exec(rest) ?? []
   return [flags, rest.slice(flags.length)]
 }
 
 /** `RUN <<EOF` alone runs the document as a script. With a command, the shell gets it as an ordinary here-document. */
-const runOf = (rest: string, here: readonly HereDocument[], shell: readonly string[]): string => {
-  const [flags, command] = flagsOf(rest)
+const translateRun = (
+  rest: string,
+  here: readonly HereDocument[],
+  shell: readonly string[],
+): string => {
+  const [flags, command] = splitFlags(rest)
   const [first] = here
-  const isAlone = command.trim().replace(marks, '') === ''
+  const isAlone = command.trim().replace(hereDocumentMarkers, '') === ''
   if (isAlone && first!.text.startsWith('#!'))
     throw new EnvironmentError(
       `Dockerfile: here-document ${first!.name} begins with #!, which this builder cannot run`,
@@ -86,13 +90,13 @@ const runOf = (rest: string, here: readonly HereDocument[], shell: readonly stri
   return `${flags}${JSON.stringify([...shell, isAlone ? first!.text : `${command}\n${documents}`])}`
 }
 
-const copyOf = (
+const translateCopy = (
   rest: string,
   here: readonly HereDocument[],
   files: Record<string, string>,
 ): string => {
   let nth = 0
-  return rest.replace(marks, () => {
+  return rest.replace(hereDocumentMarkers, () => {
     const { name, isLiteral, text } = here[nth++]!
     if (!isLiteral && /\$[\w{]/.test(text))
       throw new EnvironmentError(

@@ -3,21 +3,27 @@ import { describe, expect, it } from 'vitest'
 import { classifyError } from '../../classify-error.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import { dockerCluster } from './docker.ts'
-import { leftOf, measured, toyRequest, toySystem, withCluster } from './testing/toy-cluster.ts'
+import {
+  listLeftovers,
+  logDuration,
+  toyRequest,
+  toySystem,
+  withCluster,
+} from './testing/toy-cluster.ts'
 
 const signal = new AbortController().signal
 
 describe('a docker cluster', () => {
   it('starts, becomes ready, and leaves nothing behind', async () => {
     const request = toyRequest({ nodes: 5 })
-    const cluster = await measured('up, 5 nodes', () => dockerCluster.up(request))
-    await measured('ready', () => cluster.awaitReady(60_000, signal))
-    expect((await leftOf(request.runId)).length).toBe(17)
+    const cluster = await logDuration('up, 5 nodes', () => dockerCluster.up(request))
+    await logDuration('ready', () => cluster.awaitReady(60_000, signal))
+    expect((await listLeftovers(request.runId)).length).toBe(17)
     expect(cluster.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5'])
     expect(cluster.facts.subnet).toMatch(/^198\.1[89]\.\d+\.0\/24$/)
     await cluster.processes!.pause(['n1'])
-    await measured('down, 5 nodes', () => cluster.down())
-    expect(await leftOf(request.runId)).toEqual([])
+    await logDuration('down, 5 nodes', () => cluster.down())
+    expect(await listLeftovers(request.runId)).toEqual([])
     await cluster.down()
   })
 
@@ -93,11 +99,11 @@ describe('a docker cluster', () => {
     })
   })
 
-  it('that cannot start leaves nothing', async () => {
+  it('that cannot start leaves no containers, networks or volumes', async () => {
     const spec = () => ({ argv: ['/no/such/program'], dataFolder: '/data' })
     const request = toyRequest({ system: toySystem({ spec }) })
     await expect(dockerCluster.up(request)).rejects.toThrow(/^cannot start n\d: .*no such file/)
-    expect(await leftOf(request.runId)).toEqual([])
+    expect(await listLeftovers(request.runId)).toEqual([])
   })
 
   it('whose image does not build says why', async () => {
@@ -119,40 +125,40 @@ describe('a docker cluster', () => {
     })
   })
 
-  it('that is interrupted during startup leaves nothing', async () => {
+  it('that is interrupted during startup leaves no containers, networks or volumes', async () => {
     const interrupt = new AbortController()
     const request = toyRequest({ signal: interrupt.signal })
     setTimeout(() => interrupt.abort(new Error('interrupted')), 600)
     await expect(dockerCluster.up(request)).rejects.toThrow('interrupted')
-    expect(await leftOf(request.runId)).toEqual([])
+    expect(await listLeftovers(request.runId)).toEqual([])
   })
 
-  it('is supported here', async () => {
-    const found = await measured('support', () => dockerCluster.support())
+  it('reports no missing requirement on this machine', async () => {
+    const found = await logDuration('support', () => dockerCluster.support())
     expect(found.filter(({ state }) => state === 'missing')).toEqual([])
     expect(found.map(({ name }) => name)).toContain('partition')
   })
 })
 
 // Another run on this machine may clean up at the same time, so these tests check what remains, not who removed it.
-describe('clean', () => {
+describe('cleaning up', () => {
   it('removes the cluster of a killed controller, including paused nodes, and spares a live run', async () => {
     await withCluster({ nodes: 1 }, async (_, liveRun) => {
       const { runId } = toyRequest()
       expect(await killController(runId, 3)).toBe(11)
-      await measured('clean, 3 nodes', () => dockerCluster.clean({ all: false }))
-      expect(await leftOf(runId)).toEqual([])
-      expect((await leftOf(liveRun)).length).toBe(5)
+      await logDuration('clean, 3 nodes', () => dockerCluster.clean({ all: false }))
+      expect(await listLeftovers(runId)).toEqual([])
+      expect((await listLeftovers(liveRun)).length).toBe(5)
       const again = await dockerCluster.clean({ all: false })
       expect(again.containers.filter((name) => name.includes(runId))).toEqual([])
     })
   })
 
-  it('is done by the next run', async () => {
+  it('happens automatically when the next run starts', async () => {
     const { runId } = toyRequest()
     expect(await killController(runId, 1)).toBe(5)
     await withCluster({ nodes: 1 }, async () => {
-      expect(await leftOf(runId)).toEqual([])
+      expect(await listLeftovers(runId)).toEqual([])
     })
   })
 })
@@ -165,7 +171,7 @@ const killController = async (runId: string, nodes: number): Promise<number> => 
     const request = fixture.toyRequest({ runId: '${runId}', nodes: ${nodes} })
     const cluster = await dockerCluster.up(request)
     await cluster.processes.pause(['n1'])
-    console.log((await fixture.leftOf('${runId}')).length)
+    console.log((await fixture.listLeftovers('${runId}')).length)
     setInterval(() => {}, 1000)
   `
   const argv = ['--import', 'tsx', '--input-type=module', '-e', script]

@@ -13,9 +13,9 @@ import { requireAbilities } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
 import { SLOW_ROUND_TRIP_MS } from './contact.ts'
-import { agentStorage, storageFor } from './disks/storage.ts'
+import { chooseStorage, describeAgentStorage } from './disks/storage.ts'
 import {
-  attempt,
+  callEngine,
   describeEngine,
   type Engine,
   type EngineInfo,
@@ -23,19 +23,25 @@ import {
   openEngine,
 } from './engine.ts'
 import { refuseTakenSubnets } from './engine-host.ts'
-import { type Images, prepareImages } from './images.ts'
-import { labelKeys, labelsOfRun } from './labels.ts'
+import { prepareImages, type RunImages } from './images.ts'
+import { createRunLabels, labelKeys } from './labels.ts'
 import { containerName, type DockerNode } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { createRunNetwork } from './planned-subnet.ts'
-import { clean, listKeptRuns, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
-import { runningCluster } from './running-cluster.ts'
+import {
+  cleanLeftovers,
+  listKeptRuns,
+  removeLabelled,
+  removeOldImages,
+  removeOnAllHosts,
+} from './remove.ts'
+import { assembleRunningCluster } from './running-cluster.ts'
 import type { Addresses, Subnet } from './subnet.ts'
-import { support } from './support.ts'
+import { checkEngineSupport } from './support.ts'
 import { copyImages, type OtherEngine, openOtherEngines, requireSwarm } from './swarm.ts'
-import { addressesIn } from './traffic/places.ts'
+import { listIpAddresses } from './traffic/places.ts'
 import { isRoutable } from './tunnel/routable.ts'
-import { type OpenTunnel, RELAY, startTunnel } from './tunnel/tunnel.ts'
+import { type OpenTunnel, RELAY_NAME, startTunnel } from './tunnel/tunnel.ts'
 
 export const dockerCluster: ClusterKind = {
   up: async (request) => {
@@ -44,7 +50,7 @@ export const dockerCluster: ClusterKind = {
     const others = openOtherEngines()
     if (others.length > 0) await requireSwarm(engine, others)
     await removeLeftovers(engine, request)
-    const members = [...membersOf(request), ...(request.system.helpers ?? [])]
+    const members = [...listMembersWithSpare(request), ...(request.system.helpers ?? [])]
     const images = await prepareImages(engine, request, members)
     await settleAll(others.map((other) => copyImages(engine, other, images.all!, request.progress)))
     request.signal.throwIfAborted()
@@ -61,9 +67,9 @@ export const dockerCluster: ClusterKind = {
   },
   clean: async (options) => {
     const engine = openEngine()
-    return { ...(await clean(engine, options)), images: await removeOldImages(engine) }
+    return { ...(await cleanLeftovers(engine, options)), images: await removeOldImages(engine) }
   },
-  support: (building) => support(openEngine(), building),
+  support: (building) => checkEngineSupport(openEngine(), building),
 }
 
 /** Removes what earlier runs left behind. A failure only prints a warning, so that this run can still start. */
@@ -72,7 +78,7 @@ export const removeLeftovers = async (
   { progress }: Pick<ClusterRequest, 'progress'>,
 ): Promise<void> => {
   try {
-    const { containers } = await clean(engine, { all: false })
+    const { containers } = await cleanLeftovers(engine, { all: false })
     if (containers.length > 0)
       progress(`removed ${containers.length} containers that earlier runs left`)
     for (const id of await listKeptRuns(engine))
@@ -93,14 +99,14 @@ export const removeRun = (engine: Engine, runId: string) =>
 export const startContainers = async (
   engine: Engine,
   info: EngineInfo,
-  images: Images,
+  images: RunImages,
   request: ClusterRequest,
   others: readonly OtherEngine[] = [],
 ): Promise<RunningCluster> => {
   const { runId, signal } = request
-  const labels = labelsOfRun(runId)
+  const labels = createRunLabels(runId)
   const { helpers = [] } = request.system
-  const members = [...membersOf(request), ...helpers]
+  const members = [...listMembersWithSpare(request), ...helpers]
   const isOverlay = others.length > 0
   const subnet = await createRunNetwork(engine, {
     // Shorten the name of an overlay network, because Swarm allows only 63 characters.
@@ -117,15 +123,15 @@ export const startContainers = async (
     address: subnet.addresses(n).ipv4,
     version: versionOf(member.name),
   }))
-  const storage = storageFor(request.needs ?? {})
+  const storage = chooseStorage(request.needs ?? {})
   const engines = [engine, ...others.map((other) => other.engine)]
-  const placeOf = (name: string): number =>
+  const findHostIndex = (name: string): number =>
     members.findIndex((one) => one.name === name) % engines.length
   const starting = engines.map((one, nth) => {
-    const there = membersOf(request).filter(({ name }) => placeOf(name) === nth)
-    return { engine: one, agent: startAbleAgent(one, images.agent.name, there, request) }
+    const there = listMembersWithSpare(request).filter(({ name }) => findHostIndex(name) === nth)
+    return { engine: one, agent: startCheckedAgent(one, images.agent.name, there, request) }
   })
-  const hostOf = (name: string) => starting[placeOf(name)]!
+  const hostOf = (name: string) => starting[findHostIndex(name)]!
   const [hosts, all] = await settleAll([
     settleAll(starting.map(async (host) => ({ ...host, agent: await host.agent }))),
     settleAll(startNodes(request, { peers, subnet, images, labels, hostOf, storage })),
@@ -136,8 +142,8 @@ export const startContainers = async (
   })
   const count = all.length - helpers.length
   const hostNames = ['this machine', ...others.map(({ address }) => address)]
-  const places = members.map(({ name }) => `${name} on ${hostNames[placeOf(name)]}`)
-  return runningCluster({
+  const placements = members.map(({ name }) => `${name} on ${hostNames[findHostIndex(name)]}`)
+  return assembleRunningCluster({
     hosts,
     images,
     request,
@@ -147,9 +153,9 @@ export const startContainers = async (
     peers: peers.slice(0, count).map(clusterNode),
     helperPeers: peers.slice(count).map(clusterNode),
     facts: {
-      ...factsOf(info, [...new Set(members.map(images.of))], subnet),
+      ...collectFacts(info, [...new Set(members.map(images.of))], subnet),
       ...(clients.tunnel && { clients: 'through a tunnel' }),
-      ...(isOverlay && { hosts: places.join(', ') }),
+      ...(isOverlay && { hosts: placements.join(', ') }),
     },
     remove: () => removeRun(engine, runId),
     markAsKept: () => markAsKept(engine, runId),
@@ -168,9 +174,9 @@ const connectClients = async (
   if (await isRoutable(first.agent, { pid, addresses }, subnet.host.ipv4))
     return { host: subnet.host }
   progress(`clients connect through a tunnel to the engine at ${engineAddress()}`)
-  const all = nodes.flatMap((node) => addressesIn(node.addresses))
+  const all = nodes.flatMap((node) => listIpAddresses(node.addresses))
   const started = await startTunnel(first.engine, {
-    name: containerName(runId, RELAY),
+    name: containerName(runId, RELAY_NAME),
     image,
     labels,
     network: subnet.name,
@@ -193,15 +199,19 @@ const warnIfSlow = async (tunnel: OpenTunnel, progress: ClusterRequest['progress
 }
 
 const markAsKept = (engine: Engine, runId: string) =>
-  attempt('mark the cluster as kept', () =>
+  callEngine('mark the cluster as kept', () =>
     engine.createVolume({
       Name: `schism-${runId}.kept`,
-      Labels: { ...labelsOfRun(runId), [labelKeys.kept]: 'yes' },
+      Labels: { ...createRunLabels(runId), [labelKeys.kept]: 'yes' },
     }),
   )
 
 /** Lists the run's nodes: the initial members, followed by a spare node if a fault may add one. */
-export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readonly Member[] => {
+export const listMembersWithSpare = ({
+  system,
+  nodes,
+  needs = {},
+}: ClusterRequest): readonly Member[] => {
   const own = system.members(nodes)
   if (!Object.values(needs).flat().includes('spare')) return own
   const more = system.members(nodes + 1)
@@ -209,21 +219,21 @@ export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readon
 }
 
 /** Starts the agent of one host, and checks that the host can inject the run's faults. Nodes start only after that. */
-const startAbleAgent = async (
+const startCheckedAgent = async (
   engine: Engine,
   image: string,
   members: readonly Member[],
   request: ClusterRequest,
 ): Promise<Agent> => {
   const { runId, system, needs = {} } = request
-  const labels = labelsOfRun(runId)
-  const storage = storageFor(needs)
+  const labels = createRunLabels(runId)
+  const storage = chooseStorage(needs)
   const volumes = new Map(members.map(({ name }) => [name, containerName(runId, name)]))
   const agent = await startAgent(engine, {
     name: containerName(runId, 'agent'),
     image,
     labels: storage === 'own' ? { ...labels, [labelKeys.disks]: image } : labels,
-    storage: agentStorage(storage, volumes, labels),
+    storage: describeAgentStorage(storage, volumes, labels),
   })
   try {
     await requireAbilities(needs, { engine, agent, system })
@@ -234,7 +244,7 @@ const startAbleAgent = async (
   return agent
 }
 
-const factsOf = (
+const collectFacts = (
   info: EngineInfo,
   images: readonly PreparedImage[],
   subnet: Subnet,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../errors.ts'
-import { imageTag, renderDockerfile } from './dockerfile.ts'
+import { computeImageTag, renderDockerfile } from './dockerfile.ts'
 
 describe('renderDockerfile', () => {
   it('renders the same Dockerfile for any order of the packages', () => {
@@ -16,12 +16,12 @@ describe('renderDockerfile', () => {
   })
 })
 
-describe('imageTag', () => {
+describe('computeImageTag', () => {
   it('changes with the text and with the base, and not otherwise', () => {
-    const tag = imageTag('toy', 'FROM x', 'sha256:1')
+    const tag = computeImageTag('toy', 'FROM x', 'sha256:1')
     expect(tag).toMatch(/^schism\/toy:[0-9a-f]{12}$/)
-    expect(imageTag('toy', 'FROM x', 'sha256:1')).toBe(tag)
-    expect(imageTag('toy', 'FROM y', 'sha256:1')).not.toBe(tag)
-    expect(imageTag('toy', 'FROM x', 'sha256:2')).not.toBe(tag)
+    expect(computeImageTag('toy', 'FROM x', 'sha256:1')).toBe(tag)
+    expect(computeImageTag('toy', 'FROM y', 'sha256:1')).not.toBe(tag)
+    expect(computeImageTag('toy', 'FROM x', 'sha256:2')).not.toBe(tag)
   })
 })

@@ -7,8 +7,8 @@ import type { DebianRelease, Image } from '../../plugin/container.ts'
 import { defaultRelease } from './apt-sources.ts'
 
 /** The name of the base image of a Debian release. */
-export const baseImageOf = (release: DebianRelease): string => `schism/base:${release}`
-export const baseImage = baseImageOf(defaultRelease)
+export const nameBaseImage = (release: DebianRelease): string => `schism/base:${release}`
+export const baseImage = nameBaseImage(defaultRelease)
 
 /** The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement. */
 export const agentPackages = [
@@ -32,9 +32,9 @@ export const renderDockerfile = ({
   withoutSecurity,
 }: Extract<Image, { readonly packages: unknown }>): string => {
   // Validate the package names, because they become part of a shell command.
-  const odd = packages.find((name) => !/^[a-z0-9][a-z0-9+.-]*(=[\w.+:~*-]+)?$/.test(name))
-  if (packages.length === 0 || odd !== undefined)
-    throw new UsageError(`image.packages: ${odd ?? 'an empty list'} is no Debian package name`)
+  const invalid = packages.find((name) => !/^[a-z0-9][a-z0-9+.-]*(=[\w.+:~*-]+)?$/.test(name))
+  if (packages.length === 0 || invalid !== undefined)
+    throw new UsageError(`image.packages: ${invalid ?? 'an empty list'} is no Debian package name`)
   const install = [
     'export DEBIAN_FRONTEND=noninteractive',
     ...(withoutSecurity === undefined ? [] : [ignoreSecurity]),
@@ -44,11 +44,11 @@ export const renderDockerfile = ({
     `apt-get install -y -qq --no-install-recommends ${packages.toSorted().join(' ')}`,
     'rm -rf /var/lib/apt/lists/* /var/cache/apt/*',
   ].join(' && ')
-  return `FROM ${baseImageOf(release)}\nRUN ${install}\n`
+  return `FROM ${nameBaseImage(release)}\nRUN ${install}\n`
 }
 
 /** Names an image `schism/<name>:<12 hex digits>`. The digits are a hash of its Dockerfile and its base image. */
-export const imageTag = (name: string, dockerfile: string, baseId: string): string => {
+export const computeImageTag = (name: string, dockerfile: string, baseId: string): string => {
   const digest = createHash('sha256').update(`${baseId}\n${dockerfile}`).digest('hex')
   return `schism/${name.toLowerCase()}:${digest.slice(0, 12)}`
 }

@@ -18,7 +18,7 @@ const PORT = 7000
 const MB = 2 ** 20
 const HOUR_MS = 3_600_000
 /** How long a check waits for a fault's effect. The timeout is long so that checks pass on a busy machine. */
-const PATIENCE_MS = 15_000
+const EFFECT_TIMEOUT_MS = 15_000
 
 /** Replies to each line with the current Unix time, in seconds. */
 const server = `
@@ -60,7 +60,7 @@ const withSocket = async <T>(
   const socket = connect({ ...findNode(cluster.nodes, node).endpoint(PORT), noDelay: true })
   socket.on('error', () => {})
   try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(PATIENCE_MS) })
+    await once(socket, 'connect', { signal: AbortSignal.timeout(EFFECT_TIMEOUT_MS) })
     return await use(socket)
   } finally {
     socket.destroy()
@@ -69,7 +69,7 @@ const withSocket = async <T>(
 
 const askTimeMs = async (socket: Socket): Promise<number> => {
   socket.write('\n')
-  const [answer] = await once(socket, 'data', { signal: AbortSignal.timeout(PATIENCE_MS) })
+  const [answer] = await once(socket, 'data', { signal: AbortSignal.timeout(EFFECT_TIMEOUT_MS) })
   return Number(String(answer)) * 1000
 }
 
@@ -97,12 +97,12 @@ type Check = (cluster: ProbeCluster) => Promise<void>
 
 const expectSoon = async (
   cluster: Cluster,
-  otherwise: string,
+  failureMessage: string,
   holds: () => Promise<boolean>,
 ): Promise<void> => {
-  const deadline = monotonicMs() + PATIENCE_MS
+  const deadline = monotonicMs() + EFFECT_TIMEOUT_MS
   while (!(await holds())) {
-    if (monotonicMs() > deadline) throw new EnvironmentError(otherwise)
+    if (monotonicMs() > deadline) throw new EnvironmentError(failureMessage)
     await cluster.sleep(20)
   }
 }
@@ -110,12 +110,12 @@ const expectSoon = async (
 const link = { from: 'n1', to: 'n2' }
 
 const checkShaping =
-  (shaping: Shaping, otherwise: string, shows: (echo: Echo) => boolean, waitMs = 30): Check =>
+  (shaping: Shaping, failureMessage: string, shows: (echo: Echo) => boolean, waitMs = 30): Check =>
   async (cluster) => {
     const { traffic } = cluster
     try {
       await traffic.shape([link], shaping)
-      await expectSoon(cluster, otherwise, async () =>
+      await expectSoon(cluster, failureMessage, async () =>
         (await traffic.echo([link], { count: 16, gapMs: 1, waitMs, bytes: 1000 })).every(shows),
       )
     } finally {
@@ -131,7 +131,7 @@ const isOutOfOrder = ({ replies }: Echo): boolean =>
   replies.some(({ sequence }, at) => sequence < (replies[at - 1]?.sequence ?? 0))
 
 /** These checks use the network links of n1. */
-const ofLinks: Partial<Record<Ability, Check>> = {
+const linkChecks: Partial<Record<Ability, Check>> = {
   partition: async (cluster) => {
     const { network } = cluster
     try {
@@ -186,7 +186,7 @@ const awaitState = (cluster: ProbeCluster, node: string, wanted: string): Promis
     async () => (await cluster.processes.state(node)).state === wanted,
   )
 
-const ofProcess: Partial<Record<Ability, Check>> = {
+const processChecks: Partial<Record<Ability, Check>> = {
   freezer: async (cluster) => {
     await cluster.processes.pause(['n2'])
     await awaitState(cluster, 'n2', 'paused').finally(() => cluster.processes.resume(['n2']))
@@ -240,7 +240,7 @@ const ofProcess: Partial<Record<Ability, Check>> = {
   },
 }
 
-const ofDisk: Partial<Record<Ability, Check>> = {
+const diskChecks: Partial<Record<Ability, Check>> = {
   files: async (cluster) => {
     await cluster.exec('n3', ['sh', '-c', 'printf old > /data/file'])
     await cluster.disks.write('n3', [{ path: 'file', at: 0, content: Buffer.from('new') }])
@@ -273,4 +273,8 @@ const ofDisk: Partial<Record<Ability, Check>> = {
 }
 
 /** The checks of a group run one after the other. The groups do not disturb each other. */
-export const checkGroups: readonly Partial<Record<Ability, Check>>[] = [ofLinks, ofProcess, ofDisk]
+export const checkGroups: readonly Partial<Record<Ability, Check>>[] = [
+  linkChecks,
+  processChecks,
+  diskChecks,
+]

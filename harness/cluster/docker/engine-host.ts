@@ -3,8 +3,8 @@ import { UsageError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { findSubnetConflict, readHostAddresses } from '../host-addresses.ts'
-import { attempt, type Engine } from './engine.ts'
-import { labelsOfRun } from './labels.ts'
+import { callEngine, type Engine } from './engine.ts'
+import { createRunLabels } from './labels.ts'
 import { joinFrames } from './logs.ts'
 
 /** Prints the routes and name servers, with the file name before each line. `-s` tolerates a host without IPv6. */
@@ -29,11 +29,11 @@ export const refuseTakenSubnets = async (
 ): Promise<void> => {
   const subnets = system.network?.(members).unconfirmed ?? []
   if (subnets.length === 0) return
-  const host = await attempt("read the routes of the engine's host", async () => {
+  const host = await callEngine("read the routes of the engine's host", async () => {
     const container = await engine.createContainer({
       Image: image,
       Cmd: printFiles,
-      Labels: { ...labelsOfRun(runId) },
+      Labels: { ...createRunLabels(runId) },
       HostConfig: {
         NetworkMode: 'host',
         CapDrop: ['ALL'],

@@ -11,7 +11,7 @@ const measure = async (aheadMs: number): Promise<number> => {
   return (await toEngineTime({ info } as unknown as Engine, now)).getTime() - now.getTime()
 }
 
-test('a time converted to the engine’s clock is never too late', async () => {
+test('a time converted to the engine’s clock may be slightly early, but is never late', async () => {
   expect(await measure(0)).toBe(0)
   for (const aheadMs of [HOUR_MS, -HOUR_MS]) {
     const found = await measure(aheadMs)

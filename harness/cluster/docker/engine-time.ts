@@ -3,7 +3,7 @@
  * has its own clock, which can be minutes behind after a laptop has slept.
  */
 import { wallTime } from '../../clock.ts'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 
 const offsets = new WeakMap<Engine, number>()
 
@@ -18,8 +18,8 @@ export const toEngineTime = async (engine: Engine, time: Date): Promise<Date> =>
 /** A lower bound on how far the engine's clock is ahead, in ms; 0 if it agrees with ours within the round trip. */
 const measureOffset = async (engine: Engine): Promise<number> => {
   const before = wallTime().getTime()
-  const { SystemTime } = await attempt('ask the engine for its time', () => engine.info())
+  const { SystemTime } = await callEngine('ask the engine for its time', () => engine.info())
   const after = wallTime().getTime()
-  const said = Date.parse(SystemTime)
-  return said < before || said > after ? said - after : 0
+  const engineMs = Date.parse(SystemTime)
+  return engineMs < before || engineMs > after ? engineMs - after : 0
 }

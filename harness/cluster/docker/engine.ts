@@ -2,9 +2,9 @@
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
-import { currentHost, listCandidates } from './connection/choose.ts'
+import { describeControllerHost, listCandidates } from './connection/choose.ts'
 import { type Endpoint, NoEngine } from './connection/endpoint.ts'
-import { Pool } from './connection/pool.ts'
+import { ConnectionPool } from './connection/pool.ts'
 
 export type Engine = Docker
 
@@ -25,14 +25,15 @@ export interface EngineInfo {
 
 const require = createRequire(import.meta.url)
 
-const pools = new Map<string, Pool>()
+const pools = new Map<string, ConnectionPool>()
 
 /** Returns the connection pool for an engine. All clients share it, so they all talk to the same engine. */
-const poolOf = (other?: Endpoint): Pool => {
-  const machine = currentHost()
+const findPool = (other?: Endpoint): ConnectionPool => {
+  const machine = describeControllerHost()
   const key = JSON.stringify(other ?? machine)
   const listOwn = () => listCandidates(machine)
-  if (!pools.has(key)) pools.set(key, new Pool(other ? () => [other] : listOwn, machine.platform))
+  if (!pools.has(key))
+    pools.set(key, new ConnectionPool(other ? () => [other] : listOwn, machine.platform))
   return pools.get(key)!
 }
 
@@ -44,7 +45,7 @@ export const openEngine = (other?: Endpoint): Engine => {
   // Loaded on demand: dockerode loads gRPC, which takes longer than many whole commands that need no engine.
   const Client: typeof Docker = require('dockerode')
   // The socket path is a placeholder, because our pool opens the real connections.
-  const options = { socketPath: 'engine', agent: poolOf(other) }
+  const options = { socketPath: 'engine', agent: findPool(other) }
   const { env } = process
   // Hide the environment from dockerode, which parses DOCKER_HOST itself and rejects some values that `docker` accepts.
   process.env = {}
@@ -57,7 +58,7 @@ export const openEngine = (other?: Endpoint): Engine => {
 
 /** The engine's address, for messages. Until an engine has answered, this is the first candidate. */
 export const engineAddress = (): string => {
-  const pool = poolOf()
+  const pool = findPool()
   try {
     return (pool.endpoint ?? pool.listCandidates()[0]).address
   } catch {
@@ -67,7 +68,7 @@ export const engineAddress = (): string => {
 
 /** Why no engine can be used, and what to do; undefined if one answers. */
 export const whyNoEngine = (): Promise<string | undefined> =>
-  poolOf()
+  findPool()
     .find()
     .then(() => undefined, messageOf)
 
@@ -86,12 +87,12 @@ export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
 const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
   // Set a timeout, because a stuck engine may still answer pings. dockerode's types lack this argument.
   const limit = [{ abortSignal: AbortSignal.timeout(DESCRIBE_WITHIN_MS) }] as unknown as []
-  const [version, info] = await attempt('ask the Docker engine for its version', () =>
+  const [version, info] = await callEngine('ask the Docker engine for its version', () =>
     Promise.all([
       engine.version(...limit),
       engine.info(...limit) as Promise<Record<string, unknown>>,
     ]).catch((error: unknown) => {
-      if (detailsOf(error).code !== 'ABORT_ERR') throw error
+      if (toEngineFailure(error).code !== 'ABORT_ERR') throw error
       throw new Error(`no answer within ${DESCRIBE_WITHIN_MS / 1000} s; restart the engine`)
     }),
   )
@@ -115,24 +116,24 @@ interface EngineFailure {
   readonly code?: string
   readonly json?: { readonly message?: string; readonly cause?: string }
 }
-const detailsOf = (error: unknown): EngineFailure => Object(error)
+const toEngineFailure = (error: unknown): EngineFailure => Object(error)
 
 /** Returns an error's HTTP status. Podman's "container state improper" becomes 409, which Docker returns in that case. */
-const statusOf = (error: unknown): number => {
-  const { statusCode = 0, json } = detailsOf(error)
+const readStatus = (error: unknown): number => {
+  const { statusCode = 0, json } = toEngineFailure(error)
   return json?.cause === 'container state improper' ? 409 : statusCode
 }
 
 /** Why an engine call failed, on one line. */
-export const reasonOf = (error: unknown): string => {
-  const message = detailsOf(error).json?.message
+export const describeEngineError = (error: unknown): string => {
+  const message = toEngineFailure(error).json?.message
   return whyUnreachable(error) ?? messageOf(message ?? error)
 }
 
 /** Explains a connection failure. Returns undefined if the engine was reached and returned the error itself. */
 const whyUnreachable = (error: unknown): string | undefined => {
   if (error instanceof NoEngine) return error.message
-  const { code } = detailsOf(error)
+  const { code } = toEngineFailure(error)
   if (code === 'ECONNRESET' || code === 'EPIPE')
     return `the Docker engine at ${engineAddress()} broke the connection off`
   return undefined
@@ -143,13 +144,13 @@ const whyUnreachable = (error: unknown): string | undefined => {
  * @param tolerate HTTP statuses that return undefined instead of throwing, such as 304 for "already started"
  * @throws EnvironmentError "cannot <what>: <why>", or the reason why no engine answers
  */
-export function attempt<T>(what: string, call: () => Promise<T>): Promise<T>
-export function attempt<T>(
+export function callEngine<T>(what: string, call: () => Promise<T>): Promise<T>
+export function callEngine<T>(
   what: string,
   call: () => Promise<T>,
   tolerate: readonly number[],
 ): Promise<T | undefined>
-export async function attempt<T>(
+export async function callEngine<T>(
   what: string,
   call: () => Promise<T>,
   tolerate: readonly number[] = [],
@@ -158,7 +159,9 @@ export async function attempt<T>(
     return await call()
   } catch (error) {
     if (error instanceof EnvironmentError || error instanceof UsageError) throw error
-    if (tolerate.includes(statusOf(error))) return undefined
-    throw new EnvironmentError(whyUnreachable(error) ?? `cannot ${what}: ${reasonOf(error)}`)
+    if (tolerate.includes(readStatus(error))) return undefined
+    throw new EnvironmentError(
+      whyUnreachable(error) ?? `cannot ${what}: ${describeEngineError(error)}`,
+    )
   }
 }

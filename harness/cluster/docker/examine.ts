@@ -5,21 +5,21 @@
 import { randomBytes } from 'node:crypto'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
-import type { ClusterRequest, RunningCluster, Support } from '../cluster.ts'
-import { triedAbilities } from './abilities.ts'
+import type { ClusterRequest, RunningCluster, SupportCheck } from '../cluster.ts'
+import { testableAbilities } from './abilities.ts'
 import { dockerCluster } from './docker.ts'
 import { checkGroups, measureRoundTripMs, type ProbeCluster, probeSystem } from './effects.ts'
 import { describeMissingAbility } from './support.ts'
 
 const READY_MS = 30_000
 
-export const examine = async (
+export const examineEngine = async (
   request: Pick<ClusterRequest, 'progress' | 'signal'>,
-): Promise<readonly Support[]> => {
+): Promise<readonly SupportCheck[]> => {
   const quick = await dockerCluster.support(request)
-  const isTried = ({ name }: Support) => triedAbilities.includes(name as Ability)
+  const isTried = ({ name }: SupportCheck) => testableAbilities.includes(name as Ability)
   if (!quick.some(isTried)) return quick
-  const possible = triedAbilities.filter((ability) =>
+  const possible = testableAbilities.filter((ability) =>
     quick.some(({ name, state }) => name === ability && state === 'ok'),
   )
   const [general, ofAbilities] = [quick.filter((one) => !isTried(one)), quick.filter(isTried)]
@@ -62,7 +62,7 @@ const tryCluster = async (
   }
 }
 
-const describeClients = async (cluster: RunningCluster): Promise<Support> => {
+const describeClients = async (cluster: RunningCluster): Promise<SupportCheck> => {
   const ms = await measureRoundTripMs(cluster).catch((error: unknown) => {
     throw new EnvironmentError(`a client loses its connection to a node: ${messageOf(error)}`)
   })
@@ -72,7 +72,7 @@ const describeClients = async (cluster: RunningCluster): Promise<Support> => {
   return { name: 'clients', state: 'ok', says }
 }
 
-const describeIpv6 = ({ facts }: RunningCluster): Support =>
+const describeIpv6 = ({ facts }: RunningCluster): SupportCheck =>
   facts['subnet ipv6'] === undefined
     ? {
         name: 'ipv6',
@@ -84,8 +84,8 @@ const describeIpv6 = ({ facts }: RunningCluster): Support =>
 const findFailures = async (
   cluster: RunningCluster,
   abilities: readonly Ability[],
-): Promise<readonly Support[]> => {
-  const failures: Support[] = []
+): Promise<readonly SupportCheck[]> => {
+  const failures: SupportCheck[] = []
   await Promise.all(
     checkGroups.map(async (group) => {
       for (const ability of Object.keys(group) as Ability[])

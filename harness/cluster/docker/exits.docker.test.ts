@@ -58,7 +58,7 @@ const onNode = (at: number, fault: string, more = {}) => ({
   plan: { targets: ['n1'], ...more },
 })
 
-test('a container that exits on its own has crashed, even if a later heal restarts it', async () => {
+test('a container that exits on its own is reported as a crash, even if a later heal restarts it', async () => {
   const mistake = `if ($requests == 20 && mkdir '/data/crashed') { warn "panic: no log\\nbye\\n"; exit 2 }`
   expect(await runTest(mistake, [onNode(3.5, 'kill')])).toMatchObject({
     exitCode: 1,
@@ -83,7 +83,7 @@ test('a kill, a stop and an exit on a full disk are not crashes', async () => {
   })
 })
 
-test('a node that cannot start after a kill has crashed', async () => {
+test('a node that cannot start after a kill is reported as a crash', async () => {
   const mistake = `if ($requests == 1 && !mkdir '/data/lock') { warn "stale lock\\n"; exit 1 }`
   expect(await runTest(mistake, [onNode(1, 'kill')])).toMatchObject({
     exitCode: 1,

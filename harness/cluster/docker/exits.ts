@@ -6,40 +6,40 @@ import { defined } from '../../../results/defined.ts'
 import { monotonicMs, wallTime } from '../../clock.ts'
 import type { NodeWatch } from '../cluster.ts'
 import { quoteLoggedError } from '../logged-error.ts'
-import { codeOf } from './connection/advice.ts'
+import { readErrorCode } from './connection/advice.ts'
 import { inspectNode } from './containers.ts'
 import { readOutput } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 /** If a signal kills a process, the engine reports this number plus the signal's number as the exit code. */
-const SIGNALLED = 128
+const SIGNAL_EXIT_BASE = 128
 /** Linux signal names, starting at 1. `node:os` has the controller's numbers, which differ on macOS and Windows. */
 const SIGNALS = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT
   CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`
   .split(/\s+/)
   .map((name) => `SIG${name}`)
-const KILLED = SIGNALLED + 1 + SIGNALS.indexOf('SIGKILL')
+const KILLED = SIGNAL_EXIT_BASE + 1 + SIGNALS.indexOf('SIGKILL')
 
 const RETRY_MS = 100
 
 /** How schism ends a process. After `stop`, any exit code counts as a response to the signal, not as a crash. */
-type Request = 'kill' | 'stop'
+type EndRequest = 'kill' | 'stop'
 
 /** One execution of a node's container, from start to exit. */
-interface Life {
+interface Execution {
   readonly node: DockerNode
   readonly startedAt: Date
   readonly startedMs: number
   /** The kills and stops that schism has requested during this execution. */
-  readonly requests: Set<Request>
+  readonly requests: Set<EndRequest>
   /** Resolves when the exit has been handled; absent while the container is starting. */
   reported?: Promise<void>
 }
 
 export class ExitWatcher {
-  private readonly lives = new Set<Life>()
+  private readonly executions = new Set<Execution>()
   /** The kills and stops in progress. They also apply to a process that another fault is starting at that moment. */
-  private readonly pending = new Set<{ readonly node: DockerNode; readonly request: Request }>()
+  private readonly pending = new Set<{ readonly node: DockerNode; readonly request: EndRequest }>()
   private readonly lastStarts = new Map<DockerNode, Date>()
   private watch: { observe(exit: Exit): void; readonly stopped: AbortSignal } | undefined
 
@@ -49,12 +49,12 @@ export class ExitWatcher {
     // Remove the listener limit, because dockerode adds abort listeners for every node.
     setMaxListeners(0, stopped.signal)
     this.watch = { observe, stopped: stopped.signal }
-    for (const node of nodes) this.follow(this.addLife(node, this.findLastStart(node)))
+    for (const node of nodes) this.follow(this.addExecution(node, this.findLastStart(node)))
     return {
       flush: () => this.flush(),
       stop: () => {
         this.watch = undefined
-        this.lives.clear()
+        this.executions.clear()
         stopped.abort()
       },
     }
@@ -66,10 +66,11 @@ export class ExitWatcher {
   }
 
   /** Runs `work`, which ends a node's process, and keeps that exit from being reported. */
-  async whileEnding<T>(node: DockerNode, request: Request, work: () => Promise<T>): Promise<T> {
+  async whileEnding<T>(node: DockerNode, request: EndRequest, work: () => Promise<T>): Promise<T> {
     const entry = { node, request }
     this.pending.add(entry)
-    for (const life of this.lives) if (life.node === node) life.requests.add(request)
+    for (const execution of this.executions)
+      if (execution.node === node) execution.requests.add(request)
     try {
       return await work()
     } finally {
@@ -79,45 +80,45 @@ export class ExitWatcher {
 
   /** Runs work that starts a node. @param start returns false if the node was running already */
   async whileStarting(node: DockerNode, start: () => Promise<boolean>): Promise<void> {
-    const life = this.addLife(node, wallTime())
+    const execution = this.addExecution(node, wallTime())
     let isNew = false
     try {
       isNew = await start()
     } finally {
-      if (!isNew) this.lives.delete(life)
+      if (!isNew) this.executions.delete(execution)
     }
     if (!isNew) return
-    this.lastStarts.set(node, life.startedAt)
-    this.follow(life)
+    this.lastStarts.set(node, execution.startedAt)
+    this.follow(execution)
   }
 
-  private addLife(node: DockerNode, startedAt: Date): Life {
+  private addExecution(node: DockerNode, startedAt: Date): Execution {
     const requests = [...this.pending].flatMap((one) => (one.node === node ? [one.request] : []))
-    const life = { node, startedAt, startedMs: monotonicMs(), requests: new Set(requests) }
-    this.lives.add(life)
-    return life
+    const execution = { node, startedAt, startedMs: monotonicMs(), requests: new Set(requests) }
+    this.executions.add(execution)
+    return execution
   }
 
-  private follow(life: Life): void {
-    life.reported = this.report(life)
+  private follow(execution: Execution): void {
+    execution.reported = this.report(execution)
       // Either the watch was stopped, or the engine has failed and the next request to it will report that.
       .catch(() => {})
-      .finally(() => this.lives.delete(life))
+      .finally(() => this.executions.delete(execution))
   }
 
-  private async report(life: Life): Promise<void> {
+  private async report(execution: Execution): Promise<void> {
     const { watch } = this
     if (watch === undefined) return
-    const { node, requests } = life
+    const { node, requests } = execution
     const exitCode = await awaitExit(node, watch.stopped)
     if (requests.has('stop') || (requests.has('kill') && exitCode === KILLED)) return
-    const exit = await describeExit(life, exitCode)
+    const exit = await describeExit(execution, exitCode)
     if (!watch.stopped.aborted) watch.observe(exit)
   }
 
   private async flush(): Promise<void> {
     await Promise.all(
-      [...this.lives].map(async ({ node, reported }) => {
+      [...this.executions].map(async ({ node, reported }) => {
         if (!(await inspectNode(node)).State.Running) await reported
       }),
     )
@@ -131,17 +132,17 @@ const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<nu
     try {
       return (await container.wait({ condition: 'not-running', abortSignal })).StatusCode
     } catch (error) {
-      if (codeOf(error) !== 'ECONNRESET') throw error
+      if (readErrorCode(error) !== 'ECONNRESET') throw error
       await delay(RETRY_MS, undefined, { signal: abortSignal })
     }
 }
 
-const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
-  const { node, startedAt, startedMs } = life
+const describeExit = async (execution: Execution, exitCode: number): Promise<Exit> => {
+  const { node, startedAt, startedMs } = execution
   // The log only adds an explanation. Report the exit even if the log cannot be read.
   const reading = readOutput(node, startedAt).catch(() => [])
   const [{ State }, output] = await Promise.all([inspectNode(node), reading])
-  const signal = SIGNALS[exitCode - SIGNALLED - 1]
+  const signal = SIGNALS[exitCode - SIGNAL_EXIT_BASE - 1]
   // Assume that SIGKILL and SIGTERM came from outside, because a server does not send them to itself.
   const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
   const killer = State.OOMKilled ? 'lack-of-memory' : 'outsider'

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRunFolder, files } from '../../../results/store.ts'
-import { ensureBaseImage, imageId } from './base-image.ts'
+import { ensureBaseImage, findImageId } from './base-image.ts'
 import { baseImage } from './dockerfile.ts'
 import { openEngine } from './engine.ts'
 import { buildFolder } from './folder.ts'
@@ -57,8 +57,8 @@ test('an image that copies the whole folder changes with the code, but not with 
 })
 
 test('an image whose folder is gone is removed', async () => {
-  expect(await imageId(engine, name)).toBeDefined()
+  expect(await findImageId(engine, name)).toBeDefined()
   rmSync(folder, { recursive: true })
   expect(await removeOldImages(engine)).toContain(name)
-  expect(await imageId(engine, name)).toBeUndefined()
+  expect(await findImageId(engine, name)).toBeUndefined()
 })

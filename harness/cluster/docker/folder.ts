@@ -40,18 +40,21 @@ const buildIn = async (
 ): Promise<PreparedImage> => {
   const path = relative(folder, resolve(folder, dockerfile))
   const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path)
-  const place = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
+  const dockerfilePath = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
   const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'))
-  const attempt = (content: string, more: Readonly<Record<string, string>> = {}) =>
+  const buildWith = (content: string, more: Readonly<Record<string, string>> = {}) =>
     buildImage(
       engine,
-      packContext(folder, { dockerfile: place, files: { ...more, [place]: content } }),
+      packContext(folder, {
+        dockerfile: dockerfilePath,
+        files: { ...more, [dockerfilePath]: content },
+      }),
       {
         ...naming,
         args,
         target,
         hosts,
-        dockerfile: place,
+        dockerfile: dockerfilePath,
         buildKit: true,
         labels: { [labelKeys.folder]: folder, [labelKeys.host]: hostname() },
       },
@@ -59,14 +62,14 @@ const buildIn = async (
   const plain = withoutSyntaxLine(written)
   const translate = async () => {
     const { text: content, files } = translateDockerfile(plain)
-    return attempt(content, files)
+    return buildWith(content, files)
   }
   try {
-    return await attempt(plain).catch(unlessSyntax(translate))
+    return await buildWith(plain).catch(onSyntaxError(translate))
   } catch (problem) {
     if (plain === written) throw problem
-    return unlessSyntax(() =>
-      attempt(written).catch((error: unknown) => {
+    return onSyntaxError(() =>
+      buildWith(written).catch((error: unknown) => {
         // The named parser could not be pulled, so report the earlier syntax error.
         throw /\/manifests\//.test(messageOf(error)) ? problem : error
       }),
@@ -75,7 +78,7 @@ const buildIn = async (
 }
 
 /** Falls back to `next` if the builder did not understand the Dockerfile. Other build errors are rethrown. */
-const unlessSyntax =
+const onSyntaxError =
   <T>(next: () => Promise<T>) =>
   (error: unknown): Promise<T> => {
     const isSyntax = /parse error|unknown (flag|instruction)|here-document/i.test(messageOf(error))

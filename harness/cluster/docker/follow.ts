@@ -7,9 +7,9 @@ import { PassThrough, Writable } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
 import type { Logs, PrintedLine } from '../../plugin/capabilities/logs.ts'
 import { settleAll, succeeds } from '../../promises.ts'
-import { attempt } from './engine.ts'
+import { callEngine } from './engine.ts'
 import { toEngineTime } from './engine-time.ts'
-import { midLineTimestampRemover } from './logs.ts'
+import { createTimestampStripper } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 /** The delay between attempts to open the log of a node that is down. */
@@ -18,7 +18,7 @@ const RETRY_MS = 50
 /** Longer lines are truncated to about this many characters. */
 const LONGEST_LINE = 65_536
 
-export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
+export const createNodeLogs = (nodes: readonly DockerNode[]): Logs => ({
   follow: async (listen) => {
     const ended = new AbortController()
     const now = wallTime()
@@ -36,7 +36,7 @@ class Follower {
   private readonly start: number
   /** The Unix time of the latest line, in whole seconds. `deliveredInSecond` counts the lines delivered from that second. */
   private second: number
-  private heard = 0
+  private deliveredInSecond = 0
   /** How many already delivered lines the reopened stream will still repeat. */
   private repeats = 0
 
@@ -55,13 +55,13 @@ class Follower {
     const stream = await this.stream()
     const output = new PassThrough().setEncoding('utf8')
     let unread = ''
-    this.repeats = this.heard
+    this.repeats = this.deliveredInSecond
     output.on('data', (text: string) => {
       const lines = (unread + text).split('\n')
       unread = lines.pop()!.slice(0, LONGEST_LINE)
-      for (const line of lines) this.hear(line)
+      for (const line of lines) this.handleLine(line)
     })
-    const withoutInnerTime = midLineTimestampRemover()
+    const withoutInnerTime = createTimestampStripper()
     const frames = new Writable({
       write: (payload: Buffer, _, done) => {
         output.write(withoutInnerTime(payload))
@@ -88,7 +88,7 @@ class Follower {
 
   private async stream(): Promise<NodeJS.ReadableStream & { destroy(): void }> {
     const since = Math.max(this.start, this.second)
-    const stream = await attempt(`follow the log of ${this.node.name}`, () =>
+    const stream = await callEngine(`follow the log of ${this.node.name}`, () =>
       this.node.engine
         .getContainer(this.node.container)
         .logs({ follow: true, stdout: true, stderr: true, timestamps: true, since }),
@@ -96,17 +96,17 @@ class Follower {
     return stream as NodeJS.ReadableStream & { destroy(): void }
   }
 
-  private hear(line: string): void {
+  private handleLine(line: string): void {
     const cut = line.indexOf(' ')
     const second = Math.floor(Date.parse(line.slice(0, cut)) / 1000)
     if (this.signal.aborted || cut === -1 || !(second >= this.second)) return
     if (second > this.second) {
       this.second = second
-      this.heard = 0
+      this.deliveredInSecond = 0
       this.repeats = 0
     }
     if (this.repeats-- > 0) return
-    this.heard++
+    this.deliveredInSecond++
     this.listen({ node: this.node.name, text: line.slice(cut + 1) })
   }
 }

@@ -88,9 +88,17 @@ const system = toySystem({
 })
 
 /** Faults that need one of these abilities are skipped, because they need several nodes or a real system. */
-const elsewhere: readonly Ability[] = [
-  ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'corrupt', 'rate', 'reset'] as const),
-  ...(['membership', 'versions'] as const),
+const skippedAbilities: readonly Ability[] = [
+  'partition',
+  'loss',
+  'delay',
+  'duplicate',
+  'reorder',
+  'corrupt',
+  'rate',
+  'reset',
+  'membership',
+  'versions',
 ]
 
 type Fields = Readonly<Record<string, Json>>
@@ -109,12 +117,16 @@ const variants: Readonly<Record<string, readonly Fields[]>> = {
 
 const faults = await loadPlugIns('faults')
 const episodes = [...faults]
-  .filter(([, { needs }]) => !needs.some((ability) => elsewhere.includes(ability)))
+  .filter(([, { needs }]) => !needs.some((ability) => skippedAbilities.includes(ability)))
   .flatMap(([name, fault]) =>
     (variants[name] ?? [{}]).map((variant) => {
       // Drop `killFirst`: the node must keep running, so that it can swap its symlinks while the fault damages files.
-      const { killFirst, ...drawn } = fault.plan(buildTopology(system, 1), random(1), 0) as Fields
-      const plan = { ...drawn, targets: ['n1'], ...variant }
+      const { killFirst, ...generated } = fault.plan(
+        buildTopology(system, 1),
+        random(1),
+        0,
+      ) as Fields
+      const plan = { ...generated, targets: ['n1'], ...variant }
       // Set `force` if the fault has that option, because some faults refuse to hit a majority and this node is the only one.
       const forced = fault.schema.safeParse({ ...plan, force: true })
       const title = `${name} ${JSON.stringify(variant)}`.replace(' {}', '')

@@ -9,20 +9,25 @@ import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { defaultRelease } from './apt-sources.ts'
 import { packEntries } from './archive.ts'
-import { ensureBaseImage, imageId } from './base-image.ts'
+import { ensureBaseImage, findImageId } from './base-image.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
-import { buildFromConda, condaRecipe } from './conda.ts'
-import { agentPackages, baseImage, imageTag, renderDockerfile } from './dockerfile.ts'
+import { buildFromConda, renderCondaRecipe } from './conda.ts'
+import { agentPackages, baseImage, computeImageTag, renderDockerfile } from './dockerfile.ts'
 import type { Engine } from './engine.ts'
 import { buildFolder } from './folder.ts'
 import { labelKeys } from './labels.ts'
-import { buildFromNpm, npmDockerfile } from './npm.ts'
+import { buildFromNpm, renderNpmDockerfile } from './npm.ts'
 import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
-import { checkEmulation, chooseSources, findArchitecture, toCondaPlatform } from './processor.ts'
+import {
+  checkEmulation,
+  chooseImageSources,
+  findArchitecture,
+  toCondaPlatform,
+} from './processor.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
-export interface Images {
+export interface RunImages {
   readonly agent: PreparedImage
   readonly of: (member: Member) => PreparedImage
   /** The image of a version that nodes can be upgraded to. Prepared only if a fault needs it. */
@@ -36,11 +41,11 @@ export const prepareImages = async (
   engine: Engine,
   request: ClusterRequest,
   members: readonly Member[],
-): Promise<Images> => {
+): Promise<RunImages> => {
   const { systemName } = request
   const processor = await findArchitecture(engine)
   // Fail on an unavailable image before the first build, which may take minutes.
-  const sources = chooseSources(request, members, processor)
+  const sources = chooseImageSources(request, members, processor)
   const known = new Map<string, Promise<PreparedImage>>()
   const prepare = (image: ImageSource): Promise<PreparedImage> => {
     const key = JSON.stringify(image)
@@ -50,13 +55,13 @@ export const prepareImages = async (
   }
   const prepareNew = (image: ImageSource): Promise<PreparedImage> => {
     if ('reference' in image) return ensurePulled(engine, image.reference, request)
-    if ('packages' in image) return ensureBuilt(engine, systemName, image, request)
+    if ('packages' in image) return ensureDebianImage(engine, systemName, image, request)
     if ('conda' in image || 'npm' in image)
       return ensureDownloaded(engine, systemName, image, request)
     return buildFromFolder(engine, systemName, image.build, request)
   }
   // Build the agent first, so that the parallel builds below find the base image ready.
-  const agent = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
+  const agent = await ensureDebianImage(engine, 'agent', { packages: agentPackages }, request)
   const images = await Promise.all(sources.ofMembers.map(prepare))
   await checkEmulation(engine, images, processor, request)
   const byName = new Map(members.map(({ name }, at) => [name, images[at]!]))
@@ -72,18 +77,21 @@ export const prepareImages = async (
 
 /** The agent's image if it is already built. */
 export const findAgentImage = async (engine: Engine, baseId: string): Promise<string | undefined> =>
-  imageId(engine, imageTag('agent', renderDockerfile({ packages: agentPackages }), baseId))
+  findImageId(
+    engine,
+    computeImageTag('agent', renderDockerfile({ packages: agentPackages }), baseId),
+  )
 
 const ensurePulled = async (
   engine: Engine,
   name: string,
   { progress, signal }: ClusterRequest,
 ): Promise<PreparedImage> => {
-  const known = await imageId(engine, name)
+  const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
   progress(`image ${name}: pulling`)
   await pullImage(engine, name, signal)
-  const id = await imageId(engine, name)
+  const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was pulled but is not there`)
   return { name, id }
 }
@@ -91,7 +99,7 @@ const ensurePulled = async (
 type DebianImage = Extract<Image, { readonly packages: unknown }>
 type BuildRequest = Pick<ClusterRequest, 'progress' | 'signal'>
 
-export const ensureBuilt = async (
+export const ensureDebianImage = async (
   engine: Engine,
   label: string,
   image: DebianImage,
@@ -100,8 +108,8 @@ export const ensureBuilt = async (
   const { release = defaultRelease } = image
   if (release === 'sid') return ensureSaved(engine, label, image, request)
   const baseId = await ensureBaseImage(engine, release, request.progress, request.signal)
-  const name = imageTag(label, renderDockerfile(image), baseId)
-  const known = await imageId(engine, name)
+  const name = computeImageTag(label, renderDockerfile(image), baseId)
+  const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
   return installPackages(engine, image, { name, labels: { [labelKeys.base]: baseId } }, request)
 }
@@ -130,9 +138,13 @@ const ensureSaved = async (
   const { progress, signal } = request
   // The tag depends on the architecture, because all engines share one folder of saved images.
   const processor = await findArchitecture(engine)
-  const name = imageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor)
-  if ((await imageId(engine, name)) === undefined) await restoreImage(engine, name)
-  const known = await imageId(engine, name)
+  const name = computeImageTag(
+    label,
+    renderDockerfile(image),
+    processor === 'amd64' ? 'saved' : processor,
+  )
+  if ((await findImageId(engine, name)) === undefined) await restoreImage(engine, name)
+  const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
   await ensureBaseImage(engine, 'sid', progress, signal)
   const built = await installPackages(engine, image, { name, labels: {} }, request)
@@ -154,14 +166,14 @@ const ensureDownloaded = async (
   const baseId = await ensureBaseImage(engine, defaultRelease, progress, signal)
   const from =
     'debian' in image
-      ? (await ensureBuilt(engine, label, { packages: image.debian }, request)).name
+      ? (await ensureDebianImage(engine, label, { packages: image.debian }, request)).name
       : baseImage
   const download =
     'npm' in image
       ? describeNpm(from, image.npm)
       : describeConda(from, image.conda, await findArchitecture(engine))
-  const name = imageTag(label, download.recipe, baseId)
-  const known = await imageId(engine, name)
+  const name = computeImageTag(label, download.recipe, baseId)
+  const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
   progress(
     `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
@@ -179,7 +191,7 @@ interface Download {
 
 const describeNpm = (base: string, name: string): Download => {
   const npm = { name, digest: readPins().npm[name] }
-  const dockerfile = npmDockerfile(base, npm)
+  const dockerfile = renderNpmDockerfile(base, npm)
   return {
     source: `${name} from npm`,
     isPinned: npm.digest !== undefined,
@@ -193,7 +205,7 @@ const describeConda = (base: string, packages: readonly string[], processor: str
   return {
     source: `${packages.join(', ')} from conda-forge`,
     isPinned: conda.files !== undefined,
-    recipe: condaRecipe(base, conda),
+    recipe: renderCondaRecipe(base, conda),
     build: (engine, options) => buildFromConda(engine, conda, base, options),
   }
 }
@@ -206,7 +218,11 @@ const buildFromFolder = (
   { progress, signal }: ClusterRequest,
 ): Promise<PreparedImage> => {
   const { folder, dockerfile, args, target, text } = build
-  const name = imageTag(`own-${label}`, JSON.stringify([dockerfile, text, args, target]), folder)
+  const name = computeImageTag(
+    `own-${label}`,
+    JSON.stringify([dockerfile, text, args, target]),
+    folder,
+  )
   progress(`image ${name}: building from ${folder}`)
   return buildFolder(engine, build, { name, signal })
 }

@@ -7,7 +7,7 @@ import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { agentPackages, baseImage } from './dockerfile.ts'
 import { openEngine } from './engine.ts'
-import { ensureBuilt } from './images.ts'
+import { ensureDebianImage } from './images.ts'
 import { toyRequest } from './testing/toy-cluster.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -45,7 +45,7 @@ test.skipIf(process.getuid?.() !== 0)(
       await isolatedEngine('down')
     })
     const build = async (label: string, packages: readonly string[]) =>
-      (await ensureBuilt(openEngine(), label, { packages }, toyRequest())).name
+      (await ensureDebianImage(openEngine(), label, { packages }, toyRequest())).name
     const agent = await build('agent', agentPackages)
     const redis = await build('toy', ['redis-server'])
     for (const [name, text] of Object.entries(project(redis)))

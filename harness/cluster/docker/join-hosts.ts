@@ -14,7 +14,7 @@ import { settleAll } from '../../promises.ts'
  */
 type Route = 'node' | 'nodes' | 'setting' | 'all'
 
-export interface OnHost<Capability> {
+export interface HostCapability<Capability> {
   readonly names: readonly string[]
   readonly capability: Capability
 }
@@ -23,13 +23,13 @@ type Method = (...args: unknown[]) => Promise<unknown>
 
 const joinHosts =
   <Capability extends object>(routes: Readonly<Record<keyof Capability, Route>>) =>
-  (hosts: readonly OnHost<Capability>[]): Capability => {
+  (hosts: readonly HostCapability<Capability>[]): Capability => {
     if (hosts.length === 1) return hosts[0]!.capability
     // An unknown node name goes to the first host, which then reports the error.
     const hostOf = (name: unknown) =>
       hosts.find(({ names }) => names.includes(`${name}`)) ?? hosts[0]!
     const joined = Object.entries<Route>(routes).map(([method, route]) => {
-      const call = ({ capability }: OnHost<Capability>, ...args: unknown[]) =>
+      const call = ({ capability }: HostCapability<Capability>, ...args: unknown[]) =>
         (capability as Record<string, Method>)[method]!(...args)
       const routed: Method = async (first, ...rest) => {
         if (route === 'node') return call(hostOf(first), first, ...rest)
@@ -94,9 +94,9 @@ export const joinDisks = joinHosts<Disks>({
 /** PIDs can collide across hosts. Linux PIDs are below this number, so the higher digits can encode the host. */
 const PIDS = 10_000_000
 
-export const joinProcesses = (hosts: readonly OnHost<Processes>[]): Processes => {
+export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Processes => {
   const numbered = hosts.map(
-    ({ names, capability }, nth): OnHost<Processes> => ({
+    ({ names, capability }, nth): HostCapability<Processes> => ({
       names,
       capability: {
         ...capability,

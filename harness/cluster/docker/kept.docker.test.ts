@@ -2,8 +2,8 @@
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { openEngine } from './engine.ts'
-import { clean } from './remove.ts'
-import { leftOf, toyRequest } from './testing/toy-cluster.ts'
+import { cleanLeftovers } from './remove.ts'
+import { listLeftovers, toyRequest } from './testing/toy-cluster.ts'
 
 // Retried, because another test may run `schism clean` at the wrong moment.
 test('a kept cluster survives its controller and a normal clean-up, but not one with `kept`', {
@@ -23,10 +23,10 @@ test('a kept cluster survives its controller and a normal clean-up, but not one 
     expect(JSON.parse(stdout)).toMatchObject([
       { node: 'n1', shell: `docker exec -it ${container} sh` },
     ])
-    await clean(openEngine(), { all: false })
+    await cleanLeftovers(openEngine(), { all: false })
     expect((await openEngine().getContainer(container).inspect()).State.Running).toBe(true)
   } finally {
-    await clean(openEngine(), { all: false, kept: true })
+    await cleanLeftovers(openEngine(), { all: false, kept: true })
   }
-  expect(await leftOf(runId)).toEqual([])
+  expect(await listLeftovers(runId)).toEqual([])
 })

@@ -3,7 +3,7 @@
  * of a killed run from the resources of a live one (leftovers.ts).
  */
 import { hostname } from 'node:os'
-import { ownController } from './controller.ts'
+import { identifyOwnController } from './controller.ts'
 
 export const labelKeys = {
   run: 'schism.run',
@@ -32,9 +32,9 @@ export const labelKeys = {
 export type Labels = Readonly<Record<string, string>>
 
 /** The labels of everything that this process creates for a run. */
-export const labelsOfRun = (runId: string): Labels => {
+export const createRunLabels = (runId: string): Labels => {
   // The scope has a separate label, because older versions of schism would otherwise mistake a live run for a dead one.
-  const [pid, start, scope] = ownController().split(':')
+  const [pid, start, scope] = identifyOwnController().split(':')
   return {
     [labelKeys.run]: runId,
     [labelKeys.host]: hostname(),
@@ -47,6 +47,6 @@ export const labelsOfRun = (runId: string): Labels => {
   }
 }
 
-/** The controller that created a resource, in the format of `ownController`. */
-export const controllerOf = (labels: Labels): string =>
+/** The controller that created a resource, in the format of `identifyOwnController`. */
+export const readControllerLabel = (labels: Labels): string =>
   `${labels[labelKeys.controller]}:${labels[labelKeys.scope] ?? ''}`

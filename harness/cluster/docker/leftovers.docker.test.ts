@@ -4,8 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { openEngine } from './engine.ts'
-import { clean } from './remove.ts'
-import { bytesOf, leftOf, toyRequest, withCluster } from './testing/toy-cluster.ts'
+import { cleanLeftovers } from './remove.ts'
+import { listLeftovers, readCounter, toyRequest, withCluster } from './testing/toy-cluster.ts'
 
 /** Starts a controller in a new PID namespace. It cleans up, starts a cluster, prints "up" and waits. */
 const startElsewhere = (runId: string) => {
@@ -23,7 +23,7 @@ const startElsewhere = (runId: string) => {
 }
 
 /** Skipping the grace period is safe: other tests may be starting a cluster, but never in another PID namespace. */
-const cleanAtOnce = () => clean(openEngine(), { all: false, startMs: 0 })
+const cleanAtOnce = () => cleanLeftovers(openEngine(), { all: false, startMs: 0 })
 
 test.runIf(process.getuid?.() === 0)(
   'a live run in another PID namespace is left alone, and is removed once its controller is dead',
@@ -33,16 +33,18 @@ test.runIf(process.getuid?.() === 0)(
       const other = startElsewhere(runId)
       await once(other.stdout, 'data')
       await cleanAtOnce()
-      expect([(await leftOf(ownRun)).length, (await leftOf(runId)).length]).toEqual([5, 5])
-      expect(await bytesOf(cluster, 'n1')).toBeGreaterThan(0)
+      expect([(await listLeftovers(ownRun)).length, (await listLeftovers(runId)).length]).toEqual([
+        5, 5,
+      ])
+      expect(await readCounter(cluster, 'n1')).toBeGreaterThan(0)
 
       other.kill('SIGKILL')
       await other
       await delay(500)
-      await clean(openEngine(), { all: false })
-      expect(await leftOf(runId), 'so young a run may be starting').toHaveLength(5)
-      await expect.poll(() => cleanAtOnce().then(() => leftOf(runId))).toEqual([])
-      expect(await leftOf(ownRun)).toHaveLength(5)
+      await cleanLeftovers(openEngine(), { all: false })
+      expect(await listLeftovers(runId), 'a run this young may still be starting').toHaveLength(5)
+      await expect.poll(() => cleanAtOnce().then(() => listLeftovers(runId))).toEqual([])
+      expect(await listLeftovers(ownRun)).toHaveLength(5)
     })
   },
 )

@@ -1,12 +1,12 @@
 /** Tests runs whose controller process we cannot see, and whose resources are on several engines. */
 import { expect, test } from 'vitest'
-import { ownController } from './controller.ts'
+import { identifyOwnController } from './controller.ts'
 import type { Engine } from './engine.ts'
 import { type Labels, labelKeys } from './labels.ts'
-import { findAbandonedRuns, keyOfRun, type RunResource, START_MS } from './leftovers.ts'
+import { findAbandonedRuns, type RunResource, STARTUP_GRACE_MS, toRunKey } from './leftovers.ts'
 
 const HOUR_MS = 3_600_000
-const OLD_MS = 2 * START_MS
+const OLD_MS = 2 * STARTUP_GRACE_MS
 
 /** An engine with its own clock. It knows only its own agents, and `connected` is the one with a live controller. */
 const engineAt = (nowMs: number, connected?: string) => {
@@ -51,18 +51,18 @@ test.each([
   ['it has no cluster and is minutes old', false, [here('disk', OLD_MS)]],
   ['it has no cluster and is hours old', true, [here('disk', 2 * HOUR_MS)]],
   ['an engine does not tell an age', false, [here('agent', OLD_MS), here('volume', NaN)]],
-])('if %s, a run is dead: %s', async (_, isDead, things) => {
-  expect([...(await findAbandonedRuns(things))]).toEqual(isDead ? [keyOfRun(elsewhere)] : [])
+])('if %s, the run counts as abandoned: %s', async (_, isDead, things) => {
+  expect([...(await findAbandonedRuns(things))]).toEqual(isDead ? [toRunKey(elsewhere)] : [])
 })
 
 test('two controllers that use one run id are judged separately', async () => {
   const live = ahead('agent-connected', OLD_MS, { [labelKeys.scope]: 'third' })
   const dead = await findAbandonedRuns([live, here('agent', OLD_MS)])
-  expect([...dead]).toEqual([keyOfRun(elsewhere)])
+  expect([...dead]).toEqual([toRunKey(elsewhere)])
 })
 
-test('a run without a scope, or in our own scope, is never judged by its agent', async () => {
-  const [pid, start, scope] = ownController().split(':')
+test('the agent check skips runs from older versions, and runs in our own PID namespace', async () => {
+  const [pid, start, scope] = identifyOwnController().split(':')
   const own = { [labelKeys.controller]: `${pid}:${start}`, [labelKeys.scope]: scope! }
   const labels = { [labelKeys.run]: 'r', [labelKeys.controller]: '7:1', [labelKeys.agent]: 'true' }
   const things = [here('agent', OLD_MS, own), { ...here('agent', OLD_MS), labels }]

@@ -1,6 +1,6 @@
 /** Sets a node's CPU and memory limits through the engine, so that they survive restarts. */
 import { inspectNode } from './containers.ts'
-import { attempt } from './engine.ts'
+import { callEngine } from './engine.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman, type Limits, updateOnPodman } from './podman.ts'
 
@@ -12,7 +12,7 @@ export const setLimits = async (node: DockerNode, change: Limits): Promise<void>
   if (await isPodman(engine)) {
     remembered.set(node, { ...remembered.get(node), ...change })
     await applyOnPodman(node, change)
-  } else await attempt(`limit ${name}`, () => engine.getContainer(container).update(change))
+  } else await callEngine(`limit ${name}`, () => engine.getContainer(container).update(change))
 }
 
 export const readLimits = async (node: DockerNode): Promise<Limits> =>
@@ -26,7 +26,9 @@ export const restoreLimits = async (node: DockerNode): Promise<void> => {
 
 const applyOnPodman = async (node: DockerNode, limits: Limits): Promise<void> => {
   try {
-    await attempt(`limit ${node.name}`, () => updateOnPodman(node.engine, node.container, limits))
+    await callEngine(`limit ${node.name}`, () =>
+      updateOnPodman(node.engine, node.container, limits),
+    )
   } catch (error) {
     // Ignore the error if the node is down: `restoreLimits` applies the limits at its next start.
     if ((await inspectNode(node)).State.Running) throw error

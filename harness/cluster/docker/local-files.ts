@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import bytes from 'bytes'
 import { isSchismOutput } from '../../../results/store.ts'
 import { messageOf, UsageError } from '../../errors.ts'
-import { describeFile, type Entry } from './archive.ts'
+import { type ArchiveEntry, describeFile } from './archive.ts'
 
 export interface LocalFiles {
   /** The archive entries. The first is the file or folder itself, named `.`; the others are named `./PATH`. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly ArchiveEntry[]
   readonly size: number
   /** The paths of the sockets, pipes and devices that were skipped. */
   readonly leftOut: readonly string[]
@@ -30,14 +30,17 @@ const MAX_ENTRIES = 200_000
 
 /** Lists a local file or folder as archive entries. @throws UsageError if a file cannot be read, or a limit is exceeded */
 export const listLocalFiles = async (from: string, options: ListOptions): Promise<LocalFiles> => {
-  const entries: Entry[] = []
+  const entries: ArchiveEntry[] = []
   const leftOut: string[] = []
   let size = 0
   const visit = async (path: string, name: string): Promise<void> => {
     const found = await lstat(path)
     const entry = await describeFile(path, name, found, options.platform)
     if (entry === undefined) return void leftOut.push(path)
-    entries.push({ ...entry, header: { ...entry.header, ...rightsOf(entry, found, options) } })
+    entries.push({
+      ...entry,
+      header: { ...entry.header, ...mapPermissions(entry, found, options) },
+    })
     size += entry.header.size ?? 0
     if (size > MAX_BYTES || entries.length > MAX_ENTRIES)
       throw new Error(
@@ -64,8 +67,8 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
 /** The user nobody, and the last id of the range that a rootless engine usually has. */
 const NOBODY = 65_534
 
-const rightsOf = (
-  { header: { mode = 0, type } }: Entry,
+const mapPermissions = (
+  { header: { mode = 0, type } }: ArchiveEntry,
   { uid, gid }: { readonly uid: number; readonly gid: number },
   { isWritable, isRootless, platform = process.platform }: ListOptions,
 ) => {

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { settleAll } from '../../promises.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 import { toEngineTime } from './engine-time.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
@@ -20,7 +20,7 @@ export const saveLogs = async (
   await mkdir(folder, { recursive: true })
   await settleAll(
     nodes.map((node) =>
-      attempt(`save the log of ${node.name}`, () =>
+      callEngine(`save the log of ${node.name}`, () =>
         pipeline(streamLog(node, since), createWriteStream(join(folder, `${node.name}.log`))),
       ),
     ),
@@ -40,7 +40,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
       statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
     }
     const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request)
-    const withoutInnerTime = midLineTimestampRemover()
+    const withoutInnerTime = createTimestampStripper()
     let rest = Buffer.alloc(0)
     for await (const chunk of framed as AsyncIterable<Buffer>) {
       rest = Buffer.concat([rest, chunk])
@@ -55,7 +55,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
  * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
  * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
  */
-export const midLineTimestampRemover = (): ((payload: Buffer) => Buffer) => {
+export const createTimestampStripper = (): ((payload: Buffer) => Buffer) => {
   let isInLine = false
   return (payload) => {
     const kept = isInLine ? payload.subarray(payload.indexOf(' ') + 1) : payload
@@ -73,7 +73,10 @@ const findLastFrameEnd = (framed: Buffer): number => {
 }
 
 /** The last lines that a node printed, without timestamps. */
-export const lastLines = async (node: DockerNode, lines: number): Promise<readonly string[]> => {
+export const readLastLines = async (
+  node: DockerNode,
+  lines: number,
+): Promise<readonly string[]> => {
   const log = await readLog(node.engine, node, { tail: lines, timestamps: false })
   return log.toString('utf8').split('\n').filter(Boolean)
 }
@@ -98,7 +101,7 @@ const readLog = async (
   const all = { stdout: true, stderr: true, follow: false as const, ...options }
   // On Podman, fetch the whole log: with `tail`, it returns the pieces of a line in reverse order.
   const query = (await isPodman(engine)) ? all : { ...all, tail }
-  const log = await attempt(`read the log of ${name}`, async () =>
+  const log = await callEngine(`read the log of ${name}`, async () =>
     joinFrames(await engine.getContainer(container).logs(query)),
   )
   return keepLastLines(log, tail)

@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { agentProgram } from './agent.ts'
-import { type Change, createVdsoAccess, type Mapped, type VdsoAccess } from './memory.ts'
+import { readAgentProgram } from './agent.ts'
+import { createVdsoAccess, type MappedProcess, type VdsoAccess, type VdsoWrite } from './memory.ts'
 
 const started: ChildProcess[] = []
 const start = (command: string, ...argv: readonly string[]): ChildProcess => {
@@ -18,10 +18,10 @@ const start = (command: string, ...argv: readonly string[]): ChildProcess => {
 }
 
 let memory: VdsoAccess
-let sleeping: Mapped
-let busy: Mapped
+let sleeping: MappedProcess
+let busy: MappedProcess
 beforeAll(async () => {
-  const agent = start('perl', '-e', agentProgram())
+  const agent = start('perl', '-e', readAgentProgram())
   const answers = createInterface({ input: agent.stdout! })
   let last = 0
   memory = createVdsoAccess(async (text) => {
@@ -41,19 +41,19 @@ afterAll(() => {
 })
 
 /** Waits for a child to exec its program, and finds its vDSO. */
-const mapped = async ({ pid = 0 }: ChildProcess): Promise<Mapped> => {
+const mapped = async ({ pid = 0 }: ChildProcess): Promise<MappedProcess> => {
   await new Promise((resolve) => setTimeout(resolve, 200))
   const line = /^(\w+)-\w+ .*\[vdso\]$/m.exec(readFileSync(`/proc/${pid}/maps`, 'utf8'))
   return { pid, base: Number.parseInt(line![1]!, 16) }
 }
-const status = ({ pid }: Mapped, field: string): string =>
+const status = ({ pid }: MappedProcess, field: string): string =>
   new RegExp(`^${field}:\\s+(\\S+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]!
-const patch = async (target: Mapped, changes: readonly Change[]): Promise<string> =>
+const patch = async (target: MappedProcess, changes: readonly VdsoWrite[]): Promise<string> =>
   (await memory.patch(changes, [], [target])).get(target.pid)!
 
 /** The tests write near the end of the vDSO's second page, which is unused. */
 const OFFSET = 4096 + 4000
-const change = (old: string, text: string): Change => ({
+const change = (old: string, text: string): VdsoWrite => ({
   offset: OFFSET,
   old: Buffer.from(old),
   text: Buffer.from(text),

@@ -4,25 +4,25 @@
  */
 
 /** Some bytes of a vDSO. */
-export interface Range {
+export interface VdsoRange {
   readonly from: number
   readonly length: number
 }
 
 /** Bytes to write at an offset. If `old` is given, the current bytes must match it. */
-export interface Change {
+export interface VdsoWrite {
   readonly offset: number
   readonly old?: Buffer
   readonly text: Buffer
 }
 
-export interface Mapped {
+export interface MappedProcess {
   readonly pid: number
   /** The base address of the process's vDSO; 0 if it has no 64-bit vDSO. */
   readonly base: number
 }
 
-export interface Scanned extends Mapped {
+export interface ScannedProcess extends MappedProcess {
   /** The process's container, exactly as the request named it. */
   readonly container: string
   /** The command name, which the kernel truncates to 15 characters. */
@@ -32,9 +32,9 @@ export interface Scanned extends Mapped {
 }
 
 /** pid → `ok`, `gone`, `busy` (retry), `changed` (the bytes did not match `old`), or an error message. */
-export type Outcomes = ReadonlyMap<number, string>
+export type WriteOutcomes = ReadonlyMap<number, string>
 
-export interface Unshiftable extends Pick<Scanned, 'pid' | 'name'> {
+export interface UnshiftableProcess extends Pick<ScannedProcess, 'pid' | 'name'> {
   readonly why: 'emulated' | 'old-go'
 }
 
@@ -46,19 +46,19 @@ export interface VdsoAccess {
    * @param containers container → the expected bytes, or undefined to return all its processes
    */
   scan(
-    ranges: readonly Range[],
+    ranges: readonly VdsoRange[],
     containers: ReadonlyMap<string, Buffer | undefined>,
-  ): Promise<readonly Scanned[]>
+  ): Promise<readonly ScannedProcess[]>
   /** Finds a process in the container whose clock may be unaffected by a patched vDSO. */
-  findUnshiftable(container: string): Promise<Unshiftable | undefined>
+  findUnshiftable(container: string): Promise<UnshiftableProcess | undefined>
   /** Writes to the vDSOs of processes without stopping them. */
-  poke(changes: readonly Change[], processes: readonly Mapped[]): Promise<Outcomes>
+  poke(changes: readonly VdsoWrite[], processes: readonly MappedProcess[]): Promise<WriteOutcomes>
   /** Writes while all threads of a process are stopped, and only if none is executing code in one of the `windows`. */
   patch(
-    changes: readonly Change[],
-    windows: readonly Range[],
-    processes: readonly Mapped[],
-  ): Promise<Outcomes>
+    changes: readonly VdsoWrite[],
+    windows: readonly VdsoRange[],
+    processes: readonly MappedProcess[],
+  ): Promise<WriteOutcomes>
 }
 
 /** Implements `VdsoAccess` on top of the agent. @param request sends one line to the agent and returns its output */
@@ -83,7 +83,7 @@ export const createVdsoAccess = (request: (text: string) => Promise<string>): Vd
     const answer = await request(`unshiftable ${container}`)
     const [, pid, why, name = ''] = /^(\d+) (\S+) (.*)/.exec(answer) ?? []
     if (pid === undefined) return undefined
-    return { pid: Number(pid), name, why: why as Unshiftable['why'] }
+    return { pid: Number(pid), name, why: why as UnshiftableProcess['why'] }
   },
   poke: async (changes, processes) => {
     const texts = changes.map(({ offset, text }) => `${offset}:${text.toString('hex')}`)
@@ -101,12 +101,12 @@ export const createVdsoAccess = (request: (text: string) => Promise<string>): Vd
   },
 })
 
-const formatProcess = ({ pid, base }: Mapped): string => `${pid}:${base}`
+const formatProcess = ({ pid, base }: MappedProcess): string => `${pid}:${base}`
 
 const linesOf = (printed: string): readonly string[] =>
   printed.split('\n').filter((line) => line !== '')
 
-const outcomes = (printed: string): Outcomes =>
+const outcomes = (printed: string): WriteOutcomes =>
   new Map(
     linesOf(printed).map((line) => {
       const [pid = '', ...said] = line.split(' ')

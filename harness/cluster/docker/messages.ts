@@ -11,7 +11,7 @@ import type { ClusterNode, Endpoint } from '../../plugin/members.ts'
 import type { Body, Message } from '../../plugin/program.ts'
 import { findNode } from '../cluster.ts'
 
-export const nodeMessages = (
+export const createTcpMessages = (
   nodes: readonly Pick<ClusterNode, 'name' | 'endpoint'>[],
 ): Messages => {
   let names = 0
@@ -37,7 +37,7 @@ export const nodeMessages = (
   }
 }
 
-interface Open {
+interface PendingRequest {
   readonly message: Message
   isSent: boolean
   readonly resolve: (answer: Body) => void
@@ -48,7 +48,7 @@ class Connection {
   isOver = false
   private readonly socket: Socket
   /** Requests without an answer, by `msg_id`. */
-  private readonly waiting = new Map<number, Open>()
+  private readonly waiting = new Map<number, PendingRequest>()
 
   constructor(endpoint: Endpoint) {
     this.socket = connect({ ...endpoint, noDelay: true })
@@ -64,22 +64,22 @@ class Connection {
 
   request(message: Message, signal: AbortSignal, withinMs: number): Promise<Body> {
     const id = message.body.msg_id!
-    const heard = this.socket.bytesRead
+    const bytesReadBefore = this.socket.bytesRead
     return new Promise<Body>((resolve, reject) => {
-      const late = (): void => {
+      const onTimeout = (): void => {
         this.fail(id, 'no answer in time')
         // Close the connection if nothing has arrived since the request. The node may be gone, so the next request reconnects.
-        if (this.socket.bytesRead === heard) this.end('nobody answers')
+        if (this.socket.bytesRead === bytesReadBefore) this.end('nobody answers')
       }
-      const timer = setTimeout(late, withinMs)
-      signal.addEventListener('abort', late)
+      const timer = setTimeout(onTimeout, withinMs)
+      signal.addEventListener('abort', onTimeout)
       const over = (finish: () => void): void => {
         clearTimeout(timer)
-        signal.removeEventListener('abort', late)
+        signal.removeEventListener('abort', onTimeout)
         this.waiting.delete(id)
         finish()
       }
-      const open: Open = {
+      const open: PendingRequest = {
         message,
         isSent: false,
         resolve: (answer) => over(() => resolve(answer)),
@@ -97,7 +97,7 @@ class Connection {
     for (const id of [...this.waiting.keys()]) this.fail(id, why)
   }
 
-  private send(open: Open): void {
+  private send(open: PendingRequest): void {
     open.isSent = true
     this.socket.write(encodeMessage(open.message))
   }

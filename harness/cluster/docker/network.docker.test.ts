@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Grudge, LinkProbe } from '../../plugin/capabilities/network.ts'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
-import { answers, measured, toyRequest } from './testing/toy-cluster.ts'
+import { canPing, logDuration, toyRequest } from './testing/toy-cluster.ts'
 
 const halves: Grudge = {
   n1: ['n3', 'n4', 'n5'],
@@ -15,10 +15,10 @@ const halves: Grudge = {
 let cluster: RunningCluster
 beforeAll(async () => {
   await dockerCluster.up(toyRequest({ nodes: 1 })).then((warm) => warm.down())
-  cluster = await measured('up, 5 nodes', () => dockerCluster.up(toyRequest({ nodes: 5 })))
+  cluster = await logDuration('up, 5 nodes', () => dockerCluster.up(toyRequest({ nodes: 5 })))
   await cluster.awaitReady(60_000, new AbortController().signal)
 })
-afterAll(() => measured('down, 5 nodes', () => cluster.down()))
+afterAll(() => logDuration('down, 5 nodes', () => cluster.down()))
 
 const network = () => cluster.network!
 const droppedLinks = (probes: readonly LinkProbe[]): readonly string[] =>
@@ -29,24 +29,24 @@ const linksOf = (grudge: Grudge): readonly string[] =>
     .sort()
 
 describe('the network of a docker cluster', () => {
-  it('lets all packets pass at first', async () => {
-    const probes = await measured('probe of a whole network', () => network().probe())
+  it('delivers all probes before any partition', async () => {
+    const probes = await logDuration('probe of a whole network', () => network().probe())
     expect(probes).toHaveLength(30)
     expect(droppedLinks(probes)).toEqual([])
   })
 
   it('cuts exactly the links of a grudge', async () => {
-    await measured('set a grudge', () => network().setGrudge(halves))
-    const probes = await measured('probe of halves', () => network().probe())
+    await logDuration('set a grudge', () => network().setGrudge(halves))
+    const probes = await logDuration('probe of halves', () => network().probe())
     expect(droppedLinks(probes)).toEqual(linksOf(halves))
   })
 
-  it('cuts both IP families', async () => {
+  it('cuts a partitioned link for both IPv4 and IPv6', async () => {
     await network().setGrudge(halves)
     for (const family of ['ipv4', 'ipv6'] as const) {
-      expect(await answers(cluster, 'n1', 'n2', family), `${family} inside`).toBe(true)
-      expect(await answers(cluster, 'n1', 'n3', family), `${family} across`).toBe(false)
-      expect(await answers(cluster, 'n5', 'n2', family), `${family} across`).toBe(false)
+      expect(await canPing(cluster, 'n1', 'n2', family), `${family} inside`).toBe(true)
+      expect(await canPing(cluster, 'n1', 'n3', family), `${family} across`).toBe(false)
+      expect(await canPing(cluster, 'n5', 'n2', family), `${family} across`).toBe(false)
     }
   })
 
@@ -58,11 +58,11 @@ describe('the network of a docker cluster', () => {
     await network().setGrudge(halves)
     await network().probe()
     expect(await network().countDropped()).toBe(0)
-    await answers(cluster, 'n1', 'n3', 'ipv4')
+    await canPing(cluster, 'n1', 'n3', 'ipv4')
     expect(await network().countDropped()).toBeGreaterThan(0)
   })
 
-  it('replaces the previous grudge', async () => {
+  it('replaces the previous grudge when a new one is set', async () => {
     await network().setGrudge(halves)
     await network().setGrudge({ n1: ['n2'], n2: ['n1'] })
     expect(droppedLinks(await network().probe())).toEqual(['n1→n2', 'n2→n1'])
@@ -76,7 +76,7 @@ describe('the network of a docker cluster', () => {
   it('cuts clients off in the requested direction, and leaves other links alone', async () => {
     await network().setGrudge({ n1: ['clients'], clients: ['n2'] })
     expect(droppedLinks(await network().probe())).toEqual(['clients→n1', 'n2→clients'])
-    expect(await answers(cluster, 'n1', 'n2', 'ipv6')).toBe(true)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv6')).toBe(true)
     await network().clear()
   })
 
@@ -90,10 +90,10 @@ describe('the network of a docker cluster', () => {
 
   it('heals idempotently, and leaves name resolution working', async () => {
     await network().setGrudge(halves)
-    await measured('clear', () => network().clear())
+    await logDuration('clear', () => network().clear())
     await network().clear()
     expect(droppedLinks(await network().probe())).toEqual([])
-    expect(await answers(cluster, 'n1', 'n5', 'ipv6')).toBe(true)
+    expect(await canPing(cluster, 'n1', 'n5', 'ipv6')).toBe(true)
     expect(await cluster.exec('n1', ['getent', 'hosts', 'n5'])).toMatch(/(198\.1[89]|fd53)/)
   })
 

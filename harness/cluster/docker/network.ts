@@ -9,25 +9,25 @@ import type { Grudge, LinkProbe, Network } from '../../plugin/capabilities/netwo
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import {
   deleteTables,
-  grudgeScript,
   grudgeTable,
   type ProbeCounts,
   parseCounters,
   parseProbeCounts,
   probePort,
-  probeScript,
   probeTable,
+  renderGrudgeScript,
+  renderProbeScript,
 } from './nft.ts'
-import { programCommand } from './programs.ts'
+import { buildProgramCommand } from './programs.ts'
 import type { Addresses } from './subnet.ts'
-import type { AgentOf } from './traffic/places.ts'
-import { addressesIn, type NetworkMember, type Topology } from './traffic/places.ts'
+import type { AgentLookup } from './traffic/places.ts'
+import { listIpAddresses, type NetworkMember, type Topology } from './traffic/places.ts'
 
 /** How long to wait after each round of probes. All probes are resent as long as any is missing. */
 const probeWaitsMs = [5, 10, 20, 40, 80]
 
-export const nodeNetwork = (agentOf: AgentOf, ends: Topology): Network => {
-  const { members, host } = ends
+export const createNodeNetwork = (agentOf: AgentLookup, endpoints: Topology): Network => {
+  const { members, host } = endpoints
   const known = new Map<string, Addresses>([
     ...members.map(({ name, addresses }) => [name, addresses] as const),
     [CLIENTS, host],
@@ -47,7 +47,7 @@ export const nodeNetwork = (agentOf: AgentOf, ends: Topology): Network => {
     setGrudge: async (grudge) => {
       Object.keys(grudge).forEach(addressesOf)
       Object.values(grudge).flat().forEach(addressesOf)
-      await onEach((member) => nft(member, scriptOf(grudge, member, addressesOf)))
+      await onEach((member) => nft(member, buildGrudgeScript(grudge, member, addressesOf)))
     },
     clear: async () => {
       await onEach((member) => nft(member, deleteTables([grudgeTable, probeTable])))
@@ -62,11 +62,14 @@ export const nodeNetwork = (agentOf: AgentOf, ends: Topology): Network => {
       const peersOf = (member: NetworkMember) => members.filter((peer) => peer !== member)
       const clients = { [CLIENTS]: host }
       await onEach((member) =>
-        nft(member, probeScript({ ...addressesByName(peersOf(member)), ...clients }, clients)),
+        nft(
+          member,
+          renderProbeScript({ ...addressesByName(peersOf(member)), ...clients }, clients),
+        ),
       )
       try {
-        const counts = await exchange(agentOf, ends)
-        return linksOf(members, counts)
+        const counts = await exchangeProbes(agentOf, endpoints)
+        return classifyLinks(members, counts)
       } finally {
         await onEach((member) => nft(member, deleteTables([probeTable])))
       }
@@ -74,14 +77,17 @@ export const nodeNetwork = (agentOf: AgentOf, ends: Topology): Network => {
   }
 }
 
-const scriptOf = (
+const buildGrudgeScript = (
   grudge: Grudge,
   { name }: NetworkMember,
   addressesOf: (name: string) => Addresses,
 ): string => {
   const senders = (grudge[name] ?? []).filter((sender) => sender !== name)
-  const isUnheard = grudge[CLIENTS]?.includes(name) ?? false
-  return grudgeScript(senders.map(addressesOf), isUnheard ? [addressesOf(CLIENTS)] : [])
+  const isCutFromClients = grudge[CLIENTS]?.includes(name) ?? false
+  return renderGrudgeScript(
+    senders.map(addressesOf),
+    isCutFromClients ? [addressesOf(CLIENTS)] : [],
+  )
 }
 
 const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<string, Addresses>> =>
@@ -90,8 +96,8 @@ const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<str
 type CountsByNode = ReadonlyMap<string, readonly ProbeCounts[]>
 
 /** Sends probes over every link until all have arrived or the retries run out. */
-const exchange = async (agentOf: AgentOf, ends: Topology): Promise<CountsByNode> => {
-  const { members, host } = ends
+const exchangeProbes = async (agentOf: AgentLookup, endpoints: Topology): Promise<CountsByNode> => {
+  const { members, host } = endpoints
   let counts: CountsByNode = new Map()
   for (const waitMs of probeWaitsMs) {
     await Promise.all([
@@ -99,7 +105,7 @@ const exchange = async (agentOf: AgentOf, ends: Topology): Promise<CountsByNode>
         const peers = members.filter((peer) => peer !== member)
         return send(agentOf, member, [...peers.map(({ addresses }) => addresses), host])
       }),
-      sendAsClient(ends),
+      sendAsClient(endpoints),
     ])
     // A short wait is enough: a packet takes microseconds, plus a neighbour look-up the first time.
     await sleep(realClock(), milliseconds(waitMs))
@@ -113,20 +119,23 @@ const exchange = async (agentOf: AgentOf, ends: Topology): Promise<CountsByNode>
   return counts
 }
 
-const readCounts = async (agentOf: AgentOf, member: NetworkMember) =>
+const readCounts = async (agentOf: AgentLookup, member: NetworkMember) =>
   parseProbeCounts(
     await agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', probeTable]),
   )
 
-const send = (agentOf: AgentOf, from: NetworkMember, ends: readonly Addresses[]) =>
+const send = (agentOf: AgentLookup, from: NetworkMember, endpoints: readonly Addresses[]) =>
   agentOf(from).runIn(
     from.pid,
-    programCommand('traffic/send-probes.pl', [probePort, ...ends.flatMap(addressesIn)]),
+    buildProgramCommand('traffic/send-probes.pl', [
+      probePort,
+      ...endpoints.flatMap(listIpAddresses),
+    ]),
   )
 
 /** Sends probes along the clients' route: directly, or through the tunnel. */
 const sendAsClient = async ({ members, tunnel }: Topology): Promise<void> => {
-  const addresses = members.flatMap((member) => addressesIn(member.addresses))
+  const addresses = members.flatMap((member) => listIpAddresses(member.addresses))
   if (tunnel) return tunnel.sendDatagrams(addresses.map((host) => ({ host, port: probePort })))
   await Promise.all(
     addresses.map(
@@ -149,7 +158,10 @@ const sendAsClient = async ({ members, tunnel }: Topology): Promise<void> => {
  * Turns the probe counts into a result for each link: `delivered` if a probe got past the drop rules, or else `dropped`.
  * @throws EnvironmentError if IPv4 and IPv6 probes both reached the rules but had different outcomes
  */
-const linksOf = (members: readonly NetworkMember[], counts: CountsByNode): readonly LinkProbe[] => {
+const classifyLinks = (
+  members: readonly NetworkMember[],
+  counts: CountsByNode,
+): readonly LinkProbe[] => {
   const probeOf = (from: string, to: string): LinkProbe => {
     const [at, peer, direction] = to === CLIENTS ? [from, to, 'out'] : [to, from, 'in']
     const seen = (counts.get(at) ?? []).filter(

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { deleteTables, grudgeScript, parseProbeCounts, probeScript } from './nft.ts'
+import { deleteTables, parseProbeCounts, renderGrudgeScript, renderProbeScript } from './nft.ts'
 
 const n1 = { ipv4: '198.18.0.11', ipv6: 'fd53::b' }
 const n2 = { ipv4: '198.18.0.12', ipv6: 'fd53::c' }
 
-describe('grudgeScript', () => {
-  it('drops the senders in both families and lets neighbour discovery pass', () => {
-    expect(grudgeScript([n1, n2])).toBe(`table inet schism {}
+describe('renderGrudgeScript', () => {
+  it('drops packets from the senders over IPv4 and IPv6, but lets neighbour discovery pass', () => {
+    expect(renderGrudgeScript([n1, n2])).toBe(`table inet schism {}
 flush table inet schism
 table inet schism {
 chain incoming {
@@ -23,19 +23,19 @@ ip6 saddr { fd53::b, fd53::c } counter drop comment "cut"
 `)
   })
   it('drops nothing if there are no senders', () => {
-    expect(grudgeScript([])).not.toContain('drop')
+    expect(renderGrudgeScript([])).not.toContain('drop')
   })
   it('drops packets to the host in the output chain', () => {
-    const script = grudgeScript([], [{ ipv4: '198.18.0.1', ipv6: undefined }])
+    const script = renderGrudgeScript([], [{ ipv4: '198.18.0.1', ipv6: undefined }])
     expect(script).toContain('hook output priority -300')
     expect(script).toContain('ip daddr { 198.18.0.1 } counter drop')
     expect(script).not.toContain('saddr')
   })
   it('leaves IPv6 out where nodes have none', () => {
-    expect(grudgeScript([{ ipv4: '198.18.0.11', ipv6: undefined }])).not.toContain('ip6')
+    expect(renderGrudgeScript([{ ipv4: '198.18.0.11', ipv6: undefined }])).not.toContain('ip6')
   })
-  it('never has two closing braces on a line', () => {
-    for (const script of [grudgeScript([n1]), probeScript({ n1 })])
+  it('never puts two closing braces on one line, which nft would reject', () => {
+    for (const script of [renderGrudgeScript([n1]), renderProbeScript({ n1 })])
       expect(script).not.toMatch(/\} *\}/)
   })
 })

@@ -12,13 +12,14 @@ export const probeTable = 'schism_probe'
 export const probePort = 9
 
 /** Lets neighbour discovery (IPv6's ARP) through. Otherwise a one-way partition would block both directions. */
-export const passNeighbours = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
+export const neighbourDiscoveryRule =
+  'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
 
 /**
  * Generates a script that drops all packets from `senders` and all packets to `receivers`. Callers use `receivers` only for
  * the clients, because the clients' host cannot have rules of its own.
  */
-export const grudgeScript = (
+export const renderGrudgeScript = (
   senders: readonly Addresses[],
   receivers: readonly Addresses[] = [],
 ): string =>
@@ -38,8 +39,8 @@ const dropChain = (
   ...(members.length === 0
     ? []
     : [
-        passNeighbours,
-        ...familiesOf(members).flatMap(({ family, addresses }) => {
+        neighbourDiscoveryRule,
+        ...groupByFamily(members).flatMap(({ family, addresses }) => {
           const match = `${family} ${side} { ${addresses.join(', ')} }`
           // Count only the system's own traffic, not probes or the "port unreachable" replies to them.
           return [
@@ -53,7 +54,7 @@ const dropChain = (
 ]
 
 /** Counts the probes from and to each peer twice: just before and just after the partition's drop rules. */
-export const probeScript = (
+export const renderProbeScript = (
   senders: Readonly<Record<string, Addresses>>,
   receivers: Readonly<Record<string, Addresses>> = {},
 ): string =>
@@ -68,13 +69,13 @@ const countChains = (
   members: Readonly<Record<string, Addresses>>,
 ): readonly string[] =>
   [
-    { place: 'arrived', priority: -310 },
-    { place: 'passed', priority: -290 },
-  ].flatMap(({ place, priority }) => [
-    `chain ${hook}_${place} {`,
+    { stage: 'arrived', priority: -310 },
+    { stage: 'passed', priority: -290 },
+  ].flatMap(({ stage, priority }) => [
+    `chain ${hook}_${stage} {`,
     `type filter hook ${hook} priority ${priority}`,
     ...Object.entries(members).flatMap(([name, addresses]) =>
-      familiesOf([addresses]).map(
+      groupByFamily([addresses]).map(
         ({ family, addresses: [address] }) =>
           `${family} ${side} ${address} udp dport ${probePort} counter comment "${family} ${name}"`,
       ),
@@ -83,30 +84,33 @@ const countChains = (
   ])
 
 /** Generates a script that deletes tables. It creates each table first, so a missing table is not an error. */
-export const deleteTables = (tables: readonly string[], family: 'inet' | Family = 'inet'): string =>
+export const deleteTables = (
+  tables: readonly string[],
+  family: 'inet' | IpFamily = 'inet',
+): string =>
   tables.map((table) => `table ${family} ${table} {}\ndelete table ${family} ${table}\n`).join('')
 
 /** For one peer and IP family, how many probes reached the drop rules and how many passed them. */
 export interface ProbeCounts {
   readonly direction: 'in' | 'out'
   readonly peer: string
-  readonly family: Family
+  readonly family: IpFamily
   readonly arrived: number
   readonly passed: number
 }
 
-export type Family = 'ip' | 'ip6'
+export type IpFamily = 'ip' | 'ip6'
 
 /** Reads `nft -j list table inet schism_probe`. */
 export const parseProbeCounts = (json: string): readonly ProbeCounts[] => {
   const counts = new Map<string, { arrived: number; passed: number }>()
   for (const { chain, comment, packets } of parseCounters(json)) {
-    const [hook, place = ''] = chain.split('_')
+    const [hook, stage = ''] = chain.split('_')
     const key = `${hook === 'input' ? 'in' : 'out'} ${comment}`
-    counts.set(key, { ...(counts.get(key) ?? { arrived: 0, passed: 0 }), [place]: packets })
+    counts.set(key, { ...(counts.get(key) ?? { arrived: 0, passed: 0 }), [stage]: packets })
   }
   return [...counts].map(([key, count]) => {
-    const [direction, family, peer = ''] = key.split(' ') as ['in' | 'out', Family, string]
+    const [direction, family, peer = ''] = key.split(' ') as ['in' | 'out', IpFamily, string]
     return { direction, peer, family, ...count }
   })
 }
@@ -129,9 +133,9 @@ export const parseCounters = (json: string) => {
   })
 }
 
-const familiesOf = (
+const groupByFamily = (
   members: readonly Addresses[],
-): readonly { family: Family; addresses: readonly string[] }[] => {
+): readonly { family: IpFamily; addresses: readonly string[] }[] => {
   const ipv6 = members.flatMap((member) => (member.ipv6 === undefined ? [] : [member.ipv6]))
   return [
     { family: 'ip' as const, addresses: members.map((member) => member.ipv4) },
@@ -143,7 +147,7 @@ const familiesOf = (
 export const replaceTable = (
   table: string,
   lines: readonly string[],
-  family: 'inet' | Family = 'inet',
+  family: 'inet' | IpFamily = 'inet',
 ): string =>
   [
     `table ${family} ${table} {}`,

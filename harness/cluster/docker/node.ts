@@ -10,14 +10,14 @@ import type { Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
-import { attempt, describeEngine, type Engine } from './engine.ts'
+import { callEngine, describeEngine, type Engine } from './engine.ts'
 import { type Labels, labelKeys } from './labels.ts'
 import { createWithVolumes, isPodman } from './podman.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import type { Uploads } from './uploads.ts'
 
 /** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
-const keptLog = { 'max-size': '32m', 'max-file': '2' }
+const logRotation = { 'max-size': '32m', 'max-file': '2' }
 
 /** Translates a node's settings for the engine. Network settings are left out, because they belong to its holder container. */
 const hostSettings = (settings: ContainerSettings): HostConfig => {
@@ -103,7 +103,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     startHolder(created, peer.name),
     prepareNode(engine, container, holder, request),
   ] as const)
-  await closeWaysOut(await request.agent, networkPid)
+  await removeDefaultRoutes(await request.agent, networkPid)
   return {
     name: peer.name,
     engine,
@@ -122,11 +122,11 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
 }
 
 /** Removes the default routes, which older engines set even in internal networks: nothing may leave the machine. */
-const closeWaysOut = (agent: Agent, networkPid: number): Promise<string> =>
+const removeDefaultRoutes = (agent: Agent, networkPid: number): Promise<string> =>
   agent.runIn(networkPid, ['sh', '-c', 'ip -4 route flush default && ip -6 route flush default'])
 
 const startHolder = (holder: Container, node: string): Promise<number> =>
-  attempt(`start the holder of ${node}`, async () => {
+  callEngine(`start the holder of ${node}`, async () => {
     await holder.start()
     return (await holder.inspect()).State.Pid
   })
@@ -142,7 +142,7 @@ const listHosts = ({ peer, peers, spec }: NodeRequest): string[] => {
 }
 
 const createHolder = (engine: Engine, name: string, request: NodeRequest): Promise<Container> =>
-  attempt(`create the holder of ${request.peer.name}`, async () => {
+  callEngine(`create the holder of ${request.peer.name}`, async () => {
     const { peer, subnet, addresses, labels } = request
     const { settings = {} } = request.spec
     const { hostname = peer.name, domain, aliases = [] } = settings
@@ -181,7 +181,7 @@ const prepareNode = async (
   holder: string,
   request: NodeRequest,
 ): Promise<Pick<DockerNode, 'containerId' | 'device'>> => {
-  const volume = await attempt(`create ${request.peer.name}`, () =>
+  const volume = await callEngine(`create ${request.peer.name}`, () =>
     prepareVolume(request.agent, request.storage, request.peer.name),
   )
   const containerId = await createContainer(engine, name, holder, request, volume)
@@ -200,7 +200,7 @@ export const replaceContainer = async (
 ): Promise<void> => {
   const { name, engine, container, earlier, device } = node
   const old = `${container}-before-${earlier.length + 1}`
-  await attempt(`rename the container of ${name}`, () =>
+  await callEngine(`rename the container of ${name}`, () =>
     engine.getContainer(container).rename({ name: old }),
   )
   earlier.push(old)
@@ -217,14 +217,14 @@ const createContainer = (
   { runId, peer, spec, image, agentImage, labels, uploads }: ContainerRequest,
   volume: VolumeOptions | undefined,
 ): Promise<string> =>
-  attempt(`create ${peer.name}`, async () => {
+  callEngine(`create ${peer.name}`, async () => {
     const { dataFolder, settings = {} } = spec
     const local = await uploads.provide(spec)
     const nodeLabels = { ...labels, [labelKeys.member]: peer.name }
     const container = await createWithVolumes(engine, {
       name,
       Image: image,
-      ...programOf(spec),
+      ...chooseCommand(spec),
       Env: Object.entries(spec.env ?? {}).map(([key, value]) => `${key}=${value}`),
       ...(spec.user === undefined ? {} : { User: spec.user }),
       ...(settings.workingFolder === undefined ? {} : { WorkingDir: settings.workingFolder }),
@@ -236,14 +236,21 @@ const createContainer = (
         // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this setting.
         ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),
         Mounts: [
-          ...(dataFolder === undefined ? [] : [mountOf(name, dataFolder, nodeLabels, volume)]),
+          ...(dataFolder === undefined
+            ? []
+            : [describeMount(name, dataFolder, nodeLabels, volume)]),
           ...(settings.volumes ?? []).map((shared) =>
-            mountOf(containerName(runId, `volume-${shared.name}`), shared.to, labels, undefined),
+            describeMount(
+              containerName(runId, `volume-${shared.name}`),
+              shared.to,
+              labels,
+              undefined,
+            ),
           ),
           ...local.mounts,
         ],
         // Always log to JSON files, because the engine's default log driver may not support reading.
-        LogConfig: { Type: 'json-file', Config: keptLog },
+        LogConfig: { Type: 'json-file', Config: logRotation },
       },
     })
     if (spec.files !== undefined) await putFiles(container, spec.files, spec.user)
@@ -252,7 +259,7 @@ const createContainer = (
   })
 
 /** Overrides the image's entry point, which would otherwise wrap `argv`, unless the settings say to keep it. */
-const programOf = ({
+const chooseCommand = ({
   argv,
   settings,
 }: NodeSpec): Pick<ContainerCreateOptions, 'Entrypoint' | 'Cmd'> => {
@@ -260,7 +267,7 @@ const programOf = ({
   return argv.length === 0 ? {} : { Cmd: [...argv] }
 }
 
-const mountOf = (
+const describeMount = (
   volume: string,
   folder: string,
   labels: Labels,
@@ -281,7 +288,7 @@ export const writeFiles = (
   { name, engine, container }: DockerNode,
   files: NonNullable<NodeSpec['files']>,
 ): Promise<void> =>
-  attempt(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined))
+  callEngine(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined))
 
 const putFiles = async (
   container: Container,

@@ -10,8 +10,8 @@ import type { Peer } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
-import { attempt, type Engine } from './engine.ts'
-import type { Images } from './images.ts'
+import { callEngine, type Engine } from './engine.ts'
+import type { RunImages } from './images.ts'
 import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
 import { quoteLogs } from './ready.ts'
 import { Uploads } from './uploads.ts'
@@ -26,14 +26,14 @@ interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'storage'
   readonly hostOf: (name: string) => StartingHost
   /** The system's own members, then spare ones, then helpers. */
   readonly peers: readonly Peer[]
-  readonly images: Images
+  readonly images: RunImages
 }
 
 /** How long a node waits for a dependency. */
-const patienceMs = 60_000
+const DEPENDENCY_TIMEOUT_MS = 60_000
 const pollMs = 200
 
-interface Created {
+interface CreatedNode {
   readonly node: DockerNode
   readonly spec: NodeSpec
 }
@@ -46,12 +46,12 @@ export const startNodes = (
   const own = parts.peers.slice(0, system.members(request.nodes).length)
   const helpers = new Set(system.helpers?.map(({ name }) => name))
   const known = [...own, ...parts.peers.filter(({ name }) => helpers.has(name))]
-  const started = new Map<string, Promise<Created>>()
+  const started = new Map<string, Promise<CreatedNode>>()
   const volumes = new Map<string, Engine>()
   const uploadsTo = shareUploads(request, parts)
   parts.peers.forEach((peer, nth) => {
     const isHelper = helpers.has(peer.name)
-    const start = async (): Promise<Created> => {
+    const start = async (): Promise<CreatedNode> => {
       const spec = system.spec(peer, known, request.options)
       const { engine, agent } = parts.hostOf(peer.name)
       for (const { name } of spec.settings?.volumes ?? []) {
@@ -74,7 +74,7 @@ export const startNodes = (
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
         await awaitNode(after, await started.get(after.name)!, request.signal)
-      await attempt(`start ${node.name}`, () => engine.getContainer(node.container).start())
+      await callEngine(`start ${node.name}`, () => engine.getContainer(node.container).start())
       return { node, spec }
     }
     started.set(peer.name, start())
@@ -105,7 +105,7 @@ const create = async (
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)
-  const dataFolder = spec.dataFolder ?? (await volumeOf(engine, image.id))
+  const dataFolder = spec.dataFolder ?? (await findImageVolume(engine, image.id))
   if (dataFolder === undefined && storage !== 'plain') refuseDiskFaults(peer.name, needs)
   return createNode(engine, {
     ...parts,
@@ -118,8 +118,8 @@ const create = async (
 }
 
 /** The first folder that an image declares as a volume. */
-const volumeOf = async (engine: Engine, image: string): Promise<string | undefined> => {
-  const { Config } = await attempt(`inspect ${image}`, () => engine.getImage(image).inspect())
+const findImageVolume = async (engine: Engine, image: string): Promise<string | undefined> => {
+  const { Config } = await callEngine(`inspect ${image}`, () => engine.getImage(image).inspect())
   return Object.keys(Config.Volumes ?? {})[0]
 }
 
@@ -133,7 +133,7 @@ const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs
 /** Waits until a dependency is started, healthy or completed, as `until` specifies. */
 const awaitNode = async (
   { name, until }: StartsAfter,
-  { node, spec }: Created,
+  { node, spec }: CreatedNode,
   signal: AbortSignal,
 ): Promise<void> => {
   if (until === 'started') return
@@ -143,10 +143,10 @@ const awaitNode = async (
     const { State } = await inspectNode(node)
     const hasEnded = State.Status === 'exited'
     if (until === 'completed' && hasEnded && State.ExitCode === 0) return
-    const isLate = monotonicMs() - begun > patienceMs
+    const isLate = monotonicMs() - begun > DEPENDENCY_TIMEOUT_MS
     if (hasEnded || isLate) {
       const what = isLate
-        ? `is not ${until} after ${patienceMs / 1000} s`
+        ? `is not ${until} after ${DEPENDENCY_TIMEOUT_MS / 1000} s`
         : `ended with ${State.ExitCode}`
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([node]))

@@ -21,7 +21,7 @@ export interface NpmPackage {
  * Renders a Dockerfile that unpacks an npm package. npm packages contain no symlinks, so `ldconfig` restores the libraries'
  * links.
  */
-export const npmDockerfile = (base: string, { name, digest = '' }: NpmPackage): string => {
+export const renderNpmDockerfile = (base: string, { name, digest = '' }: NpmPackage): string => {
   if (!/^(@[\w.-]+\/)?\w[\w.-]*@\d[\w.-]*$/.test(name))
     throw new UsageError(`image.npm: found ${name}, expected NAME@VERSION`)
   return (

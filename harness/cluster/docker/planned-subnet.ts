@@ -15,9 +15,9 @@ import { EnvironmentError } from '../../errors.ts'
 import type { NetworkPlan } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { type Engine, reasonOf } from './engine.ts'
+import { describeEngineError, type Engine } from './engine.ts'
 import { type Labels, labelKeys } from './labels.ts'
-import { createNetwork, createSubnet, isOverlap, type Subnet } from './subnet.ts'
+import { createNetwork, createSubnet, isOverlapError, type Subnet } from './subnet.ts'
 
 const betweenTriesMs = 1000
 
@@ -32,7 +32,7 @@ interface SubnetRequest {
 export const createRunNetwork = async (engine: Engine, asked: SubnetRequest): Promise<Subnet> => {
   const { name, labels, members, request, isOverlay } = asked
   const plan = request.system.network?.(members)
-  const any = () =>
+  const createAnySubnet = () =>
     createSubnet(engine, {
       name,
       labels,
@@ -40,51 +40,56 @@ export const createRunNetwork = async (engine: Engine, asked: SubnetRequest): Pr
       isOverlay,
       ipv4Only: plan !== undefined && !plan.ipv6,
     })
-  if (plan?.ipv4Subnet === undefined) return any()
-  const planned = describePlanned(name, { ...plan, ipv6: plan.ipv6 && !isOverlay }, members)
+  if (plan?.ipv4Subnet === undefined) return createAnySubnet()
+  const planned = describePlannedSubnet(name, { ...plan, ipv6: plan.ipv6 && !isOverlay }, members)
   const subnet = { ...planned, isOverlay }
   for (let isFirst = true; ; isFirst = false) {
     try {
       await createNetwork(engine, subnet, labels)
       return subnet
     } catch (error) {
-      const reason = reasonOf(error)
-      if (!isOverlap(reason))
+      const reason = describeEngineError(error)
+      if (!isOverlapError(reason))
         throw new EnvironmentError(`cannot create network ${name} on ${subnet.ipv4}: ${reason}`)
-      const taker = await findTaker(engine, subnet)
-      if (taker?.isRun !== true) {
+      const occupant = await findOverlappingNetwork(engine, subnet)
+      if (occupant?.isRun !== true) {
         if (Object.keys(plan.fixed).length === 0) {
           request.progress(`subnet ${subnet.ipv4} is taken: the run has another one`)
-          return any()
+          return createAnySubnet()
         }
         throw new EnvironmentError(
-          `subnet ${subnet.ipv4}, which the system names, is taken by ${taker?.name ?? 'this machine'}: ` +
+          `subnet ${subnet.ipv4}, which the system names, is taken by ${occupant?.name ?? 'this machine'}: ` +
             `stop what uses it (docker compose down)`,
         )
       }
-      if (isFirst) request.progress(`subnet ${subnet.ipv4}: waiting for ${taker.name} to end`)
+      if (isFirst) request.progress(`subnet ${subnet.ipv4}: waiting for ${occupant.name} to end`)
       await sleep(realClock(), milliseconds(betweenTriesMs), request.signal)
     }
   }
 }
 
 /** Finds the network that overlaps a subnet. */
-const findTaker = async (
+const findOverlappingNetwork = async (
   engine: Engine,
   { ipv4 }: Subnet,
 ): Promise<{ readonly name: string; readonly isRun: boolean } | undefined> => {
   const wanted = parseCidr(ipv4)!
-  const taker = (await engine.listNetworks()).find(({ IPAM }) =>
+  const occupant = (await engine.listNetworks()).find(({ IPAM }) =>
     (IPAM?.Config ?? []).some(({ Subnet }) => {
       const range = parseCidr(Subnet ?? '')
       return range !== undefined && rangesOverlap(range, wanted)
     }),
   )
-  return taker && { name: `network ${taker.Name}`, isRun: labelKeys.run in (taker.Labels ?? {}) }
+  return (
+    occupant && {
+      name: `network ${occupant.Name}`,
+      isRun: labelKeys.run in (occupant.Labels ?? {}),
+    }
+  )
 }
 
 /** Assigns each member its fixed address, or a free one if it has none. */
-export const describePlanned = (
+export const describePlannedSubnet = (
   name: string,
   plan: NetworkPlan,
   members: readonly Member[],
@@ -94,7 +99,7 @@ export const describePlanned = (
   const gateway = ipv4Gateway ?? formatIpv4(range.first + 1)
   const given = members.flatMap(({ name }) => fixed[name]?.ipv4 ?? [])
   const others = members.filter(({ name }) => fixed[name]?.ipv4 === undefined)
-  const free = freeIn(range, [gateway, ...given], others.length)
+  const free = pickFreeAddresses(range, [gateway, ...given], others.length)
   const asked = ipv6Subnet?.split('/')[0]
   const own = `fd53:6368:${Math.floor(range.first / 65_536).toString(16)}:${(range.first % 65_536).toString(16)}::`
   const prefix = !plan.ipv6 ? undefined : asked?.endsWith('::') ? asked : own
@@ -118,7 +123,7 @@ export const describePlanned = (
 const firstHost = 101
 
 /** Picks free addresses, starting at `firstHost` and wrapping around. @throws EnvironmentError if there are too few */
-const freeIn = (
+const pickFreeAddresses = (
   { first, last }: AddressRange,
   taken: readonly string[],
   count: number,

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
 import { openEngine } from './engine.ts'
-import { bytesOf, measured, toyRequest } from './testing/toy-cluster.ts'
+import { logDuration, readCounter, toyRequest } from './testing/toy-cluster.ts'
 
 const request = toyRequest({ nodes: 5 })
 let cluster: RunningCluster
@@ -21,7 +21,7 @@ const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 describe('the processes of a docker cluster', () => {
   it('are reported as running, with growing CPU time', async () => {
-    const before = await measured('state', () => processes().state('n1'))
+    const before = await logDuration('state', () => processes().state('n1'))
     expect(before.state).toBe('running')
     const used = async () => (await processes().state('n1')).cpuNs!
     await expect.poll(used, patience).toBeGreaterThan(before.cpuNs!)
@@ -30,34 +30,34 @@ describe('the processes of a docker cluster', () => {
   it('are gone when killed and keep data, address and rules when started again', async () => {
     await cluster.network!.setGrudge({ n1: ['n2'] })
     const address = await cluster.exec('n1', ['hostname', '-i'])
-    const counted = await bytesOf(cluster, 'n1')
+    const counted = await readCounter(cluster, 'n1')
     const { pid } = await processes().state('n1')
 
-    await measured('kill', () => processes().kill(['n1']))
+    await logDuration('kill', () => processes().kill(['n1']))
     expect(await processes().state('n1')).toEqual({ state: 'gone' })
-    await measured('start', () => processes().start(['n1']))
+    await logDuration('start', () => processes().start(['n1']))
 
     const after = await processes().state('n1')
     expect(after.state).toBe('running')
     expect(after.pid).not.toBe(pid)
     expect(await cluster.exec('n1', ['hostname', '-i'])).toBe(address)
-    expect(await bytesOf(cluster, 'n1')).toBeGreaterThanOrEqual(counted)
+    expect(await readCounter(cluster, 'n1')).toBeGreaterThanOrEqual(counted)
     const cut = (await cluster.network!.probe()).filter(({ outcome }) => outcome === 'dropped')
     expect(cut).toEqual([{ from: 'n2', to: 'n1', outcome: 'dropped' }])
     await cluster.network!.clear()
   })
 
   it('use no CPU time while paused, and continue when resumed', async () => {
-    await measured('pause', () => processes().pause(['n2']))
+    await logDuration('pause', () => processes().pause(['n2']))
     const before = await processes().state('n2')
     await wait(200)
     expect(before.state).toBe('paused')
     expect(await processes().state('n2')).toEqual(before)
 
-    await measured('resume', () => processes().resume(['n2']))
-    const counted = await bytesOf(cluster, 'n2')
+    await logDuration('resume', () => processes().resume(['n2']))
+    const counted = await readCounter(cluster, 'n2')
     expect((await processes().state('n2')).state).toBe('running')
-    await expect.poll(() => bytesOf(cluster, 'n2'), patience).toBeGreaterThan(counted)
+    await expect.poll(() => readCounter(cluster, 'n2'), patience).toBeGreaterThan(counted)
   })
 
   it('tolerate pause, resume, kill and start in any state', async () => {
@@ -87,14 +87,14 @@ describe('the processes of a docker cluster', () => {
   })
 
   it('can be listed, and stopped individually', async () => {
-    const [counter, ...others] = await measured('list', () => processes().list('n2'))
+    const [counter, ...others] = await logDuration('list', () => processes().list('n2'))
     expect(others).toEqual([])
     expect(counter).toMatchObject({ command: expect.stringContaining('perl'), isStopped: false })
-    await measured('SIGSTOP', () => processes().signal([counter!.pid], 'SIGSTOP'))
+    await logDuration('SIGSTOP', () => processes().signal([counter!.pid], 'SIGSTOP'))
     expect(await processes().list('n2')).toEqual([{ ...counter, isStopped: true }])
-    const counted = await bytesOf(cluster, 'n2')
+    const counted = await readCounter(cluster, 'n2')
     await wait(100)
-    expect(await bytesOf(cluster, 'n2')).toBe(counted)
+    expect(await readCounter(cluster, 'n2')).toBe(counted)
     await processes().signal([counter!.pid], 'SIGCONT')
     expect(await processes().list('n2')).toEqual([counter])
     await processes().signal([2 ** 22 - 1], 'SIGCONT')
@@ -102,13 +102,13 @@ describe('the processes of a docker cluster', () => {
 
   it('can be wiped only while stopped, and then restart without data', async () => {
     await expect(processes().wipe(['n3'])).rejects.toThrow('n3 runs')
-    const counted = await bytesOf(cluster, 'n3')
+    const counted = await readCounter(cluster, 'n3')
     await processes().kill(['n3'])
     expect(await processes().isWiped('n3')).toBe(false)
-    await measured('wipe', () => processes().wipe(['n3']))
+    await logDuration('wipe', () => processes().wipe(['n3']))
     expect(await processes().isWiped('n3')).toBe(true)
     await processes().start(['n3'])
-    expect(await bytesOf(cluster, 'n3')).toBeLessThan(counted)
+    expect(await readCounter(cluster, 'n3')).toBeLessThan(counted)
     expect(await processes().list('n3')).toHaveLength(1)
   })
 
@@ -118,7 +118,7 @@ describe('the processes of a docker cluster', () => {
     await processes().start(['n1'])
     await wait(200)
     await processes().kill(['n1'])
-    await measured('logs', () => cluster.saveLogs(folder))
+    await logDuration('logs', () => cluster.saveLogs(folder))
     const log = await readFile(join(folder, 'n1.log'), 'utf8')
     await rm(folder, { recursive: true })
     await processes().start(['n1'])
@@ -141,7 +141,7 @@ describe('the processes of a docker cluster', () => {
 
 describe('a command in a node', () => {
   it('returns its output', async () => {
-    expect(await measured('exec', () => cluster.exec('n1', ['echo', 'a b']))).toBe('a b\n')
+    expect(await logDuration('exec', () => cluster.exec('n1', ['echo', 'a b']))).toBe('a b\n')
   })
   it('fails with its exit code and stderr', async () => {
     const command = cluster.exec('n1', ['sh', '-c', 'echo broken >&2; exit 3'])

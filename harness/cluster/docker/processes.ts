@@ -10,11 +10,11 @@ import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/p
 import { findNode } from '../cluster.ts'
 import type { Agent } from './agent.ts'
 import { hasController } from './cgroups.ts'
-import { inspectNode, onNodes, pidOf } from './containers.ts'
-import { attempt, type Engine } from './engine.ts'
+import { createNodeRunner, inspectNode, readNodePid } from './containers.ts'
+import { callEngine, type Engine } from './engine.ts'
 import type { ExitWatcher } from './exits.ts'
 import { restoreLimits } from './limits.ts'
-import { joinFrames, lastLines } from './logs.ts'
+import { joinFrames, readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 import { SignalFreezer } from './signal-freezer.ts'
 
@@ -27,7 +27,7 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
   if (dataFolder === undefined)
     throw new EnvironmentError(`${name} has no data folder: no volume is its own`)
   const task = `run find on the data of ${name}`
-  const container = await attempt(task, () =>
+  const container = await callEngine(task, () =>
     engine.createContainer({
       Image: helperImage,
       Cmd: ['find', '/data', '-mindepth', '1', '-not', '-path', '*/lost+found', action],
@@ -43,7 +43,7 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
     }),
   )
   try {
-    return await attempt(task, async () => {
+    return await callEngine(task, async () => {
       await container.start()
       const { StatusCode } = (await container.wait()) as { StatusCode: number }
       const logs = await container.logs({ stdout: true, stderr: true, follow: false })
@@ -53,12 +53,12 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
     })
   } finally {
     const remove = () => container.remove({ force: true })
-    await attempt(`remove the helper of ${name}`, remove, [404, 409])
+    await callEngine(`remove the helper of ${name}`, remove, [404, 409])
   }
 }
 
 /** HTTP statuses that mean the container is already in the wanted state: 304 for a start, 409 for a kill, pause or resume. */
-const alreadySo = [304, 409]
+const alreadyInState = [304, 409]
 
 const FREEZE_TRIES = 5
 
@@ -73,16 +73,16 @@ const freeze = async (container: Container): Promise<void> => {
     }
 }
 
-export const nodeProcesses = (
+export const createNodeProcesses = (
   engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
   exits: ExitWatcher,
 ): Processes => {
-  const onEach = onNodes(nodes)
+  const onEach = createNodeRunner(nodes)
   const container = (node: DockerNode) => engine.getContainer(node.container)
   const signals = new SignalFreezer({
-    list: async (name) => listProcesses(agent, await pidOf(findNode(nodes, name))),
+    list: async (name) => listProcesses(agent, await readNodePid(findNode(nodes, name))),
     signal: async (pids, signal) => {
       await Promise.all(pids.map((pid) => signalProcess(agent, pid, signal)))
     },
@@ -91,7 +91,7 @@ export const nodeProcesses = (
     await signals.resume([node.name])
     // Check first, because the engine reports an internal error for resuming a node that is not paused.
     if ((await inspectNode(node)).State.Paused)
-      await attempt(`resume ${node.name}`, () => container(node).unpause(), alreadySo)
+      await callEngine(`resume ${node.name}`, () => container(node).unpause(), alreadyInState)
   }
   const stop = (node: DockerNode, graceMs: number) =>
     exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs, resume))
@@ -105,13 +105,13 @@ export const nodeProcesses = (
     pause: async (names) => {
       if (await hasController(agent, 'freezer'))
         await onEach(names, (node) =>
-          attempt(`pause ${node.name}`, () => freeze(container(node)), alreadySo),
+          callEngine(`pause ${node.name}`, () => freeze(container(node)), alreadyInState),
         )
       else await signals.pause(names)
     },
     resume: (names) => onEach(names, resume),
     state: async (name) => {
-      const pid = await pidOf(findNode(nodes, name))
+      const pid = await readNodePid(findNode(nodes, name))
       // The engine only supplies the pid. The kernel knows whether the process is alive or frozen, and its CPU time.
       const reading = pid > 0 ? await agent.observe(pid) : undefined
       if (reading === undefined || 'ZX'.includes(reading.state))
@@ -135,8 +135,8 @@ export const nodeProcesses = (
 const kill = async (engine: Engine, node: DockerNode): Promise<void> => {
   const container = engine.getContainer(node.container)
   const task = `kill ${node.name}`
-  await attempt(task, () => container.kill({ signal: 'SIGKILL' }), alreadySo)
-  await attempt(task, () => container.wait({ condition: 'not-running' }))
+  await callEngine(task, () => container.kill({ signal: 'SIGKILL' }), alreadyInState)
+  await callEngine(task, () => container.wait({ condition: 'not-running' }))
 }
 
 /**
@@ -158,13 +158,15 @@ const terminate = async (
   })
   if (!(await inspectNode(node)).State.Running) return ended('was gone')
   const task = `stop ${node.name}`
-  await attempt(task, () => container.kill({ signal: node.stopSignal }), alreadySo)
+  await callEngine(task, () => container.kill({ signal: node.stopSignal }), alreadyInState)
   await resume(node)
-  const patience = new AbortController()
+  const graceTimer = new AbortController()
   const first = await Promise.race([
-    attempt(task, () => container.wait({ condition: 'not-running' })).then(() => 'itself' as const),
-    sleep(realClock(), milliseconds(graceMs), patience.signal).then(() => 'killed' as const),
-  ]).finally(() => patience.abort())
+    callEngine(task, () => container.wait({ condition: 'not-running' })).then(
+      () => 'itself' as const,
+    ),
+    sleep(realClock(), milliseconds(graceMs), graceTimer.signal).then(() => 'killed' as const),
+  ]).finally(() => graceTimer.abort())
   if (first === 'killed') await kill(engine, node)
   return ended(first)
 }
@@ -174,10 +176,10 @@ const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Prom
   const request = () => container.start().then(() => true)
   await exits.whileStarting(
     node,
-    async () => (await attempt(`start ${node.name}`, request, alreadySo)) ?? false,
+    async () => (await callEngine(`start ${node.name}`, request, alreadyInState)) ?? false,
   )
   if ((await inspectNode(node)).State.Running) return restoreLimits(node)
-  const lines = await lastLines(node, 5)
+  const lines = await readLastLines(node, 5)
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)
 }
 

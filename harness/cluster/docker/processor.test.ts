@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import type { System } from '../../plugin/system.ts'
 import type { Engine } from './engine.ts'
-import { checkEmulation, chooseSources } from './processor.ts'
+import { checkEmulation, chooseImageSources } from './processor.ts'
 
 const system = {
   version: '2',
@@ -13,8 +13,8 @@ const system = {
   upgrades: { steps: ['1', '2'] },
 } as unknown as System
 
-const choose = (processor: string, more: Partial<Parameters<typeof chooseSources>[0]>) =>
-  chooseSources(
+const choose = (processor: string, more: Partial<Parameters<typeof chooseImageSources>[0]>) =>
+  chooseImageSources(
     { system, systemName: 'kv', ...more },
     [{ name: 'n1', role: 'node', serves: true }],
     processor,

@@ -7,34 +7,35 @@ import type { Image, ImageSource } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { imageFor, parsePerNode, readVersions, versionsOf } from '../versions.ts'
-import { attempt, type Engine } from './engine.ts'
+import { chooseImage, listSystemVersions, parsePerNode, readVersions } from '../versions.ts'
+import { callEngine, type Engine } from './engine.ts'
 
 const OTHER_ENGINE = 'use an engine on x86-64'
 
 export const findArchitecture = async (engine: Engine): Promise<string> =>
-  (await attempt('ask the engine for its processor', () => engine.version())).Arch
+  (await callEngine('ask the engine for its processor', () => engine.version())).Arch
 
 export const toCondaPlatform = (processor: string): string =>
   `linux-${{ amd64: '64', arm64: 'aarch64' }[processor] ?? processor}`
 
 /** The source of an image for an architecture; undefined if the image is not available for it. */
-export const findSource = (image: Image, processor: string): ImageSource | undefined => {
+export const findImageSource = (image: Image, processor: string): ImageSource | undefined => {
   const { arm64, ...usual } = image
   if (processor !== 'arm64' || arm64 === undefined) return usual
   return arm64 === 'none' ? undefined : arm64
 }
 
 export const listMissingVersions = (system: System, processor: string): readonly string[] =>
-  versionsOf(system).filter(
-    (version) => findSource(system.versions?.[version] ?? system.image, processor) === undefined,
+  listSystemVersions(system).filter(
+    (version) =>
+      findImageSource(system.versions?.[version] ?? system.image, processor) === undefined,
   )
 
 /**
  * Chooses the sources of a run's images: one per member, and one per version that a fault may switch a node to.
  * @throws EnvironmentError if an image is not available for the architecture
  */
-export const chooseSources = (
+export const chooseImageSources = (
   request: Pick<ClusterRequest, 'system' | 'systemName' | 'version' | 'image' | 'needs'>,
   members: readonly Member[],
   processor: string,
@@ -49,21 +50,21 @@ export const chooseSources = (
   }
   const ofMembers = members.map((member) => {
     const version = versionOf(member.name)
-    const source = findSource(
-      imageFor(system, member, version, referenceOf(member.name)),
+    const source = findImageSource(
+      chooseImage(system, member, version, referenceOf(member.name)),
       processor,
     )
     if (source !== undefined) return source
     if (system.imageOf?.(member) !== undefined) return refuse(`node ${member.name}`, OTHER_ENGINE)
     const missing = listMissingVersions(system, processor)
-    const others = versionsOf(system).filter((one) => !missing.includes(one))
+    const others = listSystemVersions(system).filter((one) => !missing.includes(one))
     const advice = others.length === 0 ? OTHER_ENGINE : `versions with one: ${others.join(', ')}`
     return refuse(`${systemName} ${version}`, advice)
   })
   const [fault] = Object.entries(needs).find(([, some]) => some.includes('versions')) ?? []
   const steps = fault === undefined ? [] : (system.upgrades?.steps ?? [])
   const ofSteps = steps.map((step) => {
-    const source = findSource(system.versions?.[step] ?? system.image, processor)
+    const source = findImageSource(system.versions?.[step] ?? system.image, processor)
     const what = `fault ${fault} is not available here (versions): ${systemName} ${step}`
     return [step, source ?? refuse(what, OTHER_ENGINE)] as const
   })
@@ -95,7 +96,7 @@ export const checkEmulation = async (
 }
 
 /** @throws EnvironmentError if a base image is for another processor */
-export const requireNative = async (engine: Engine, name: string): Promise<void> => {
+export const requireNativeImage = async (engine: Engine, name: string): Promise<void> => {
   const processor = await findArchitecture(engine)
   const own = await findImageProcessor(engine, name)
   if (own !== undefined && own !== processor)
@@ -106,5 +107,5 @@ export const requireNative = async (engine: Engine, name: string): Promise<void>
 
 /** Returns an image's CPU architecture, or undefined if the engine does not report it. */
 const findImageProcessor = async (engine: Engine, image: string): Promise<string | undefined> =>
-  (await attempt(`inspect image ${image}`, () => engine.getImage(image).inspect())).Architecture ||
-  undefined
+  (await callEngine(`inspect image ${image}`, () => engine.getImage(image).inspect()))
+    .Architecture || undefined

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { programCommand, readProgram } from './programs.ts'
+import { buildProgramCommand, readProgram } from './programs.ts'
 import { withTempFolder } from './temp-folder.ts'
 
 const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
@@ -11,10 +11,10 @@ const programs = files.filter((file) => /\.(pl|sh)$/.test(file))
 it.each(programs)('%s is valid Perl or shell, and starts with a comment', (file) => {
   const [command, argv] = file.endsWith('.pl') ? ['perl', ['-c']] : ['sh', ['-n']]
   execFileSync(command, [...argv, join(import.meta.dirname, file)], { stdio: 'pipe' })
-  expect(programCommand(file)[2]).toMatch(/^# /)
+  expect(buildProgramCommand(file)[2]).toMatch(/^# /)
 })
 
-it("clocks are shifted in a container's processes only, also where the engine does not manage a hierarchy", () =>
+it("the clock fault finds only a container's own processes, even if some cgroup hierarchies contain the whole host", () =>
   withTempFolder(async (root) => {
     const [agent, node] = ['a'.repeat(64), 'b'.repeat(64)]
     const groups = { misc: '1 2 7', [`cpu/${agent}`]: '2', [`cpu/${node}`]: '7' }

@@ -14,7 +14,7 @@ export const readPerl = (...files: readonly string[]): string =>
   [...files, 'system-calls.pl'].map(readProgram).join('')
 
 /** The argv that runs a program, with its source passed inline. */
-export const programCommand = (
+export const buildProgramCommand = (
   file: string,
   args: readonly (string | number)[] = [],
 ): readonly string[] => {

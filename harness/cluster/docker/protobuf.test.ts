@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildKitOutput } from './protobuf.ts'
+import { parseBuildKitOutput } from './protobuf.ts'
 
 /** Encodes a length-delimited field: a string or a nested message. */
 const field = (number: number, content: string | Buffer): Buffer => {
@@ -20,6 +20,6 @@ test('only step output and errors are extracted from a BuildKit event', () => {
     field(2, field(1, 'progress')),
     field(3, Buffer.concat([field(1, 'sha256:1'), stream, field(4, long)])),
   ])
-  expect(buildKitOutput(event.toString('base64'))).toBe(`exit code: 1\n${long}`)
-  expect(buildKitOutput('')).toBe('')
+  expect(parseBuildKitOutput(event.toString('base64'))).toBe(`exit code: 1\n${long}`)
+  expect(parseBuildKitOutput('')).toBe('')
 })

@@ -6,7 +6,7 @@ interface Field {
 }
 
 /** Extracts the text from a `StatusResponse`: `logs[].msg` and `vertexes[].error`. */
-export const buildKitOutput = (base64: string): string =>
+export const parseBuildKitOutput = (base64: string): string =>
   readFields(Buffer.from(base64, 'base64'))
     .flatMap(({ number, bytes }) => {
       const wanted = number === LOGS ? MESSAGE : number === VERTEXES ? ERROR : undefined

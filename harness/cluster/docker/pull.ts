@@ -1,8 +1,8 @@
 /** Pulls images. It uses an idle timeout, so a slow registry succeeds and an unreachable one fails quickly. */
-import { findCredentials, registryOf } from './credentials.ts'
-import { attempt, type Engine } from './engine.ts'
+import { findCredentials, parseRegistry } from './credentials.ts'
+import { callEngine, type Engine } from './engine.ts'
 
-const silenceMs = 10_000
+const IDLE_TIMEOUT_MS = 10_000
 
 /** @throws EnvironmentError if there is no progress for 10 s, or the registry refuses */
 export const pullImage = async (
@@ -10,13 +10,14 @@ export const pullImage = async (
   reference: string,
   signal: AbortSignal,
 ): Promise<void> => {
-  const authconfig = await findCredentials(engine, registryOf(reference))
+  const authconfig = await findCredentials(engine, parseRegistry(reference))
   const silence = new AbortController()
-  const giveUp = () => silence.abort(new Error(`no registry answered within ${silenceMs / 1000} s`))
-  let timer = setTimeout(giveUp, silenceMs)
-  const alive = () => {
+  const giveUp = () =>
+    silence.abort(new Error(`no registry answered within ${IDLE_TIMEOUT_MS / 1000} s`))
+  let timer = setTimeout(giveUp, IDLE_TIMEOUT_MS)
+  const resetTimer = () => {
     clearTimeout(timer)
-    timer = setTimeout(giveUp, silenceMs)
+    timer = setTimeout(giveUp, IDLE_TIMEOUT_MS)
   }
   const abortSignal = AbortSignal.any([signal, silence.signal])
   // Race the pull against the abort signal, because dockerode's promise may never settle after an abort.
@@ -27,12 +28,12 @@ export const pullImage = async (
     await awaitProgressStream(
       engine,
       await engine.pull(reference, { abortSignal, authconfig }),
-      alive,
+      resetTimer,
     )
   })()
   pulled.catch(() => {})
   try {
-    await attempt(`pull ${reference}`, () => Promise.race([pulled, aborted]))
+    await callEngine(`pull ${reference}`, () => Promise.race([pulled, aborted]))
   } finally {
     clearTimeout(timer)
   }

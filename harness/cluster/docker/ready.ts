@@ -7,7 +7,7 @@ import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../errors.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { inspectNode } from './containers.ts'
-import { lastLines } from './logs.ts'
+import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 const POLL_MS = 50
@@ -21,7 +21,7 @@ interface ReadyRequest {
   readonly helpers?: readonly DockerNode[]
   /** Whether this is the first start, so the system has never been ready. */
   readonly isStart?: boolean
-  readonly askedNodes?: AskedNodes
+  readonly askedNodes?: ContactedNodeTracker
   readonly deadlineMs: number
   readonly signal: AbortSignal
   /** The readiness check: resolves if the system is ready, and otherwise throws the reason. */
@@ -32,7 +32,7 @@ interface ReadyRequest {
  * Records which nodes' endpoints the readiness check looks up. A check that hangs, or fails with "fetch failed", names no
  * node, so the nodes that it contacted last are the best guess.
  */
-export class AskedNodes {
+export class ContactedNodeTracker {
   /** The nodes in the latest synchronous batch of look-ups. */
   last = new Set<string>()
   private isAsking = false
@@ -63,29 +63,29 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   const either = AbortSignal.any([signal, over.signal])
   const cancelDeadline = realClock().after(milliseconds(deadlineMs), () => over.abort())
   // Watch for exits concurrently, because a check against a dead node may hang until the deadline.
-  const asking = askUntil(request, either)
-  const inspecting = inspectUntil(request, either).then(() => asking)
+  const asking = pollReadiness(request, either)
+  const inspecting = watchForExits(request, either).then(() => asking)
   const failure = await Promise.race([asking, inspecting]).finally(() => {
     cancelDeadline()
     over.abort()
   })
   signal.throwIfAborted()
   if (failure !== undefined) {
-    await failIfOneEnded(request)
+    await throwIfNodeExited(request)
     throw await explainFailure(request, failure)
   }
   // A node that the check never contacts, such as a worker, may have exited even though the check passes.
-  if (isStart) await failIfOneEnded({ ...request, helpers: [] })
+  if (isStart) await throwIfNodeExited({ ...request, helpers: [] })
 }
 
 /** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
-const askUntil = async (
+const pollReadiness = async (
   { ask, askedNodes }: ReadyRequest,
   signal: AbortSignal,
 ): Promise<Failure | undefined> => {
   let failure: Failure | undefined
   while (!signal.aborted) {
-    const reason = await askOnce(ask, signal)
+    const reason = await checkReadiness(ask, signal)
     if (reason === undefined) return undefined
     // Keep the previous failure: this check was cut short by the deadline, so its error explains nothing.
     if (signal.aborted) break
@@ -95,16 +95,16 @@ const askUntil = async (
   return failure ?? { reason: NO_ANSWER, asked: askedNodes?.last }
 }
 
-const inspectUntil = async (request: ReadyRequest, signal: AbortSignal): Promise<void> => {
+const watchForExits = async (request: ReadyRequest, signal: AbortSignal): Promise<void> => {
   for (;;) {
     await sleep(realClock(), milliseconds(INSPECTION_MS), signal)
     if (signal.aborted) return
-    await failIfOneEnded(request)
+    await throwIfNodeExited(request)
   }
 }
 
 /** Throws if a node has exited. A helper counts only during the first start, and only with a nonzero exit code. */
-const failIfOneEnded = async (request: ReadyRequest): Promise<void> => {
+const throwIfNodeExited = async (request: ReadyRequest): Promise<void> => {
   const { nodes, helpers = [], isStart, systemName } = request
   const states = await Promise.all(
     [...(isStart ? helpers : []), ...nodes].map(async (node) => {
@@ -149,7 +149,10 @@ const NO_ANSWER = 'it did not answer'
  * Runs the check once. Returns undefined if the system is ready, and otherwise the reason. Returns early on abort.
  * @throws UsageError or BrokenClient if the system will never be ready
  */
-const askOnce = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string | undefined> =>
+const checkReadiness = (
+  ask: ReadyRequest['ask'],
+  signal: AbortSignal,
+): Promise<string | undefined> =>
   new Promise((resolve, reject) => {
     const interrupt = () => resolve(NO_ANSWER)
     signal.addEventListener('abort', interrupt)
@@ -172,16 +175,16 @@ const describeError = (error: unknown): string => {
 }
 
 /** How many log lines to quote: the total for all suspect nodes, and the minimum per node. */
-const QUOTED = { inAll: 20, each: 3 }
+const QUOTED_LINES = { inAll: 20, each: 3 }
 /** How many lines to search for an error. A long stack trace may follow it. */
-const SEARCHED = 200
+const LINES_TO_SEARCH = 200
 
 /** Quotes each node's last log lines, prefixed with its name. An error from earlier in the log is quoted first. */
 export const quoteLogs = async (nodes: readonly DockerNode[]): Promise<readonly string[]> => {
-  const count = Math.max(QUOTED.each, Math.floor(QUOTED.inAll / nodes.length))
+  const count = Math.max(QUOTED_LINES.each, Math.floor(QUOTED_LINES.inAll / nodes.length))
   const quotes = await Promise.all(
     nodes.map(async (node) => {
-      const lines = await lastLines(node, SEARCHED)
+      const lines = await readLastLines(node, LINES_TO_SEARCH)
       if (lines.length === 0) return [`${node.name} printed nothing`]
       const last = lines.slice(-count)
       const error = findLoggedError(lines, false)?.logLine

@@ -9,16 +9,16 @@ import { EnvironmentError, messageOf } from '../../errors.ts'
 import { debianReleases } from '../../plugin/container.ts'
 import { succeeds } from '../../promises.ts'
 import type { CleanReport } from '../cluster.ts'
-import { imageId } from './base-image.ts'
+import { findImageId } from './base-image.ts'
 import { runCommand } from './channel.ts'
 import { NoEngine } from './connection/endpoint.ts'
-import { findLiveness, ownController } from './controller.ts'
-import { jailOf, mountPointOf } from './disks/jail.ts'
+import { findLiveness, identifyOwnController } from './controller.ts'
+import { locateDataMount, locateJail } from './disks/jail.ts'
 import { thawArgv } from './disks/storage.ts'
-import { baseImageOf } from './dockerfile.ts'
-import { attempt, type Engine, engineAddress } from './engine.ts'
-import { controllerOf, type Labels, labelKeys } from './labels.ts'
-import { findAbandonedRuns, keyOfRun, type RunResource } from './leftovers.ts'
+import { nameBaseImage } from './dockerfile.ts'
+import { callEngine, type Engine, engineAddress } from './engine.ts'
+import { type Labels, labelKeys, readControllerLabel } from './labels.ts'
+import { findAbandonedRuns, type RunResource, toRunKey } from './leftovers.ts'
 import { isPodman } from './podman.ts'
 import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
@@ -28,12 +28,12 @@ export interface CleanOptions {
   readonly all: boolean
   /** Also remove the clusters that were left running on purpose. */
   readonly kept?: boolean
-  /** The grace period for clusters that are still starting. Defaults to `START_MS`. */
+  /** The grace period for clusters that are still starting. Defaults to `STARTUP_GRACE_MS`. */
   readonly startMs?: number
 }
 
 /** Removes what dead controllers left behind. Never touches the runs of this process. */
-export const clean = async (
+export const cleanLeftovers = async (
   engine: Engine,
   { all, kept = false, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
@@ -43,16 +43,16 @@ export const clean = async (
     .then((lists) => findAbandonedRuns(lists.flat(), startMs))
     .catch(() => new Set<string>())
   const spared = kept ? [] : await listKeptRuns(engine)
-  const isLeft = (labels: Labels): boolean => {
+  const isLeftover = (labels: Labels): boolean => {
     if (spared.includes(labels[labelKeys.run]!)) return false
-    const controller = controllerOf(labels)
-    if (controller === ownController()) return false
+    const controller = readControllerLabel(labels)
+    if (controller === identifyOwnController()) return false
     const liveness = findLiveness(controller)
-    return liveness === 'unknown' ? dead.has(keyOfRun(labels)) : all || liveness === 'dead'
+    return liveness === 'unknown' ? dead.has(toRunKey(labels)) : all || liveness === 'dead'
   }
   const [folders, removed] = await Promise.all([
     cleanTempFolders(all),
-    removeOnAllHosts(engine, isLeft),
+    removeOnAllHosts(engine, isLeftover),
   ])
   return { ...removed, folders }
 }
@@ -67,14 +67,14 @@ const listOwned = async (engine: Engine): Promise<readonly RunResource[]> => {
   const lists = await Promise.all(
     [listContainers, listNetworks, listVolumes].map((list) => list(engine)),
   )
-  return lists.flat().map((thing) => ({ ...thing, engine }))
+  return lists.flat().map((resource) => ({ ...resource, engine }))
 }
 
 /** Cleans the other hosts first, because only this host can remove an overlay network, and only once it is empty. */
 export const removeOnAllHosts = async (
   own: Engine,
   select: (labels: Labels) => boolean,
-): Promise<Removed> => {
+): Promise<RemovedResources> => {
   const others = await Promise.allSettled(
     openOtherEngines().map(({ address, engine }) =>
       removeUntilNone(engine, select, 'not networks').catch((error: unknown) => {
@@ -88,11 +88,11 @@ export const removeOnAllHosts = async (
   for (const result of others)
     if (result.status === 'rejected') throw result.reason
     else all.push(result.value)
-  const list = (kind: keyof Removed) => all.flatMap((removed) => removed[kind])
+  const list = (kind: keyof RemovedResources) => all.flatMap((removed) => removed[kind])
   return { containers: list('containers'), networks: list('networks'), volumes: list('volumes') }
 }
 
-const passesMax = 5
+const MAX_PASSES = 5
 const betweenPassesMs = 200
 
 /** Repeats until nothing is left, because the engine may still be creating containers for a controller that was just killed. */
@@ -100,29 +100,29 @@ const removeUntilNone = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
   except?: 'not networks',
-): Promise<Removed> => {
+): Promise<RemovedResources> => {
   const total = { containers: [] as string[], networks: [] as string[], volumes: [] as string[] }
   for (let pass = 1; ; pass++) {
     const removed = await removeLabelled(engine, select, except).catch((error: unknown) => {
       // A network cannot be removed while a container is joining it, so only a failure in the last pass counts.
-      if (pass === passesMax) throw error
+      if (pass === MAX_PASSES) throw error
       return undefined
     })
     for (const kind of ['containers', 'networks', 'volumes'] as const)
       total[kind].push(...(removed?.[kind] ?? []))
     const isDone = removed !== undefined && Object.values(removed).flat().length === 0
-    if (isDone || pass === passesMax) return total
+    if (isDone || pass === MAX_PASSES) return total
     await sleep(realClock(), milliseconds(betweenPassesMs))
   }
 }
 
-export interface Removed {
+export interface RemovedResources {
   readonly containers: readonly string[]
   readonly networks: readonly string[]
   readonly volumes: readonly string[]
 }
 
-interface LabelledThing extends Omit<RunResource, 'engine'> {
+interface RemovableResource extends Omit<RunResource, 'engine'> {
   readonly name: string
   /** Thaws frozen file systems. It is called on all containers before any of them is removed. */
   prepare?(): Promise<unknown>
@@ -130,7 +130,7 @@ interface LabelledThing extends Omit<RunResource, 'engine'> {
 }
 
 /** The timeout for thawing file systems. After it, removal is tried anyway. */
-const PREPARE_MS = 30_000
+const THAW_TIMEOUT_MS = 30_000
 
 /** HTTP statuses that count as a successful removal: 404 (not found) and 409 (removal already in progress). */
 const goneAlready = [404, 409]
@@ -143,15 +143,17 @@ export const removeLabelled = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
   except?: 'not networks',
-): Promise<Removed> => {
+): Promise<RemovedResources> => {
   const problems: string[] = []
-  const removeAll = async (things: readonly LabelledThing[]): Promise<readonly string[]> => {
-    const chosen = things.filter(({ labels }) => select(labels))
-    const prepare = () => Promise.all(chosen.map((thing) => thing.prepare?.()))
-    await succeeds(withDeadline(realClock(), PREPARE_MS, prepare, () => new Error('too slow')))
-    const first = await Promise.all(chosen.map((thing) => succeeds(thing.remove())))
+  const removeAll = async (resources: readonly RemovableResource[]): Promise<readonly string[]> => {
+    const chosen = resources.filter(({ labels }) => select(labels))
+    const prepare = () => Promise.all(chosen.map((resource) => resource.prepare?.()))
+    await succeeds(withDeadline(realClock(), THAW_TIMEOUT_MS, prepare, () => new Error('too slow')))
+    const first = await Promise.all(chosen.map((resource) => succeeds(resource.remove())))
     // Retry once: Podman cannot remove a holder until the container that shares its network is gone.
-    const results = await Promise.allSettled(chosen.map((thing, n) => first[n] || thing.remove()))
+    const results = await Promise.allSettled(
+      chosen.map((resource, n) => first[n] || resource.remove()),
+    )
     for (const result of results)
       if (result.status === 'rejected') problems.push(messageOf(result.reason))
     return chosen.filter((_, n) => results[n]!.status === 'fulfilled').map(({ name }) => name)
@@ -171,9 +173,9 @@ export const removeLabelled = async (
  */
 export const removeOldImages = async (engine: Engine): Promise<readonly string[]> => {
   const baseIds = await Promise.all(
-    debianReleases.map((release) => imageId(engine, baseImageOf(release))),
+    debianReleases.map((release) => findImageId(engine, nameBaseImage(release))),
   )
-  const found = await attempt('list images', () =>
+  const found = await callEngine('list images', () =>
     engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),
   )
   const isOld = ({ RepoTags, Labels }: (typeof found)[number]): boolean => {
@@ -190,7 +192,7 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   const removed = await Promise.all(
     found.filter(isOld).map(async ({ Id, RepoTags, Labels }) => {
       const name = RepoTags?.[0]?.replace('<none>:<none>', '') || Labels[labelKeys.image]!
-      const gone = await attempt(
+      const gone = await callEngine(
         `remove image ${name}`,
         () => engine.getImage(Id).remove(),
         goneAlready,
@@ -203,8 +205,8 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
 
 const filters = JSON.stringify({ label: [labelKeys.run] })
 
-const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]> => {
-  const found = await attempt('list containers', () =>
+const listContainers = async (engine: Engine): Promise<readonly RemovableResource[]> => {
+  const found = await callEngine('list containers', () =>
     engine.listContainers({ all: true, filters }),
   )
   return found.map(({ Id, Names, Labels, State, Created }) => {
@@ -213,16 +215,16 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
     const remove = async (): Promise<void> => {
       // Unpause the container first, because a frozen process cannot be killed.
       if (State === 'paused')
-        await attempt(`resume ${name}`, () => container.unpause(), goneAlready)
+        await callEngine(`resume ${name}`, () => container.unpause(), goneAlready)
       const what = `remove container ${name}`
       // On Podman, stop the container without a grace period. Its forced removal would otherwise wait ten seconds.
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
-      await attempt(what, () => container.remove({ force: true, v: true }), goneAlready)
+      await callEngine(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
-    const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
+    const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
     const image = Labels[labelKeys.disks]
     // Trust the `disks` label only together with a scope label. Older versions of schism let the tested image set it.
-    if (!image || !(labelKeys.scope in Labels)) return thing
+    if (!image || !(labelKeys.scope in Labels)) return resource
     // Thaw the file systems before the removal, because a process that writes to a frozen one cannot be killed.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>
       other.State === 'running' &&
@@ -233,7 +235,7 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
       else if (State === 'running' && !found.some(isAgent))
         await thawFromHelper(engine, Id, image, Labels).catch(() => {})
     }
-    return { ...thing, prepare }
+    return { ...resource, prepare }
   })
 }
 
@@ -247,7 +249,7 @@ const thawFromHelper = async (
   const { Mounts } = await engine.getContainer(id).inspect()
   // Do not mount at the node's own paths, where its files could shadow the helper's programs.
   const binds = Mounts.filter(({ Type }) => Type === 'volume').map(
-    ({ Name }, nth) => `${Name}:${mountPointOf(jailOf(String(nth)))}:nocopy`,
+    ({ Name }, nth) => `${Name}:${locateDataMount(locateJail(String(nth)))}:nocopy`,
   )
   const helper = await engine.createContainer({
     Image: image,
@@ -266,8 +268,8 @@ const thawFromHelper = async (
   await helper.remove({ force: true })
 }
 
-const listNetworks = async (engine: Engine): Promise<readonly LabelledThing[]> => {
-  const found = await attempt('list networks', () => engine.listNetworks({ filters }))
+const listNetworks = async (engine: Engine): Promise<readonly RemovableResource[]> => {
+  const found = await callEngine('list networks', () => engine.listNetworks({ filters }))
   return found.map(({ Id, Name, Labels, Created, Driver }) => ({
     id: Id,
     name: Name,
@@ -275,18 +277,18 @@ const listNetworks = async (engine: Engine): Promise<readonly LabelledThing[]> =
     isNetwork: true,
     isOverlay: Driver === 'overlay',
     labels: Labels ?? {},
-    remove: () => attempt(`remove network ${Name}`, () => engine.getNetwork(Id).remove(), [404]),
+    remove: () => callEngine(`remove network ${Name}`, () => engine.getNetwork(Id).remove(), [404]),
   }))
 }
 
-const listVolumes = async (engine: Engine): Promise<readonly LabelledThing[]> => {
-  const found = await attempt('list volumes', () => engine.listVolumes({ filters }))
+const listVolumes = async (engine: Engine): Promise<readonly RemovableResource[]> => {
+  const found = await callEngine('list volumes', () => engine.listVolumes({ filters }))
   return (found.Volumes ?? []).map(({ Name, Labels, ...rest }) => ({
     id: Name,
     name: Name,
     // dockerode's types lack this field.
     createdMs: Date.parse((rest as { CreatedAt?: string }).CreatedAt ?? ''),
     labels: Labels ?? {},
-    remove: () => attempt(`remove volume ${Name}`, () => engine.getVolume(Name).remove(), [404]),
+    remove: () => callEngine(`remove volume ${Name}`, () => engine.getVolume(Name).remove(), [404]),
   }))
 }

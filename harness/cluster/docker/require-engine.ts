@@ -4,12 +4,12 @@ import { dockerCluster } from './docker.ts'
 import { describeEngine, openEngine } from './engine.ts'
 
 /** The reason why no cluster can run here; undefined if one can. */
-export const missing = async (): Promise<string | undefined> =>
+export const whyNoCluster = async (): Promise<string | undefined> =>
   (await dockerCluster.support()).find(({ state }) => state === 'missing')?.says
 
 /** @throws EnvironmentError with the fix, if no cluster can run here */
 export const requireEngine = async (): Promise<void> => {
-  const reason = await missing()
+  const reason = await whyNoCluster()
   if (reason !== undefined) throw new EnvironmentError(reason)
 }
 

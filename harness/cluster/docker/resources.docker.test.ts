@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
-import { measured, toyRequest, toySystem } from './testing/toy-cluster.ts'
+import { logDuration, toyRequest, toySystem } from './testing/toy-cluster.ts'
 
 /** Burns as much CPU time as it gets, and opens a file whenever /tmp/open appears. Runs as the user nobody. */
 const greedy = [
@@ -41,7 +41,7 @@ describe('a CPU limit', () => {
   it('throttles the node, survives a restart, and can be lifted', async () => {
     expect(await resources().cpu('n1')).toEqual({ throttled: 0 })
     await expect.poll(() => share('n1'), { timeout: 30_000 }).toBeGreaterThan(0.11)
-    await measured('limit cpu', () => resources().limitCpu({ n1: 0.05 }))
+    await logDuration('limit cpu', () => resources().limitCpu({ n1: 0.05 }))
     expect(await share('n1')).toBeLessThan(0.1)
     const use = await resources().cpu('n1')
     expect(use!.limitCores).toBe(0.05)
@@ -64,7 +64,7 @@ describe('memory', () => {
     const before = await resources().memory('n1')
     expect(before!.limit).toBeUndefined()
     expect(before!.needed).toBeLessThanOrEqual(before!.used)
-    await measured('limit memory', () => resources().limitMemory({ n1: 32 * MB }))
+    await logDuration('limit memory', () => resources().limitMemory({ n1: 32 * MB }))
     expect((await resources().memory('n1'))!.limit).toBe(32 * MB)
     await cluster.exec('n1', ['dd', 'if=/dev/zero', 'of=/dev/shm/x', 'bs=1M', 'count=16'])
     expect((await resources().memory('n1'))!.needed).toBeGreaterThan(16 * MB)
@@ -78,7 +78,7 @@ describe('memory', () => {
     const { pid } = await cluster.processes!.state('n2')
     await resources().limitMemory({ n2: (await resources().memory('n2'))!.needed + 2 * MB })
     expect(await resources().wasOutOfMemory('n2')).toBe(false)
-    await measured('exhaust memory', () => resources().exhaustMemory(['n2']))
+    await logDuration('exhaust memory', () => resources().exhaustMemory(['n2']))
     // The engine learns of the OOM kill shortly after the process has exited.
     await expect.poll(() => resources().wasOutOfMemory('n2'), { timeout: 30_000 }).toBe(true)
     expect((await cluster.processes!.state('n2')).state).toBe('gone')
@@ -107,7 +107,7 @@ describe('open files', () => {
     expect(before.limit).toBeGreaterThan(before.open + 100)
     const open = await opened()
     expect(open).toBe(before.open + 1)
-    await measured('limit files', () => resources().limitFds(['n1'], 1))
+    await logDuration('limit files', () => resources().limitFds(['n1'], 1))
     expect(await resources().fds('n1')).toEqual({ open, limit: open + 1 })
     expect(await opened()).toBe(open + 1)
     expect(await opened()).toBe(open + 1)

@@ -11,7 +11,7 @@ import type { CpuUse, FileUse, MemoryUse, Resources } from '../../plugin/capabil
 import { findNode } from '../cluster.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
-import { inspectNode, onNodes, pidOf } from './containers.ts'
+import { createNodeRunner, inspectNode, readNodePid } from './containers.ts'
 import type { Engine } from './engine.ts'
 import { readLimits, setLimits } from './limits.ts'
 import type { DockerNode } from './node.ts'
@@ -21,25 +21,25 @@ import { listProcessesInNamespace } from './processes.ts'
 /** The kernel grants at least 1 ms in each period, so a small share needs a long period. */
 const PERIOD_US = 100_000
 const LONG_PERIOD_US = 1_000_000
-const LEAST_QUOTA_US = 1_000
+const MIN_QUOTA_US = 1_000
 
 /** The limit that means "no limit", because the engine cannot remove a memory limit once it is set. */
 export const UNLIMITED_BYTES = 8 * 2 ** 40
-const LEAST_BYTES = 6 * 2 ** 20
+const MIN_MEMORY_BYTES = 6 * 2 ** 20
 
 const BALLAST = '/dev/shm/schism-ballast'
 
-export const nodeResources = (
+export const createNodeResources = (
   engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
 ): Resources => {
   const find = (name: string) => findNode(nodes, name)
-  const onEach = onNodes(nodes)
+  const onEach = createNodeRunner(nodes)
   const all = nodes.map(({ name }) => name)
   const oomKills = watchOomKills(engine, agent)
   const readings = async (name: string, wanted: readonly string[]) => {
-    const pid = await pidOf(find(name))
+    const pid = await readNodePid(find(name))
     if (pid <= 0) return undefined
     const read = parseReadings(await agent.readGroups(pid, wanted))
     return read.size === 0 ? undefined : read
@@ -49,13 +49,13 @@ export const nodeResources = (
     limitCpu: (limits) =>
       onEach(Object.keys(limits), (node) => {
         const cores = limits[node.name]!
-        const period = cores * PERIOD_US < LEAST_QUOTA_US ? LONG_PERIOD_US : PERIOD_US
-        const quota = Math.max(LEAST_QUOTA_US, Math.round(cores * period))
+        const period = cores * PERIOD_US < MIN_QUOTA_US ? LONG_PERIOD_US : PERIOD_US
+        const quota = Math.max(MIN_QUOTA_US, Math.round(cores * period))
         return setLimits(node, { CpuPeriod: period, CpuQuota: quota })
       }),
     cpu: async (name) => {
       const read = await readings(name, cpuFiles)
-      return read === undefined ? undefined : cpuUse(read)
+      return read === undefined ? undefined : parseCpuUse(read)
     },
     liftCpu: () =>
       onEach(all, async (node) => {
@@ -66,7 +66,7 @@ export const nodeResources = (
     limitMemory: async (limits) => {
       await oomKills.watch(Object.keys(limits))
       await onEach(Object.keys(limits), (node) => {
-        const bytes = Math.max(LEAST_BYTES, Math.round(limits[node.name]!))
+        const bytes = Math.max(MIN_MEMORY_BYTES, Math.round(limits[node.name]!))
         return setLimits(node, { Memory: bytes, MemorySwap: bytes })
       })
     },
@@ -87,7 +87,7 @@ export const nodeResources = (
         const { Memory = 0 } = await readLimits(node)
         if (Memory === 0 || Memory >= UNLIMITED_BYTES) return
         await setLimits(node, { Memory: UNLIMITED_BYTES, MemorySwap: UNLIMITED_BYTES })
-        const pid = await pidOf(node)
+        const pid = await readNodePid(node)
         if (pid > 0) await removeBallast(agent, pid)
       }),
 
@@ -134,12 +134,15 @@ export const parseReadings = (text: string): Readings =>
   )
 
 const cpuFiles = [
-  ...['cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us', 'cpu/cpu.stat'],
-  ...['unified/cpu.max', 'unified/cpu.stat'],
+  'cpu/cpu.cfs_quota_us',
+  'cpu/cpu.cfs_period_us',
+  'cpu/cpu.stat',
+  'unified/cpu.max',
+  'unified/cpu.stat',
 ]
 
 /** Extracts the CPU limit and the throttle count. cgroup v1 has two files for quota and period; v2 has both in `cpu.max`. */
-export const cpuUse = (read: Readings): CpuUse => {
+export const parseCpuUse = (read: Readings): CpuUse => {
   const throttled = read.get('cpu.stat nr_throttled') ?? 0
   const line = [...read.keys()].find((key) => /^cpu\.max \d+$/.test(key))
   const quota = read.get('cpu.cfs_quota_us') ?? Number(line?.split(' ')[1] ?? -1)
@@ -204,39 +207,40 @@ const openFiles = (
   /** Each process's limit before the fault, by pid. A process that started later is reset to the holder container's limit. */
   const before = new Map<number, number>()
   const pidsOf = async (node: DockerNode): Promise<readonly number[]> =>
-    (await listProcessesInNamespace(agent, await pidOf(node))).map(({ pid }) => pid)
+    (await listProcessesInNamespace(agent, await readNodePid(node))).map(({ pid }) => pid)
   /** Runs a script as the owner of a process. A failure is ignored if the process has exited meanwhile. */
-  const onLiving = async (pid: number, script: string): Promise<void> => {
+  const runUnlessExited = async (pid: number, script: string): Promise<void> => {
     await agent.run(asOwner(pid, script)).catch(async (error: unknown) => {
       if ((await agent.observe(pid)) !== undefined) throw error
     })
   }
   const limit = async (pid: number, spare: number) => {
-    before.set(pid, before.get(pid) ?? (await softLimit(agent, pid))?.soft ?? 0)
-    await onLiving(pid, setLimit(pid, `$(($(${countOpen(pid)}) + ${spare}))`))
+    before.set(pid, before.get(pid) ?? (await readFileLimits(agent, pid))?.soft ?? 0)
+    await runUnlessExited(pid, setLimit(pid, `$(($(${countOpen(pid)}) + ${spare}))`))
   }
-  const lift = async (pid: number, usual: number) => {
-    const now = await softLimit(agent, pid)
-    const wanted = Math.min(before.get(pid) ?? usual, now?.hard ?? 0)
-    if (now !== undefined && now.soft < wanted) await onLiving(pid, setLimit(pid, `${wanted}`))
+  const lift = async (pid: number, defaultLimit: number) => {
+    const now = await readFileLimits(agent, pid)
+    const wanted = Math.min(before.get(pid) ?? defaultLimit, now?.hard ?? 0)
+    if (now !== undefined && now.soft < wanted)
+      await runUnlessExited(pid, setLimit(pid, `${wanted}`))
   }
 
   return {
     limitFds: (names, spare) =>
-      onNodes(nodes)(names, async (node) =>
+      createNodeRunner(nodes)(names, async (node) =>
         Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare))),
       ),
     fds: async (name): Promise<FileUse | undefined> => {
-      const pid = await pidOf(findNode(nodes, name))
-      const now = pid > 0 ? await softLimit(agent, pid) : undefined
+      const pid = await readNodePid(findNode(nodes, name))
+      const now = pid > 0 ? await readFileLimits(agent, pid) : undefined
       if (now === undefined) return undefined
       return { open: Number(await agent.run(asOwner(pid, countOpen(pid)))), limit: now.soft }
     },
     liftFds: async () => {
       await Promise.all(
         nodes.map(async (node) => {
-          const usual = (await softLimit(agent, node.networkPid))?.soft ?? 0
-          await Promise.all((await pidsOf(node)).map((pid) => lift(pid, usual)))
+          const defaultLimit = (await readFileLimits(agent, node.networkPid))?.soft ?? 0
+          await Promise.all((await pidsOf(node)).map((pid) => lift(pid, defaultLimit)))
         }),
       )
       before.clear()
@@ -245,7 +249,7 @@ const openFiles = (
 }
 
 /** A process' limits on open files; undefined when it is gone. */
-const softLimit = async (agent: Agent, pid: number) => {
+const readFileLimits = async (agent: Agent, pid: number) => {
   const text = await agent.run(['sh', '-c', `cat /proc/${pid}/limits 2>/dev/null || true`])
   const [, soft, hard] = /^Max open files\s+(\d+)\s+(\d+)/m.exec(text) ?? []
   return soft === undefined ? undefined : { soft: Number(soft), hard: Number(hard) }

@@ -7,42 +7,42 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
 import { clusterMembership, restrictToMembers } from '../membership.ts'
-import { containerAccess, execute } from './access.ts'
+import { createContainerAccess, execInNode } from './access.ts'
 import type { Agent } from './agent.ts'
-import { nodeClocks } from './clocks/clocks.ts'
+import { createNodeClocks } from './clocks/clocks.ts'
 import { EngineContact } from './contact.ts'
 import { inspectNode } from './containers.ts'
-import { nodeDisks } from './disks/disks.ts'
+import { createNodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
 import type { Engine } from './engine.ts'
 import { ExitWatcher } from './exits.ts'
-import { nodeLogs } from './follow.ts'
-import type { Images } from './images.ts'
+import { createNodeLogs } from './follow.ts'
+import type { RunImages } from './images.ts'
 import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
 import { readOutput, saveLogs } from './logs.ts'
-import { nodeMessages } from './messages.ts'
-import { nodeNetwork } from './network.ts'
+import { createTcpMessages } from './messages.ts'
+import { createNodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
 import { isPodman } from './podman.ts'
-import { nodeProcesses } from './processes.ts'
-import { AskedNodes, awaitReady } from './ready.ts'
-import { nodeResources } from './resources.ts'
+import { createNodeProcesses } from './processes.ts'
+import { awaitReady, ContactedNodeTracker } from './ready.ts'
+import { createNodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
-import { nodeTraffic } from './traffic/traffic.ts'
-import { closingForwards } from './tunnel/processes.ts'
+import { createNodeTraffic } from './traffic/traffic.ts'
+import { closeForwardsOnStop } from './tunnel/processes.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
-import { nodeVersions } from './versions.ts'
+import { createNodeVersions } from './versions.ts'
 
 /** The timeout for asking the system for its leaders. */
 const primariesTimeoutMs = 2000
 
-interface Parts {
+interface ClusterParts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
   /** Removes everything that the run created. */
   readonly remove: () => Promise<unknown>
   /** Labels the cluster, so that later runs do not remove it as a leftover. */
   readonly markAsKept: () => Promise<unknown>
-  readonly images: Images
+  readonly images: RunImages
   /** The system's nodes, followed by spare ones. */
   readonly nodes: readonly DockerNode[]
   readonly helpers: readonly DockerNode[]
@@ -59,16 +59,16 @@ interface Parts {
 
 /** Creates one capability per host, for the nodes on that host. */
 const onHosts = <T>(
-  hosts: Parts['hosts'],
+  hosts: ClusterParts['hosts'],
   nodes: readonly DockerNode[],
-  make: (engine: Engine, agent: Agent, there: readonly DockerNode[]) => T,
+  make: (engine: Engine, agent: Agent, hostNodes: readonly DockerNode[]) => T,
 ) =>
   hosts.map(({ engine, agent }) => {
-    const there = nodes.filter((node) => node.engine === engine)
-    return { names: there.map(({ name }) => name), capability: make(engine, agent, there) }
+    const hostNodes = nodes.filter((node) => node.engine === engine)
+    return { names: hostNodes.map(({ name }) => name), capability: make(engine, agent, hostNodes) }
   })
 
-export const runningCluster = (parts: Parts): RunningCluster => {
+export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const { hosts, peers, helpers, facts, request, host, tunnel } = parts
   const { system, systemName } = request
   const own = system.members(request.nodes).length
@@ -76,17 +76,17 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
   const joined = new Set<string>()
   const exits = new ExitWatcher()
-  const processes = restrictToMembers(processesOf(parts, exits), outside, system)
+  const processes = restrictToMembers(createProcesses(parts, exits), outside, system)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const agentOf = ({ name }: { readonly name: string }): Agent =>
     hosts.find(({ engine }) => engine === findNode(ends, name).engine)!.agent
-  const clocks = clocksOf(parts, nodes, () => running)
+  const clocks = createClocks(parts, nodes, () => running)
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
   const contact = new EngineContact(hosts, tunnel)
-  const askedNodes = new AskedNodes()
+  const askedNodes = new ContactedNodeTracker()
   const running: RunningCluster = {
     nodes: peers.slice(0, own).map((peer) => askedNodes.watch(peer)),
     helpers: parts.helperPeers.map((peer) => askedNodes.watch(peer)),
@@ -94,22 +94,24 @@ export const runningCluster = (parts: Parts): RunningCluster => {
     facts,
     contact,
     ...(tunnel && { tunnel }),
-    access: accessOf(parts, nodes),
-    network: nodeNetwork(agentOf, { members, host, tunnel }),
-    traffic: nodeTraffic(agentOf, { members, host, tunnel }),
+    access: createAccess(parts, nodes),
+    network: createNodeNetwork(agentOf, { members, host, tunnel }),
+    traffic: createNodeTraffic(agentOf, { members, host, tunnel }),
     processes,
     clocks: joinClocks(clocks),
-    disks: joinDisks(onHosts(hosts, nodes, (_, agent, there) => nodeDisks(agent, there))),
-    resources: joinResources(onHosts(hosts, nodes, nodeResources)),
-    logs: nodeLogs(nodes),
-    messages: nodeMessages(peers),
-    ...membershipOf(parts, own, processes, outside, joined),
+    disks: joinDisks(
+      onHosts(hosts, nodes, (_, agent, hostNodes) => createNodeDisks(agent, hostNodes)),
+    ),
+    resources: joinResources(onHosts(hosts, nodes, createNodeResources)),
+    logs: createNodeLogs(nodes),
+    messages: createTcpMessages(peers),
+    ...createMembership(parts, own, processes, outside, joined),
     ...(system.upgrades === undefined
       ? {}
-      : { versions: nodeVersions(system.upgrades, parts, () => running) }),
+      : { versions: createNodeVersions(system.upgrades, parts, () => running) }),
     uptimeMs: monotonicMs,
     sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
-    exec: async (node, argv) => execute(findNode(containers, node), argv),
+    exec: async (node, argv) => execInNode(findNode(containers, node), argv),
     argv: async (name) => readArgv(findNode(containers, name)),
     primaries: () => askPrimaries(request, running),
     awaitReady: async (deadlineMs, signal) => {
@@ -120,7 +122,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       synced ??= syncAllVolumes(parts)
       await synced
     },
-    ...outputOf(nodes, exits),
+    ...createOutputReaders(nodes, exits),
     readLoad: async () => Math.max(...(await Promise.all(hosts.map(readLoad)))),
     saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
     ...(canReset(request)
@@ -137,20 +139,20 @@ export const runningCluster = (parts: Parts): RunningCluster => {
           },
         }
       : {}),
-    ...endingsOf(parts, nodes, clocks, contact),
+    ...createTeardown(parts, nodes, clocks, contact),
   }
   return running
 }
 
-const clocksOf = (
-  { hosts, request }: Parts,
+const createClocks = (
+  { hosts, request }: ClusterParts,
   nodes: readonly DockerNode[],
   cluster: () => Cluster,
 ) => {
   const ask = async (node: string, signal: AbortSignal) =>
     request.system.wallTime?.(findNode(cluster().nodes, node), cluster(), signal)
-  return onHosts(hosts, nodes, (_, agent, there) =>
-    nodeClocks({ agent, nodes: there, ask, warn: request.progress }),
+  return onHosts(hosts, nodes, (_, agent, hostNodes) =>
+    createNodeClocks({ agent, nodes: hostNodes, ask, warn: request.progress }),
   )
 }
 
@@ -160,11 +162,11 @@ const canReset = ({ system, needs = {} }: ClusterRequest): boolean =>
     .flat()
     .some((need) => need === 'membership' || need === 'versions')
 
-const accessOf = (
-  { hosts, helpers, peers, request, tunnel }: Parts,
+const createAccess = (
+  { hosts, helpers, peers, request, tunnel }: ClusterParts,
   nodes: readonly DockerNode[],
 ) =>
-  containerAccess({
+  createContainerAccess({
     hosts,
     nodes: [...nodes, ...helpers],
     members: peers.filter(({ name }) => nodes.some((node) => node.name === name)),
@@ -173,8 +175,8 @@ const accessOf = (
   })
 
 /** Implements `keep` and `down`, the two ways to finish with a cluster. Both close all connections to it. */
-const endingsOf = (
-  { hosts, peers, request, markAsKept, remove, tunnel }: Parts,
+const createTeardown = (
+  { hosts, peers, request, markAsKept, remove, tunnel }: ClusterParts,
   nodes: readonly DockerNode[],
   clocks: readonly { readonly capability: { close(): void } }[],
   contact: EngineContact,
@@ -203,16 +205,18 @@ const endingsOf = (
   }
 }
 
-const processesOf = ({ hosts, nodes, tunnel }: Parts, exits: ExitWatcher): Processes =>
-  closingForwards(
+const createProcesses = ({ hosts, nodes, tunnel }: ClusterParts, exits: ExitWatcher): Processes =>
+  closeForwardsOnStop(
     joinProcesses(
-      onHosts(hosts, nodes, (engine, agent, there) => nodeProcesses(engine, agent, there, exits)),
+      onHosts(hosts, nodes, (engine, agent, hostNodes) =>
+        createNodeProcesses(engine, agent, hostNodes, exits),
+      ),
     ),
     nodes,
     tunnel,
   )
 
-const outputOf = (
+const createOutputReaders = (
   nodes: readonly DockerNode[],
   exits: ExitWatcher,
 ): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
@@ -243,7 +247,7 @@ const askPrimaries = async ({ system }: ClusterRequest, cluster: Cluster) => {
   }
 }
 
-const syncAllVolumes = ({ hosts, nodes }: Parts): Promise<unknown> =>
+const syncAllVolumes = ({ hosts, nodes }: ClusterParts): Promise<unknown> =>
   Promise.all(
     hosts.map(({ engine, agent }) =>
       syncVolumes(
@@ -254,8 +258,8 @@ const syncAllVolumes = ({ hosts, nodes }: Parts): Promise<unknown> =>
   )
 
 /** Creates the `membership` capability, if the system can add and remove nodes. */
-const membershipOf = (
-  { nodes, peers, request }: Parts,
+const createMembership = (
+  { nodes, peers, request }: ClusterParts,
   own: number,
   processes: Processes,
   outside: Set<string>,
@@ -274,7 +278,7 @@ const membershipOf = (
         joined.add(name)
         return writeFiles(findNode(nodes, name), files)
       },
-      messages: nodeMessages(peers),
+      messages: createTcpMessages(peers),
       clock: realClock(),
     }),
   }

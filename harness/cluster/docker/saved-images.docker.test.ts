@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { packEntries } from './archive.ts'
-import { imageId } from './base-image.ts'
+import { findImageId } from './base-image.ts'
 import { openEngine } from './engine.ts'
 import { awaitProgressStream } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
@@ -16,10 +16,10 @@ test('a saved image can be restored after it was removed from the engine', async
   const [repo, tag] = ['schism/saved', String(process.pid)]
   await awaitProgressStream(engine, await engine.importImage(content, { repo, tag }))
   const name = `${repo}:${tag}`
-  const id = await imageId(engine, name)
+  const id = await findImageId(engine, name)
   await saveImage(engine, name)
   await engine.getImage(name).remove()
   await restoreImage(engine, name)
-  expect(await imageId(engine, name)).toBe(id)
+  expect(await findImageId(engine, name)).toBe(id)
   await engine.getImage(name).remove()
 })

@@ -7,7 +7,7 @@ import { mkdir, rename, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 import { awaitProgressStream } from './pull.ts'
 
 /** A folder for what schism keeps between runs. */
@@ -35,7 +35,7 @@ export const saveImage = async (engine: Engine, image: string): Promise<string> 
 export const restoreImage = async (engine: Engine, image: string): Promise<void> => {
   const file = fileOf(image)
   if (!existsSync(file)) return
-  await attempt(`load ${file}`, async () =>
+  await callEngine(`load ${file}`, async () =>
     awaitProgressStream(engine, await engine.loadImage(createReadStream(file))),
   )
 }

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import { Server, ServerCredentials, status } from '@grpc/grpc-js'
 import { messageOf } from '../../errors.ts'
 import { findCredentials } from './credentials.ts'
-import { attempt, type Engine } from './engine.ts'
+import { callEngine, type Engine } from './engine.ts'
 import { readFields } from './protobuf.ts'
 
 export interface Session {
@@ -22,15 +22,19 @@ export const openSession = async (
 ): Promise<Session | undefined> => {
   const id = randomUUID()
   const unsupported = secrets === undefined ? [404, 405, 501] : []
-  const socket = await attempt('open a session with BuildKit', () => dial(engine, id), unsupported)
+  const socket = await callEngine(
+    'open a session with BuildKit',
+    () => dial(engine, id),
+    unsupported,
+  )
   if (socket === undefined) return undefined
   const server = new Server()
   server.addService(
     {
-      GetSecret: methodOf('/moby.buildkit.secrets.v1.Secrets/GetSecret'),
-      Credentials: methodOf('/moby.filesync.v1.Auth/Credentials'),
+      GetSecret: defineRawMethod('/moby.buildkit.secrets.v1.Secrets/GetSecret'),
+      Credentials: defineRawMethod('/moby.filesync.v1.Auth/Credentials'),
       // BuildKit closes a session that does not answer this every second.
-      Check: methodOf('/grpc.health.v1.Health/Check'),
+      Check: defineRawMethod('/grpc.health.v1.Health/Check'),
     },
     {
       GetSecret: ({ request }: { request: Buffer }, answer: Answer) => {
@@ -38,10 +42,10 @@ export const openSession = async (
         const secret = secrets?.[name]
         if (secret === undefined)
           answer({ code: status.NOT_FOUND, details: `secret ${name} not found` })
-        else answer(null, asField(1, secret))
+        else answer(null, encodeField(1, secret))
       },
       Credentials: ({ request }: { request: Buffer }, answer: Answer) =>
-        credentialsFor(engine, String(readFields(request)[0]?.bytes)).then(
+        encodeCredentials(engine, String(readFields(request)[0]?.bytes)).then(
           (message) => answer(null, message),
           (error) => answer({ code: status.UNKNOWN, details: messageOf(error) }),
         ),
@@ -61,21 +65,21 @@ export const openSession = async (
 type Answer = (error: { code: number; details: string } | null, message?: Buffer) => void
 
 /** Encodes a registry login for BuildKit: a token, or a user name and password. Both are empty for an anonymous pull. */
-const credentialsFor = async (engine: Engine, registry: string): Promise<Buffer> => {
+const encodeCredentials = async (engine: Engine, registry: string): Promise<Buffer> => {
   const {
     username = '',
     password = '',
     identitytoken,
   } = (await findCredentials(engine, registry)) ?? {}
-  if (identitytoken !== undefined) return asField(2, identitytoken)
-  return Buffer.concat([asField(1, username), asField(2, password)])
+  if (identitytoken !== undefined) return encodeField(2, identitytoken)
+  return Buffer.concat([encodeField(1, username), encodeField(2, password)])
 }
 
 /** The health check's response, `status: SERVING`, encoded as protobuf. */
 const serving = Buffer.from([0x08, 0x01])
 
 /** Defines a gRPC method that passes its messages as raw bytes. */
-const methodOf = (path: string) => {
+const defineRawMethod = (path: string) => {
   const same = (bytes: Buffer): Buffer => bytes
   return {
     path,
@@ -103,7 +107,7 @@ const dial = (engine: Engine, id: string): Promise<Duplex> =>
   })
 
 /** Encodes a string as a protobuf field. */
-const asField = (number: number, text: string): Buffer => {
+const encodeField = (number: number, text: string): Buffer => {
   const bytes = Buffer.from(text)
   const length: number[] = []
   let rest = bytes.length

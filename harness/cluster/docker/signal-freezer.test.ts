@@ -30,7 +30,7 @@ test('resuming a node does not continue a process that another fault has stopped
   expect(listRunning()).toEqual([1])
 })
 
-test('a process of a paused node continues only when the pause ends', async () => {
+test('SIGCONT for a process of a paused node takes effect only when the node resumes', async () => {
   const { freezer, listRunning } = setUp()
   await freezer.signal([2], 'SIGSTOP')
   await freezer.pause(['n1'])

@@ -7,7 +7,7 @@ import { EnvironmentError } from '../../errors.ts'
 import type { NodeProcess } from '../../plugin/capabilities/processes.ts'
 import { oneAtATime } from '../../promises.ts'
 
-export interface Kernel {
+export interface ProcessSignaller {
   /** The live processes of a node. */
   list(node: string): Promise<readonly NodeProcess[]>
   signal(pids: readonly number[], signal: 'SIGSTOP' | 'SIGCONT'): Promise<void>
@@ -22,7 +22,7 @@ export class SignalFreezer {
   private readonly frozen = new Map<string, Map<number, boolean>>()
   private readonly inTurn = oneAtATime()
 
-  constructor(private readonly kernel: Kernel) {}
+  constructor(private readonly kernel: ProcessSignaller) {}
 
   pause(nodes: readonly string[]): Promise<unknown> {
     return this.inTurn(() => Promise.all(nodes.map((node) => this.stopAll(node))))

@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
 import { parseCidr, rangesOverlap } from '../../addresses.ts'
 import { EnvironmentError } from '../../errors.ts'
-import { type Engine, reasonOf } from './engine.ts'
+import { describeEngineError, type Engine } from './engine.ts'
 import type { Labels } from './labels.ts'
 
 const subnetCount = 512
@@ -45,7 +45,7 @@ export const createSubnet = async (
 ): Promise<Subnet> => {
   if (options.members > 255 - firstHost)
     throw new EnvironmentError(`${options.members} nodes do not fit into one subnet`)
-  const taken = takenSubnets([...(await engineSubnets(engine)), ...hostAddresses()])
+  const taken = findTakenSubnets([...(await engineSubnets(engine)), ...hostAddresses()])
   const { isOverlay = false } = options
   let withIpv6 = options.ipv4Only !== true && !isOverlay
   for (;;) {
@@ -59,8 +59,8 @@ export const createSubnet = async (
       await createNetwork(engine, subnet, options.labels)
       return subnet
     } catch (error) {
-      const reason = reasonOf(error)
-      if (isOverlap(reason)) taken.add(number)
+      const reason = describeEngineError(error)
+      if (isOverlapError(reason)) taken.add(number)
       else if (withIpv6 && /ipv6|ip6tables/i.test(reason)) withIpv6 = false
       else throw new EnvironmentError(`cannot create network ${options.name}: ${reason}`)
     }
@@ -68,10 +68,11 @@ export const createSubnet = async (
 }
 
 /** Whether an engine refused a network because its subnet is taken. */
-export const isOverlap = (reason: string): boolean => /overlap|conflict|already used/i.test(reason)
+export const isOverlapError = (reason: string): boolean =>
+  /overlap|conflict|already used/i.test(reason)
 
 /** Returns the indexes of the candidate /24 subnets that overlap any of the given ranges (`a.b.c.d/len`). */
-export const takenSubnets = (cidrs: readonly string[]): Set<number> => {
+export const findTakenSubnets = (cidrs: readonly string[]): Set<number> => {
   const taken = new Set<number>()
   for (const cidr of cidrs) {
     const range = parseCidr(cidr)

@@ -5,20 +5,29 @@
 import { randomUUID } from 'node:crypto'
 import { EnvironmentError } from '../../errors.ts'
 import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
-import type { ClusterRequest, Support } from '../cluster.ts'
-import { basicAbilities, triedAbilities, tryAbility } from './abilities.ts'
+import type { ClusterRequest, SupportCheck } from '../cluster.ts'
+import { essentialAbilities, testableAbilities, tryAbility } from './abilities.ts'
 import { explainMissingAbility } from './advice.ts'
 import { type Agent, startAgent } from './agent.ts'
-import { imageId } from './base-image.ts'
-import { agentStorage, type Storage } from './disks/storage.ts'
+import { findImageId } from './base-image.ts'
+import { describeAgentStorage, type Storage } from './disks/storage.ts'
 import { agentPackages, baseImage } from './dockerfile.ts'
-import { attempt, describeEngine, type Engine, type EngineInfo, engineAddress } from './engine.ts'
-import { ensureBuilt, findAgentImage } from './images.ts'
-import { labelsOfRun } from './labels.ts'
+import {
+  callEngine,
+  describeEngine,
+  type Engine,
+  type EngineInfo,
+  engineAddress,
+} from './engine.ts'
+import { ensureDebianImage, findAgentImage } from './images.ts'
+import { createRunLabels } from './labels.ts'
 
 type Building = Pick<ClusterRequest, 'progress' | 'signal'>
 
-export const support = async (engine: Engine, building?: Building): Promise<readonly Support[]> => {
+export const checkEngineSupport = async (
+  engine: Engine,
+  building?: Building,
+): Promise<readonly SupportCheck[]> => {
   let info: EngineInfo
   try {
     info = await describeEngine(engine)
@@ -28,8 +37,8 @@ export const support = async (engine: Engine, building?: Building): Promise<read
   }
   const product = `${info.isRootless ? 'rootless ' : ''}${info.product} ${info.version}`
   const says = `${product} at ${engineAddress()}, kernel ${info.kernel}, cgroup ${info.cgroup}`
-  const found: Support = { name: 'engine', state: 'ok', says }
-  const images = (state: Support['state'], says: string): Support => ({
+  const found: SupportCheck = { name: 'engine', state: 'ok', says }
+  const images = (state: SupportCheck['state'], says: string): SupportCheck => ({
     name: 'images',
     state,
     says,
@@ -58,8 +67,8 @@ const provideAgentImage = async (
   building: Building | undefined,
 ): Promise<string | undefined> => {
   if (building !== undefined)
-    return (await ensureBuilt(engine, 'agent', { packages: agentPackages }, building)).id
-  const baseId = await imageId(engine, baseImage)
+    return (await ensureDebianImage(engine, 'agent', { packages: agentPackages }, building)).id
+  const baseId = await findImageId(engine, baseImage)
   return baseId === undefined ? undefined : findAgentImage(engine, baseId)
 }
 
@@ -68,14 +77,19 @@ const tryAbilities = async (
   engine: Engine,
   image: string,
   info: EngineInfo,
-): Promise<readonly Support[]> => {
+): Promise<readonly SupportCheck[]> => {
   // Use a UUID, because schism processes in different containers can have the same PID.
   const name = `schism-doctor-${randomUUID()}-agent`
-  const labels = labelsOfRun('doctor')
+  const labels = createRunLabels('doctor')
   const start = (kind: Storage) =>
-    startAgent(engine, { name, image, labels, storage: agentStorage(kind, new Map(), labels) })
+    startAgent(engine, {
+      name,
+      image,
+      labels,
+      storage: describeAgentStorage(kind, new Map(), labels),
+    })
   const remove = () =>
-    attempt(
+    callEngine(
       `remove ${name}`,
       () => engine.getContainer(name).remove({ force: true, v: true }),
       [404],
@@ -89,7 +103,7 @@ const tryAbilities = async (
     })
     const context = { agent }
     return await Promise.all(
-      triedAbilities.map(async (ability): Promise<Support> => {
+      testableAbilities.map(async (ability): Promise<SupportCheck> => {
         const answer = await tryAbility(ability, context)
         if (answer === true) return { name: ability, state: 'ok', says: abilities[ability] }
         return describeMissingAbility(ability, explainMissingAbility(ability, answer, info))
@@ -107,8 +121,8 @@ const tryAbilities = async (
   }
 }
 
-export const describeMissingAbility = (ability: Ability, reason: string): Support => ({
+export const describeMissingAbility = (ability: Ability, reason: string): SupportCheck => ({
   name: ability,
-  state: basicAbilities.includes(ability) ? 'missing' : 'limited',
+  state: essentialAbilities.includes(ability) ? 'missing' : 'limited',
   says: `not possible here: ${abilities[ability]}: ${reason}`,
 })

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { RunningCluster } from '../cluster.ts'
-import { dockerCluster, membersOf } from './docker.ts'
+import { dockerCluster, listMembersWithSpare } from './docker.ts'
 import { openEngine } from './engine.ts'
 import { prepareImages } from './images.ts'
 import { openOtherEngines } from './swarm.ts'
-import { answers, leftOf, toyRequest } from './testing/toy-cluster.ts'
+import { canPing, listLeftovers, toyRequest } from './testing/toy-cluster.ts'
 
 const twoHosts = (...args: readonly string[]) =>
   execa('bash', [join(import.meta.dirname, '../../../scripts/two-hosts.sh'), ...args])
@@ -16,7 +16,7 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
   const request = toyRequest({ nodes: 3, needs: { 'lose-unsynced': ['volume'] } })
   let cluster: RunningCluster
   beforeAll(async () => {
-    const { all } = await prepareImages(openEngine(), request, membersOf(request))
+    const { all } = await prepareImages(openEngine(), request, listMembersWithSpare(request))
     const { stdout } = await twoHosts('up', 'schism/base:bookworm', ...all!.map(({ name }) => name))
     for (const line of stdout.split('\n')) vi.stubEnv(...(line.split('=') as [string, string]))
     cluster = await dockerCluster.up(request)
@@ -41,10 +41,10 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
       (await network.probe()).flatMap(({ from, to, outcome }) =>
         outcome === 'dropped' ? `${from}>${to}` : [],
       )
-    expect(await answers(cluster, 'n1', 'n2', 'ipv4')).toBe(true)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv4')).toBe(true)
     expect(await findDropped()).toEqual([])
     await network.setGrudge({ n2: ['n1', 'clients'] })
-    expect(await answers(cluster, 'n1', 'n2', 'ipv4')).toBe(false)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv4')).toBe(false)
     expect(await findDropped()).toEqual(['n1>n2', 'clients>n2'])
     await network.clear()
   })
@@ -66,8 +66,8 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
     expect((await processes.state('n3')).state).toBe('running')
   })
 
-  test('leaves nothing on either host', async () => {
+  test('leaves nothing on either host after it is removed', async () => {
     await cluster.down()
-    expect([await listOther(), await leftOf(request.runId)]).toEqual([[], []])
+    expect([await listOther(), await listLeftovers(request.runId)]).toEqual([[], []])
   })
 })

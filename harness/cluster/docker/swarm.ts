@@ -5,10 +5,10 @@
  * the tunnel.
  */
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
-import { imageId } from './base-image.ts'
+import { findImageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
-import { currentHost, endpointAt } from './connection/choose.ts'
-import { attempt, type Engine, openEngine } from './engine.ts'
+import { describeControllerHost, parseEndpoint } from './connection/choose.ts'
+import { callEngine, type Engine, openEngine } from './engine.ts'
 
 export interface OtherEngine {
   readonly address: string
@@ -22,7 +22,10 @@ export const openOtherEngines = (): readonly OtherEngine[] =>
     .filter(Boolean)
     .map((address) => {
       try {
-        return { address, engine: openEngine(endpointAt(address, 'SCHISM_ENGINES', currentHost())) }
+        return {
+          address,
+          engine: openEngine(parseEndpoint(address, 'SCHISM_ENGINES', describeControllerHost())),
+        }
       } catch (error) {
         throw new UsageError(messageOf(error))
       }
@@ -34,15 +37,15 @@ interface SwarmInfo {
 
 /** @throws EnvironmentError unless this machine's engine manages a Swarm with all the others */
 export const requireSwarm = async (own: Engine, others: readonly OtherEngine[]): Promise<void> => {
-  const { Swarm } = await attempt('ask for the Swarm', () => own.info() as Promise<SwarmInfo>)
+  const { Swarm } = await callEngine('ask for the Swarm', () => own.info() as Promise<SwarmInfo>)
   if (!Swarm.ControlAvailable)
     throw new EnvironmentError(
       'SCHISM_ENGINES: the engine of this machine does not manage a Swarm: run "docker swarm init" here',
     )
-  const members = await attempt('list the nodes of the Swarm', () => own.listNodes())
+  const members = await callEngine('list the nodes of the Swarm', () => own.listNodes())
   const seen = new Set([Swarm.NodeID])
   for (const { address, engine } of others) {
-    const info = await attempt(
+    const info = await callEngine(
       `ask ${address} for its Swarm`,
       () => engine.info() as Promise<SwarmInfo>,
     )
@@ -67,9 +70,9 @@ export const copyImages = async (
   progress: (line: string) => void,
 ): Promise<void> => {
   for (const { name, id } of new Set(images)) {
-    if ((await imageId(engine, name)) === id) continue
+    if ((await findImageId(engine, name)) === id) continue
     progress(`image ${name}: copying it to ${address}`)
-    await attempt(`copy ${name} to ${address}`, async () => {
+    await callEngine(`copy ${name} to ${address}`, async () => {
       const answer = await engine.loadImage(await own.getImage(name).get())
       await new Promise((resolve, reject) =>
         engine.modem.followProgress(answer, (error, lines) => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { baseImage } from './dockerfile.ts'
-import { leftOf, toySystem, withCluster } from './testing/toy-cluster.ts'
+import { listLeftovers, toySystem, withCluster } from './testing/toy-cluster.ts'
 
 const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-teardown-'))
@@ -26,7 +26,7 @@ const runForgetful = async (store: string, close: string, ...more: readonly stri
   const argv = [bin, 'test', `./${store}.mjs`, '-w', 'set', '--store', store, ...more]
   const { exitCode, all } = await execa('node', argv, { cwd, reject: false, all: true })
   const id = readdirSync(join(cwd, store)).find((name) => name !== 'latest')!
-  return { exitCode, all, left: await leftOf(id) }
+  return { exitCode, all, left: await listLeftovers(id) }
 }
 
 test('a client that never finishes closing prevents neither the verdict nor the clean-up', async () => {

@@ -2,7 +2,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { ownController } from './controller.ts'
+import { identifyOwnController } from './controller.ts'
 import { cleanTempFolders, removeFolder, withTempFolder } from './temp-folder.ts'
 
 describe('a temporary folder', () => {
@@ -21,7 +21,7 @@ describe('a temporary folder', () => {
     await withTempFolder(async (own) => {
       const left = join(
         tmpdir(),
-        `schism-4194304-1-${ownController().split(':')[2]}-${process.pid}`,
+        `schism-4194304-1-${identifyOwnController().split(':')[2]}-${process.pid}`,
       )
       const foreign = join(tmpdir(), `schism-4194304-1-0123456789ab-${process.pid}`)
       await mkdir(foreign)

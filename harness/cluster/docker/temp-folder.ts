@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isFileBusyError } from '../../../results/platform.ts'
 import { wallTime } from '../../clock.ts'
-import { findLiveness, ownController } from './controller.ts'
+import { findLiveness, identifyOwnController } from './controller.ts'
 
 const prefix = 'schism-'
 
 /** Makes a folder that the caller removes with `removeFolder`. */
 export const makeTempFolder = (): Promise<string> =>
-  mkdtemp(join(tmpdir(), `${prefix}${ownController().replaceAll(':', '-')}-`))
+  mkdtemp(join(tmpdir(), `${prefix}${identifyOwnController().replaceAll(':', '-')}-`))
 
 /** Passes a new folder to `use`, and removes it afterwards, even after an error. */
 export const withTempFolder = async <T>(use: (folder: string) => Promise<T>): Promise<T> => {
@@ -28,7 +28,7 @@ export const cleanTempFolders = async (all: boolean): Promise<readonly string[]>
   for (const name of await readdir(tmpdir())) {
     const controller = /^schism-(\d+)-(\d+)-(\w+)-/.exec(name)?.slice(1).join(':')
     const folder = join(tmpdir(), name)
-    if (controller === undefined || !(await isLeft(folder, controller, all))) continue
+    if (controller === undefined || !(await isAbandoned(folder, controller, all))) continue
     await removeFolder(folder)
     removed.push(folder)
   }
@@ -38,13 +38,13 @@ export const cleanTempFolders = async (all: boolean): Promise<readonly string[]>
 /** If we cannot see a folder's process (another container, or an earlier boot), the folder counts as abandoned at this age. */
 const WEEK_MS = 7 * 86_400_000
 
-const isLeft = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
+const isAbandoned = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
   const found = await lstat(folder).catch(() => undefined)
   // Touch only real folders of this user. Anyone could create a symlink with this name to a place that we must not unmount.
   if (!found?.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid)) return false
   const liveness = findLiveness(controller)
   if (liveness === 'unknown') return wallTime().getTime() - found.mtimeMs > WEEK_MS
-  return liveness === 'dead' || (all && controller !== ownController())
+  return liveness === 'dead' || (all && controller !== identifyOwnController())
 }
 
 /** Removes a folder after unmounting everything inside it. A killed debootstrap leaves /proc mounted there. */

@@ -43,7 +43,7 @@ const script = `
   hostname >>/copied/new/file; cat /copied/new/file
   touch /etc/issue /mounted/folder/new /data/new 2>&1 | grep -c Read-only`
 
-test('mounts are read-only uploads and copies are private, also with a read-only root', () =>
+test('mounted files are read-only and copied files are private to each node, even with a read-only root', () =>
   withCluster({ system, nodes: 2 }, async (cluster) => {
     // Change the local file. The nodes must not see this change, as they would through a bind mount.
     writeFileSync(file, 'changed\n')

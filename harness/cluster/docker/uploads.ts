@@ -9,8 +9,8 @@ import type { Container, MountSettings } from 'dockerode'
 import { UsageError } from '../../errors.ts'
 import type { ContainerSettings, Copy, NodeSpec, OwnedText } from '../../plugin/container.ts'
 import { settleAll } from '../../promises.ts'
-import { type Entry, packEntries } from './archive.ts'
-import { attempt, describeEngine, type Engine } from './engine.ts'
+import { type ArchiveEntry, packEntries } from './archive.ts'
+import { callEngine, describeEngine, type Engine } from './engine.ts'
 import type { Labels } from './labels.ts'
 import { type LocalFiles, listLocalFiles } from './local-files.ts'
 
@@ -54,7 +54,7 @@ export class Uploads {
   async provide({ settings = {}, dataFolder }: NodeSpec): Promise<ProvidedFiles> {
     const { binds = [], copies = [], texts = [], volumes = [], readOnly } = settings
     const own = await settleAll([
-      ...texts.map(async (text) => ({ to: text.to, entries: [entryOf(text)], isWritable: false })),
+      ...texts.map(async (text) => ({ to: text.to, entries: [toEntry(text)], isWritable: false })),
       ...copies.map(async ({ from, to }) => ({
         to,
         ...(await this.list(from, true)),
@@ -74,7 +74,7 @@ export class Uploads {
     ]
     const copyInto = async (container: Container) => {
       for (const { entries, to } of own.filter((one) => !mounted.includes(one)))
-        await copy(container, withoutCovered(entries, to, mountPoints), to, settings)
+        await copy(container, dropHiddenByMounts(entries, to, mountPoints), to, settings)
     }
     return { mounts, copyInto }
   }
@@ -106,27 +106,33 @@ export class Uploads {
   }
 
   private async mount(
-    entries: readonly Entry[],
+    entries: readonly ArchiveEntry[],
     to: string,
     isWritable: boolean,
   ): Promise<MountSettings> {
     const name = String(this.count++)
     this.store ??= createStore(this.engine, this.request)
     const { container, mountOf } = await this.store
-    await attempt(`upload the files for ${to}`, () => put(container, STORE_FOLDER, name, entries))
+    await callEngine(`upload the files for ${to}`, () =>
+      put(container, STORE_FOLDER, name, entries),
+    )
     return { ...mountOf(name), Target: to, ReadOnly: !isWritable }
   }
 }
 
-const entryOf = ({ to: _, text, ...rights }: OwnedText): Entry => ({
+const toEntry = ({ to: _, text, ...rights }: OwnedText): ArchiveEntry => ({
   header: { name: '.', ...rights },
   text,
 })
 
-const isFolder = ([first]: readonly Entry[]): boolean => first?.header.type === 'directory'
+const isFolder = ([first]: readonly ArchiveEntry[]): boolean => first?.header.type === 'directory'
 
 /** Drops the entries that a mount would hide, such as those of `/app/node_modules` when copying `/app`. */
-const withoutCovered = (entries: readonly Entry[], to: string, mountPoints: readonly string[]) => {
+const dropHiddenByMounts = (
+  entries: readonly ArchiveEntry[],
+  to: string,
+  mountPoints: readonly string[],
+) => {
   const inside = mountPoints.map((point) => `./${posix.relative(to, point)}/`)
   return entries.filter(({ header }) => !inside.some((name) => `${header.name}/`.startsWith(name)))
 }
@@ -139,7 +145,7 @@ const SUBPATH_API = 45
  * protects the volume from `docker volume prune`.
  */
 const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): Promise<Store> =>
-  attempt('create a volume for mounted files', async () => {
+  callEngine('create a volume for mounted files', async () => {
     await engine.createVolume({ Name: name, Driver: 'local', Labels: { ...labels } })
     const [container, { Mountpoint }, { api, product }] = await settleAll([
       engine.createContainer({
@@ -169,7 +175,12 @@ const subpathOptions = (Subpath: string) =>
   ({ NoCopy: true, Subpath }) as NonNullable<MountSettings['VolumeOptions']>
 
 /** Unpacks a file or a folder as `name` in a folder that exists. */
-const put = (container: Container, folder: string, name: string, entries: readonly Entry[]) => {
+const put = (
+  container: Container,
+  folder: string,
+  name: string,
+  entries: readonly ArchiveEntry[],
+) => {
   const renamed = entries.map(({ header, ...content }) => ({
     header: { ...header, name: `${name}${header.name.slice(1)}` },
     ...content,
@@ -181,15 +192,15 @@ const put = (container: Container, folder: string, name: string, entries: readon
 /** Unpacks in the deepest existing folder, because Podman writes to a volume only if the request names a path inside it. */
 const copy = async (
   container: Container,
-  entries: readonly Entry[],
+  entries: readonly ArchiveEntry[],
   to: string,
   { readOnly }: ContainerSettings,
 ): Promise<void> => {
   if (!posix.isAbsolute(to))
     throw new UsageError(`cannot copy files to ${to}: expected an absolute path`)
-  const putBelow = async (folder: string, some: readonly Entry[]): Promise<void> => {
+  const putBelow = async (folder: string, some: readonly ArchiveEntry[]): Promise<void> => {
     const name = posix.relative(folder, to) || '.'
-    const isPut = await attempt(
+    const isPut = await callEngine(
       `copy files to ${to}`,
       () => put(container, folder, name, some).then(() => true),
       folder === '/' ? [] : [404],

@@ -4,22 +4,22 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { Upgrades } from '../../plugin/system.ts'
 import { type ClusterRequest, findNode } from '../cluster.ts'
-import type { Images } from './images.ts'
-import { labelsOfRun } from './labels.ts'
+import type { RunImages } from './images.ts'
+import { createRunLabels } from './labels.ts'
 import { type DockerNode, replaceContainer } from './node.ts'
 
 /** How long a node may take to become ready after a version change, unless the system sets `readyMs`. */
 const READY_MS = 20_000
 
 interface VersionsParts {
-  readonly images: Images
+  readonly images: RunImages
   readonly nodes: readonly DockerNode[]
   readonly peers: readonly Peer[]
   readonly helperPeers: readonly Peer[]
   readonly request: ClusterRequest
 }
 
-export const nodeVersions = (
+export const createNodeVersions = (
   { steps, finish }: Upgrades,
   { images, nodes, peers, helperPeers, request }: VersionsParts,
   cluster: () => Cluster,
@@ -40,7 +40,7 @@ export const nodeVersions = (
         spec: system.spec(peer, [...own, ...helperPeers], options),
         image: images.ofVersion(version).id,
         agentImage: images.agent.name,
-        labels: labelsOfRun(runId),
+        labels: createRunLabels(runId),
         uploads: node.uploads!,
       })
       running.set(name, version)

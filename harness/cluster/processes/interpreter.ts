@@ -12,7 +12,7 @@ export const readInterpreter = (file: string): readonly string[] => {
 }
 
 /** Explains why starting a command failed with ENOENT. */
-export const explainMissing = (command: string): string => {
+export const explainMissingCommand = (command: string): string => {
   if (!existsSync(command)) return `${command} is not installed`
   const [interpreter] = readInterpreter(command)
   if (interpreter === undefined) return `${command} was built for another system`

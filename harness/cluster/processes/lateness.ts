@@ -19,7 +19,7 @@ export class LatenessMeter {
    * the chance of hitting a stall is proportional to its length, and the average wait is half that length.
    */
   private stalls = 0
-  private mostNs = 0
+  private maxNs = 0
   private cancel = (): void => {}
 
   constructor(private readonly clock: Clock) {}
@@ -36,7 +36,7 @@ export class LatenessMeter {
   addMessage(lateNs: number): void {
     this.messages++
     this.messagesNs += lateNs
-    this.mostNs = Math.max(this.mostNs, lateNs)
+    this.maxNs = Math.max(this.maxNs, lateNs)
   }
 
   /** Returns the mean and maximum delivery delay since the last call, and resets the meter. */
@@ -44,12 +44,12 @@ export class LatenessMeter {
     const now = this.clock.now()
     const inPipes = this.stalls / Math.max(1, now - this.begun)
     const inTimers = this.messagesNs / Math.max(1, this.messages)
-    const lateness = { meanMs: toMs(Math.max(inPipes, inTimers)), maxMs: toMs(this.mostNs) }
+    const lateness = { meanMs: toMs(Math.max(inPipes, inTimers)), maxMs: toMs(this.maxNs) }
     this.begun = now
     this.messages = 0
     this.messagesNs = 0
     this.stalls = 0
-    this.mostNs = 0
+    this.maxNs = 0
     return lateness
   }
 
@@ -57,7 +57,7 @@ export class LatenessMeter {
     const now = this.clock.now()
     const lateNs = Math.max(0, now - due)
     this.stalls += lateNs ** 2 / 2
-    this.mostNs = Math.max(this.mostNs, lateNs)
+    this.maxNs = Math.max(this.maxNs, lateNs)
     this.cancel = this.clock.after(TICK_NS, () => this.tick(now + TICK_NS))
   }
 }

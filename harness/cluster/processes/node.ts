@@ -14,8 +14,8 @@ import {
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
 import { quoteLoggedError } from '../logged-error.ts'
-import { explainMissing } from './interpreter.ts'
-import { ErrorOutput, quote } from './output.ts'
+import { explainMissingCommand } from './interpreter.ts'
+import { ErrorOutput, quoteOutput } from './output.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
 export interface ProgramNodeContext {
@@ -32,8 +32,8 @@ export interface ProgramNodeContext {
 
 const LONGEST_LINE = 2 ** 24
 /** Messages to a node are dropped while it has more than this many unread bytes. */
-const MOST_UNREAD = 2 ** 25
-const MOST_HELD = 10_000
+const MAX_UNREAD_BYTES = 2 ** 25
+const MAX_HELD_MESSAGES = 10_000
 /** How long to wait for remaining output after a process has exited. */
 const DRAIN_MS = 500
 
@@ -85,7 +85,9 @@ export class ProgramNode {
       for (const line of this.errors.add(text, clock.now())) printed(this.name, line)
     })
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
-      this.fail(`cannot be started: ${code === 'ENOENT' ? explainMissing(argv[0]!) : message}`),
+      this.fail(
+        `cannot be started: ${code === 'ENOENT' ? explainMissingCommand(argv[0]!) : message}`,
+      ),
     )
     child.on('exit', () => {
       killTree(child)
@@ -108,10 +110,10 @@ export class ProgramNode {
   /** Delivers a message to the process. @returns undefined, or the reason why the message was dropped */
   receive(message: Message): string | undefined {
     if (this.child === undefined) return 'node is down'
-    if (this.child.stdin.writableLength > MOST_UNREAD) return 'node does not read its input'
+    if (this.child.stdin.writableLength > MAX_UNREAD_BYTES) return 'node does not read its input'
     if (this.held === undefined || message.body.type === 'init')
       this.child.stdin.write(encodeMessage(message, ++this.received))
-    else if (this.held.length < MOST_HELD) this.held.push(message)
+    else if (this.held.length < MAX_HELD_MESSAGES) this.held.push(message)
     else return 'node has not started yet'
     return undefined
   }
@@ -158,8 +160,8 @@ export class ProgramNode {
       logLine === undefined || errors.end.includes(logLine) ? '' : `its log says: ${logLine}`,
       unfinished === '' || this.isPrinting
         ? ''
-        : `it has printed half a line, without a line break: ${quote(unfinished)}`,
-      lastLine === '' ? '' : `its last message: ${quote(lastLine)}`,
+        : `it has printed half a line, without a line break: ${quoteOutput(unfinished)}`,
+      lastLine === '' ? '' : `its last message: ${quoteOutput(lastLine)}`,
       errors.end === '' ? 'nothing on standard error' : `last on standard error: ${errors.end}`,
     ]
     return [`${this.name} ${what}`, ...output.filter((text) => text !== '')].join('; ')
@@ -219,7 +221,7 @@ export class ProgramNode {
       const message = decodeMessage(line)
       const expected = typeof message === 'string' ? message : this.context.send(message, this)
       if (expected === undefined) this.lastLine = line
-      else this.fail(`printed ${quote(line)}: expected ${expected}`)
+      else this.fail(`printed ${quoteOutput(line)}: expected ${expected}`)
     }
     this.unfinished = rest
     if (lines.length > 0) this.release()

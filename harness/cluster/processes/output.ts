@@ -4,14 +4,14 @@ import { maskSecrets } from '../../secrets.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 
 /** How many characters to keep, at least, at each end. */
-const KEPT = 4e6
+const KEPT_CHARACTERS = 4e6
 const LINE_CHARACTERS = 4000
-const QUOTED = 200
+const QUOTED_CHARACTERS = 200
 
-export const quote = (printed: string): string => {
+export const quoteOutput = (printed: string): string => {
   // Mask secrets before truncating, because a truncated secret would no longer be recognized.
   const text = maskSecrets(printed)
-  return `'${text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text}'`
+  return `'${text.length > QUOTED_CHARACTERS ? `${text.slice(0, QUOTED_CHARACTERS)}…` : text}'`
 }
 
 const formatTime = (ns: number): string => (ns / 1e9).toFixed(6)
@@ -34,7 +34,7 @@ export class ErrorOutput {
     const time = formatTime(atNs)
     const { parts } = this
     parts.push(parts.pop() + lines.map((line) => `${time} ${line}\n`).join(''))
-    if (parts.at(-1)!.length > KEPT) parts.push('')
+    if (parts.at(-1)!.length > KEPT_CHARACTERS) parts.push('')
     if (parts.length > 3) this.omitted += parts.splice(1, 1)[0]!.length
     return lines
   }
@@ -43,7 +43,7 @@ export class ErrorOutput {
   get end(): string {
     return [...this.last, this.unfinished]
       .filter((line) => line !== '')
-      .map((line) => quote(line.trim()))
+      .map((line) => quoteOutput(line.trim()))
       .join(', ')
   }
 

@@ -57,18 +57,21 @@ test.each([
   ['lin-kv', { isFresh: true, isMonotonic: true, seesOwn: true }],
   ['seq-kv', { isFresh: false, isMonotonic: true, seesOwn: true }],
   ['lww-kv', { isFresh: false, isMonotonic: false, seesOwn: false }],
-])('%s is as strong as its name, and no stronger', (name, expected) => {
-  const ask = connect(name)
-  const reads = Array.from({ length: 200 }, (_, value) => {
-    ask({ type: 'write', value })
-    return ['n0', 'n1'].map((node) => Number(ask({ type: 'read' }, node).value ?? -1))
-  })
-  expect({
-    isFresh: reads.every(([, other], nth) => other === nth),
-    isMonotonic: reads.every(([, other], nth) => other! >= (reads[nth - 1]?.[1] ?? -1)),
-    seesOwn: reads.every(([own], nth) => own === nth),
-  }).toEqual(expected)
-})
+])(
+  'the service %s gives the guarantees of its consistency model, and no stronger ones',
+  (name, expected) => {
+    const ask = connect(name)
+    const reads = Array.from({ length: 200 }, (_, value) => {
+      ask({ type: 'write', value })
+      return ['n0', 'n1'].map((node) => Number(ask({ type: 'read' }, node).value ?? -1))
+    })
+    expect({
+      isFresh: reads.every(([, other], nth) => other === nth),
+      isMonotonic: reads.every(([, other], nth) => other! >= (reads[nth - 1]?.[1] ?? -1)),
+      seesOwn: reads.every(([own], nth) => own === nth),
+    }).toEqual(expected)
+  },
+)
 
 test('a compare-and-set compares whole values, and creates a key on request', () => {
   const ask = connect('lin-kv')

@@ -16,10 +16,10 @@ import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
 import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
 import { removeFolder } from '../docker/temp-folder.ts'
-import { simLinks, simTraffic } from '../sim/capabilities.ts'
+import { createSimLinks, createSimTraffic } from '../sim/capabilities.ts'
 import { ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
-import { quote } from './output.ts'
+import { quoteOutput } from './output.ts'
 import { Router } from './router.ts'
 
 export const processAbilities: readonly Ability[] = [
@@ -84,7 +84,7 @@ class ProcessCluster {
       clock,
       send: (message, from) => this.router.sendFromNode(message, from),
       printed: (node, text) => {
-        for (const hear of this.listeners) hear({ node, text })
+        for (const listener of this.listeners) listener({ node, text })
       },
       failed: (observation, message) => {
         this.hasFailed = true
@@ -122,14 +122,14 @@ class ProcessCluster {
         .members(request.nodes)
         .map((member) => ({ ...member, address: member.name, endpoint: refuse })),
       facts: { cluster: 'made of processes, with schism as their network' },
-      network: simLinks(router.network, this.nodes),
-      traffic: simTraffic(router.network),
+      network: createSimLinks(router.network, this.nodes),
+      traffic: createSimTraffic(router.network),
       processes: this.describeProcesses(),
       messages: { name: () => router.clients.name(), open: (node) => this.open(node) },
       logs: {
-        follow: async (hear) => {
-          listeners.add(hear)
-          return () => listeners.delete(hear)
+        follow: async (listener) => {
+          listeners.add(listener)
+          return () => listeners.delete(listener)
         },
       },
       uptimeMs: () => clock.now() / 1e6,
@@ -253,7 +253,7 @@ class ProcessCluster {
     const extra = Object.keys(answer).find((field) => !allowed.includes(field))
     return (
       extra &&
-      `an answer ${quote(String(answer.type))} of ${node} has the extra field ${quote(extra)}, which Maelstrom would refuse`
+      `an answer ${quoteOutput(String(answer.type))} of ${node} has the extra field ${quoteOutput(extra)}, which Maelstrom would refuse`
     )
   }
 
@@ -263,14 +263,14 @@ class ProcessCluster {
     if (this.hasFailed) return
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
     // Windows can only close the program's input, and a program is not required to exit on that.
-    const deaf = this.all.find((_, nth) => hasSignals && endings[nth]!.by === 'killed')
-    const loud = this.all.find(({ errors }) => errors.omitted > 1e7)
+    const ignoredSigterm = this.all.find((_, nth) => hasSignals && endings[nth]!.by === 'killed')
+    const floodedLog = this.all.find(({ errors }) => errors.omitted > 1e7)
     for (const message of [
       ...mistakes,
       this.extraField,
-      deaf?.describe(`ignored SIGTERM for ${GRACE_MS / 1000} s and was killed`),
-      loud?.describe(
-        `printed too much: its log leaves out ${Math.round(loud.errors.omitted / 1e6)} MB`,
+      ignoredSigterm?.describe(`ignored SIGTERM for ${GRACE_MS / 1000} s and was killed`),
+      floodedLog?.describe(
+        `printed too much: its log leaves out ${Math.round(floodedLog.errors.omitted / 1e6)} MB`,
       ),
     ])
       if (message !== undefined) observe({ kind: 'warning', message })

@@ -53,8 +53,8 @@ export class ReferenceNode {
   private readonly programs = new Map<string, Program>()
   private readonly idle: Client[] = []
   private readonly ends = new SimClients({
-    scheduler: { after: realClock().after, stir: () => {} },
-    nameEnd: () => `${randomUUID().slice(0, 13)}@${this.self}`,
+    scheduler: { after: realClock().after, notifyPromiseSettled: () => {} },
+    nameClient: () => `${randomUUID().slice(0, 13)}@${this.self}`,
     send: (message) => this.send(message),
   })
 

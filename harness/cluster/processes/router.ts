@@ -15,11 +15,11 @@ import { SimNetwork } from '../sim/network.ts'
 import { LatenessMeter } from './lateness.ts'
 import type { ProgramNode } from './node.ts'
 import type { ProgramOptions } from './options.ts'
-import { quote } from './output.ts'
+import { quoteOutput } from './output.ts'
 import { createServices, type Service } from './services.ts'
 import { Timers } from './timers.ts'
 
-const MOST_UNDER_WAY = 500_000
+const MAX_IN_FLIGHT = 500_000
 
 /** If the host stalls for this long, schism does not warn about nodes that miss their timeouts. */
 const STALL_MS = 1000
@@ -36,7 +36,7 @@ export class Router {
   /** How many messages were sent, by source, destination and type. */
   private readonly counts = new Map<string, number>()
   /** The random source for the loss, delay and duplication of the message that is being sent. */
-  private chance: () => Random
+  private messageRandom: () => Random
   private readonly sent = { all: 0, betweenServers: 0 }
   /** For each client, the id of its last answered request. This detects duplicate replies. */
   private readonly answered = new Map<string, unknown>()
@@ -50,7 +50,7 @@ export class Router {
   private unsupported: string | undefined
   private staleRead: string | undefined
   /** The longest stall of the host, ms. */
-  private mostLateMs = 0
+  private maxLateMs = 0
 
   constructor(
     private readonly nodes: ReadonlyMap<string, ProgramNode>,
@@ -64,24 +64,24 @@ export class Router {
     this.services = createServices(random.fork('services'), (description) => {
       this.staleRead = description
     })
-    this.chance = () => random
+    this.messageRandom = () => random
     this.network = new SimNetwork({
       scheduler: this.timers,
       log: this.log,
       nodes: [...nodes.keys()],
-      random: { float: () => this.chance().float() },
-      latencyMs: (message) => this.drawLatencyMs(message),
+      random: { float: () => this.messageRandom().float() },
+      latencyMs: (message) => this.sampleLatencyMs(message),
       // Never duplicate client traffic, because its requests carry no ID by which a node could detect a duplicate.
       mayDuplicate: ({ src, dest }) => !isClient(src) && !isClient(dest),
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
-    const scheduler = { after: clock.after, stir: () => {} }
+    const scheduler = { after: clock.after, notifyPromiseSettled: () => {} }
     let clients = 0
-    const nameEnd = (): string => `c${++clients}`
-    this.clients = new SimClients({ scheduler, nameEnd, send: (one) => this.sendRequest(one) })
+    const nameClient = (): string => `c${++clients}`
+    this.clients = new SimClients({ scheduler, nameClient, send: (one) => this.sendRequest(one) })
     this.directClients = new SimClients({
       scheduler,
-      nameEnd,
+      nameClient,
       send: (one) => this.deliver(one, clock.now()),
     })
   }
@@ -89,7 +89,7 @@ export class Router {
   /** Routes a message that a node has printed. @returns undefined or, if it is invalid, a description of what was expected */
   sendFromNode(message: Message, from: ProgramNode): string | undefined {
     const { src, dest, body } = message
-    if (this.timers.size > MOST_UNDER_WAY) return `at most ${MOST_UNDER_WAY} messages under way`
+    if (this.timers.size > MAX_IN_FLIGHT) return `at most ${MAX_IN_FLIGHT} messages under way`
     // An unknown `src` would bypass partitions. A node may still forward a request under its client's name.
     if (!this.isKnown(src)) return `the node_id from init, "${from.name}", as "src"`
     if (!this.isKnown(dest))
@@ -114,7 +114,7 @@ export class Router {
 
   countMessages(): Observation {
     const late = this.lateness.take()
-    this.mostLateMs = Math.max(this.mostLateMs, late.maxMs)
+    this.maxLateMs = Math.max(this.maxLateMs, late.maxMs)
     return {
       kind: 'messages',
       ...this.sent,
@@ -132,7 +132,7 @@ export class Router {
     const [name = '', requests] = [...this.ignored].find(([, count]) => count > 1) ?? []
     const hint = this.answering.has(name) ? '' : ' (an answer needs "in_reply_to")'
     const silence = `answered none of its last ${requests} requests in time${hint}`
-    const silent = this.mostLateMs < STALL_MS ? this.nodes.get(name) : undefined
+    const silent = this.maxLateMs < STALL_MS ? this.nodes.get(name) : undefined
     return [this.secondAnswer, this.unsupported, silent?.describe(silence)]
   }
 
@@ -158,25 +158,25 @@ export class Router {
     const link = `${src} ${dest} ${body.type}`
     const count = (this.counts.get(link) ?? 0) + 1
     this.counts.set(link, count)
-    let chance: Random | undefined
-    this.chance = () => {
-      chance ??= this.random.fork(`${link} ${count}`)
-      return chance
+    let messageRandom: Random | undefined
+    this.messageRandom = () => {
+      messageRandom ??= this.random.fork(`${link} ${count}`)
+      return messageRandom
     }
     const now = this.timers.now()
     if (!this.services.has(src) && !this.services.has(dest)) this.network.send(message)
     else
-      this.timers.at(now + milliseconds(this.drawLatencyMs(message)), () =>
+      this.timers.at(now + milliseconds(this.sampleLatencyMs(message)), () =>
         this.deliver(message, now),
       )
   }
 
-  private drawLatencyMs({ src, dest }: Message): number {
+  private sampleLatencyMs({ src, dest }: Message): number {
     const { latency, 'latency-dist': distribution } = this.options
     const mean = isClient(src) || isClient(dest) ? 0 : latency
     if (mean === 0 || distribution === 'constant') return mean
-    const drawn = this.chance().float()
-    return mean * (distribution === 'uniform' ? 2 * drawn : -Math.log(1 - drawn))
+    const sample = this.messageRandom().float()
+    return mean * (distribution === 'uniform' ? 2 * sample : -Math.log(1 - sample))
   }
 
   private deliver(message: Message, sentAt: number): void {
@@ -186,7 +186,7 @@ export class Router {
     else this.log.addLost(message, loss)
     const answer = this.services.get(dest)?.(message)
     if (answer === undefined && this.services.has(dest))
-      this.unsupported ??= `${dest} ignored a message of ${src} with the unknown type ${quote(String(body.type))}`
+      this.unsupported ??= `${dest} ignored a message of ${src} with the unknown type ${quoteOutput(String(body.type))}`
     if (answer?.type === 'error') {
       const kind = `${dest} error ${answer.code}`
       this.refusals[kind] = (this.refusals[kind] ?? 0) + 1

@@ -29,14 +29,14 @@ export const createServices = (
     type === 'ts' ? { type: 'ts_ok', ts: stamp++ } : undefined
   return new Map<(typeof serviceNames)[number], Service>([
     ['lin-kv', forStore(createOrderedStore(0, random, onStale))],
-    ['seq-kv', forStore(createOrderedStore(MOST_LAG, random.fork('seq-kv'), onStale))],
+    ['seq-kv', forStore(createOrderedStore(MAX_LAG, random.fork('seq-kv'), onStale))],
     ['lww-kv', forStore(createReplicatedStore(random.fork('lww-kv')))],
     ['lin-tso', oracle],
   ])
 }
 
 /** How many of the latest writes a read of `seq-kv` may miss. */
-const MOST_LAG = 31
+const MAX_LAG = 31
 
 interface Version {
   readonly stamp: number
@@ -63,20 +63,20 @@ const execute = (body: Body, current: Version | undefined): readonly [Body, writ
 }
 
 /**
- * A sequentially consistent store, which is linearizable if `mostLag` is 0. Writes are totally ordered. A request that
- * changes nothing sees a random state at most `mostLag` writes old, and never older than the last state that its node saw.
+ * A sequentially consistent store, which is linearizable if `maxLag` is 0. Writes are totally ordered. A request that
+ * changes nothing sees a random state at most `maxLag` writes old, and never older than the last state that its node saw.
  * Any other request runs on the latest state.
  *
  * Example: after n0 writes x = 1 and x = 2, n0 reads 2. n1 may read 1 and then 2, but not 2 and then 1.
  */
-const createOrderedStore = (mostLag: number, random: Random, onStale: OnStale): Service => {
+const createOrderedStore = (maxLag: number, random: Random, onStale: OnStale): Service => {
   const store = new Map<string, readonly Version[]>()
   const seen = new Map<string, number>()
   let latest = 0
   return ({ src, dest, body }) => {
     const key = JSON.stringify(body.key)
     const versions = store.get(key) ?? []
-    const at = random.int(Math.max(seen.get(src) ?? 0, latest - mostLag), latest)
+    const at = random.int(Math.max(seen.get(src) ?? 0, latest - maxLag), latest)
     const old = versions.findLast(({ stamp }) => stamp <= at)
     const [oldAnswer, change] = execute(body, old)
     seen.set(src, at)
@@ -91,7 +91,7 @@ const createOrderedStore = (mostLag: number, random: Random, onStale: OnStale): 
     if (change === undefined || isDeepStrictEqual(change, old?.value)) return oldAnswer
     const [answer, value] = execute(body, versions.at(-1))
     if (value !== undefined)
-      store.set(key, [...versions, { stamp: ++latest, value }].slice(-mostLag - 1))
+      store.set(key, [...versions, { stamp: ++latest, value }].slice(-maxLag - 1))
     seen.set(src, latest)
     return answer
   }
@@ -107,9 +107,9 @@ const createReplicatedStore = (random: Random): Service => {
   return ({ body }) => {
     const key = JSON.stringify(body.key)
     const replica = random.pick(replicas)
-    const heard = random.pick(replicas).store.get(key)
-    if (heard !== undefined && heard.stamp > (replica.store.get(key)?.stamp ?? 0))
-      replica.store.set(key, heard)
+    const merged = random.pick(replicas).store.get(key)
+    if (merged !== undefined && merged.stamp > (replica.store.get(key)?.stamp ?? 0))
+      replica.store.set(key, merged)
     const current = replica.store.get(key)
     const [answer, value] = execute(body, current)
     if (value === undefined) return answer

@@ -3,12 +3,12 @@
  * delays.
  */
 import type { Clock } from '../../clock.ts'
-import { Queue, type QueueEntry } from '../sim/queue.ts'
+import { EventQueue, type QueueEntry } from '../sim/queue.ts'
 
 export class Timers {
   /** The number of pending callbacks. */
   size = 0
-  private readonly queue = new Queue<QueueEntry & { readonly callback: () => void }>()
+  private readonly queue = new EventQueue<QueueEntry & { readonly callback: () => void }>()
   private orders = 0
   private alarmAt = Number.POSITIVE_INFINITY
   private disarm = (): void => {}
@@ -25,7 +25,7 @@ export class Timers {
 
   /** Schedules a callback for time `at`, in ns. It may run up to a millisecond late. */
   at(at: number, callback: () => void): void {
-    this.queue.push({ at, order: this.orders++, place: -1, callback })
+    this.queue.push({ at, order: this.orders++, heapIndex: -1, callback })
     this.size++
     this.arm(at)
   }

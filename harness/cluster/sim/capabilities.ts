@@ -18,7 +18,10 @@ type Nodes = ReadonlyMap<string, SimNode>
 const pick = (nodes: Nodes, names: readonly string[]): readonly SimNode[] =>
   names.map((name) => findNode([...nodes.values()], name))
 
-export const simLinks = (network: SimNetwork, nodes: ReadonlyMap<string, unknown>): Network => ({
+export const createSimLinks = (
+  network: SimNetwork,
+  nodes: ReadonlyMap<string, unknown>,
+): Network => ({
   setGrudge: async (grudge) => network.setGrudge(grudge),
   clear: async () => network.setGrudge({}),
   countDropped: async () => network.dropped,
@@ -35,7 +38,7 @@ export const simLinks = (network: SimNetwork, nodes: ReadonlyMap<string, unknown
   },
 })
 
-export const simTraffic = (network: SimNetwork): Traffic => ({
+export const createSimTraffic = (network: SimNetwork): Traffic => ({
   shape: async (links, shaping) => network.shape(links, shaping),
   clear: async (kind) => network.clear(kind),
   counts: async (kind) => network.counts(kind),
@@ -47,7 +50,7 @@ export const simTraffic = (network: SimNetwork): Traffic => ({
   reset: async () => [],
 })
 
-export const simProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
+export const createSimProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
   const onEach = (names: readonly string[], work: (node: SimNode) => void): void => {
     for (const node of pick(nodes, names)) work(node)
   }
@@ -73,7 +76,7 @@ export const simProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
     pause: async (names) => onEach(names, (node) => node.pause()),
     resume: async (names) => {
       onEach(names, (node) => node.resume())
-      scheduler.stir()
+      scheduler.notifyPromiseSettled()
     },
     state,
     list: async (name) => {
@@ -91,7 +94,7 @@ export const simProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
   }
 }
 
-export const simClocks = (nodes: Nodes, scheduler: Scheduler): Clocks => ({
+export const createSimClocks = (nodes: Nodes, scheduler: Scheduler): Clocks => ({
   set: async (names, skew) => {
     const since = scheduler.now()
     for (const node of pick(nodes, names)) node.skews.set(skew.kind, { skew, since })

@@ -11,21 +11,21 @@ import type { Scheduler } from './scheduler.ts'
 
 interface ClientsOptions {
   send(message: Message): void
-  readonly scheduler: Pick<Scheduler, 'after' | 'stir'>
+  readonly scheduler: Pick<Scheduler, 'after' | 'notifyPromiseSettled'>
   /** Returns a new client name. The default is `c1`, `c2`, … */
-  nameEnd?(): string
+  nameClient?(): string
 }
 
-interface Open {
+interface PendingRequest {
   readonly resolve: (body: Body) => void
   readonly reject: (error: Error) => void
-  /** Cancels the time-out. */
+  /** Cancels the timeout. */
   readonly cancel: () => void
   readonly signal: AbortSignal
 }
 
 export class SimClients implements Messages {
-  private readonly ends = new Map<string, End>()
+  private readonly ends = new Map<string, ClientEndpoint>()
   private clients = 0
   private names = 0
 
@@ -36,8 +36,8 @@ export class SimClients implements Messages {
   }
 
   async open(node: string): Promise<NodeConnection> {
-    const name = this.options.nameEnd?.() ?? `c${++this.clients}`
-    const end = new End(name, node, this.options, () => this.ends.delete(name))
+    const name = this.options.nameClient?.() ?? `c${++this.clients}`
+    const end = new ClientEndpoint(name, node, this.options, () => this.ends.delete(name))
     this.ends.set(name, end)
     return end
   }
@@ -47,7 +47,7 @@ export class SimClients implements Messages {
     const open = this.ends.get(dest)?.take(body.in_reply_to)
     if (open === undefined) return
     open.resolve(body)
-    this.options.scheduler.stir()
+    this.options.scheduler.notifyPromiseSettled()
   }
 
   /** Fails a client's request with "connection refused", because its node is down. */
@@ -55,13 +55,13 @@ export class SimClients implements Messages {
     const open = this.ends.get(src)?.take(body.msg_id)
     if (open === undefined) return
     open.reject(new DefiniteError('connection refused'))
-    this.options.scheduler.stir()
+    this.options.scheduler.notifyPromiseSettled()
   }
 }
 
 /** A client's end of its connection to one node. */
-class End implements NodeConnection {
-  private readonly open = new Map<number, Open>()
+class ClientEndpoint implements NodeConnection {
+  private readonly open = new Map<number, PendingRequest>()
   /** Most requests share one signal, so each signal gets one listener, not one for each request. */
   private readonly signals = new Set<AbortSignal>()
   private requests = 0
@@ -96,7 +96,7 @@ class End implements NodeConnection {
   }
 
   /** Removes a pending request and cancels its timeout. Returns undefined if it is already settled. */
-  take(id: number | undefined): Open | undefined {
+  take(id: number | undefined): PendingRequest | undefined {
     const open = id === undefined ? undefined : this.open.get(id)
     if (open === undefined) return undefined
     this.open.delete(id!)

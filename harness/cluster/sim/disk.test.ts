@@ -7,7 +7,7 @@ import { SimDisk } from './disk.ts'
 type Step = 'append' | 'sync'
 
 /** Runs the steps; each append writes its sequence number. @returns how many appends were written, and how many were synced */
-const carryOut = (
+const runSteps = (
   storage: Storage,
   steps: readonly Step[],
 ): { written: number; synced: number } => {
@@ -31,7 +31,7 @@ test('a power failure keeps a prefix of the writes that includes all synced writ
       (steps, seed) => {
         const disk = new SimDisk()
         // Every sync completes at once.
-        const { written, synced } = carryOut(
+        const { written, synced } = runSteps(
           disk.storage((then) => then()),
           steps,
         )
@@ -49,7 +49,7 @@ test('a power failure can lose any number of unsynced writes, but a kill loses n
   const lost = new Set<number>()
   for (let seed = 0; seed < 50; seed++) {
     const disk = new SimDisk()
-    carryOut(
+    runSteps(
       disk.storage(() => {}),
       ['append', 'append', 'append', 'sync'],
     )
@@ -72,7 +72,7 @@ test('a sync that was in progress during a power failure has no effect', () => {
   expect(disk.storage(() => {}).get('name')).toBe(lost === 1 ? undefined : 1)
 })
 
-test('a wipe leaves nothing', () => {
+test('a wiped disk is empty', () => {
   const disk = new SimDisk()
   disk.storage((then) => then()).put('name', 'old')
   disk.wipe()

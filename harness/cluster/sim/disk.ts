@@ -11,13 +11,13 @@ type Delay = (then: () => void) => void
 
 export class SimDisk {
   /** The content that programs read, including unsynced writes. */
-  private seen = new DiskContent()
+  private visible = new DiskContent()
   /** The content that survives a power failure. */
-  private safe = new DiskContent()
+  private durable = new DiskContent()
   /** The writes that are in `visible` but not yet in `durable`, oldest first. */
   private unsynced: DiskWrite[] = []
   /** Counts power failures and wipes. A sync that began before one has no effect. */
-  private power = 0
+  private epoch = 0
 
   /** @param report called with a description of each disk event */
   constructor(private readonly report?: (text: string) => void) {}
@@ -25,20 +25,20 @@ export class SimDisk {
   storage(delay: Delay): Storage {
     const write = (one: DiskWrite): void => {
       this.report?.(describeWrite(one))
-      this.seen.apply(one)
+      this.visible.apply(one)
       this.unsynced.push(one)
     }
     return {
-      get: (name) => this.seen.values.get(name),
+      get: (name) => this.visible.values.get(name),
       put: (name, value) => write({ kind: 'put', name, value }),
-      entries: (name) => this.seen.log(name),
+      entries: (name) => this.visible.log(name),
       append: (name, value) => write({ kind: 'append', name, value }),
       truncate: (name, length) => write({ kind: 'truncate', name, length }),
       sync: (then) => {
-        const { power } = this
+        const { epoch } = this
         const covered = this.unsynced.at(-1)
         delay(() => {
-          if (power === this.power && covered !== undefined) this.secure(covered)
+          if (epoch === this.epoch && covered !== undefined) this.makeDurable(covered)
           then()
         })
       },
@@ -46,7 +46,7 @@ export class SimDisk {
   }
 
   get isEmpty(): boolean {
-    return this.seen.isEmpty
+    return this.visible.isEmpty
   }
 
   /** How many writes a power failure could lose. */
@@ -60,25 +60,25 @@ export class SimDisk {
     const lost = this.unsynced.length - survive
     for (const one of this.unsynced.slice(survive))
       this.report?.(`loses unsynced ${describeWrite(one)}`)
-    for (const one of this.unsynced.slice(0, survive)) this.safe.apply(one)
+    for (const one of this.unsynced.slice(0, survive)) this.durable.apply(one)
     this.unsynced = []
-    this.seen = this.safe.copy()
-    this.power++
+    this.visible = this.durable.copy()
+    this.epoch++
     return lost
   }
 
   wipe(): void {
     this.report?.('is wiped')
-    this.seen = new DiskContent()
-    this.safe = new DiskContent()
+    this.visible = new DiskContent()
+    this.durable = new DiskContent()
     this.unsynced = []
-    this.power++
+    this.epoch++
   }
 
   /** Makes all writes up to and including this one durable. */
-  private secure(covered: DiskWrite): void {
+  private makeDurable(covered: DiskWrite): void {
     const end = this.unsynced.indexOf(covered)
-    for (const one of this.unsynced.slice(0, end + 1)) this.safe.apply(one)
+    for (const one of this.unsynced.slice(0, end + 1)) this.durable.apply(one)
     this.unsynced = this.unsynced.slice(end + 1)
     if (end >= 0)
       this.report?.(this.atRisk === 0 ? 'synced' : `synced, except for the last ${this.atRisk}`)

@@ -7,9 +7,9 @@ import { findNode } from '../cluster.ts'
 import type { SimNode } from './node.ts'
 
 /** The write rate of an unthrottled disk. */
-const USUAL_BYTES_S = 50e6
+const DEFAULT_BYTES_PER_S = 50e6
 
-export const simDisks = (nodes: ReadonlyMap<string, SimNode>, random: Random): Disks => {
+export const createSimDisks = (nodes: ReadonlyMap<string, SimNode>, random: Random): Disks => {
   const all = [...nodes.values()]
   const find = (name: string): SimNode => findNode(all, name)
   const onEach = (change: (node: SimNode) => void) => async (names: readonly string[]) =>
@@ -49,11 +49,12 @@ export const simDisks = (nodes: ReadonlyMap<string, SimNode>, random: Random): D
       for (const node of all) if (node.diskError === 'ENOSPC') node.diskError = undefined
     },
     throttle: async (names, bytesPerSecond) => {
-      for (const name of names) find(name).slowness = Math.max(1, USUAL_BYTES_S / bytesPerSecond)
+      for (const name of names)
+        find(name).slowness = Math.max(1, DEFAULT_BYTES_PER_S / bytesPerSecond)
     },
     unthrottle: async () => {
       for (const node of all) node.slowness = 1
     },
-    writeRate: async (name) => USUAL_BYTES_S / find(name).slowness,
+    writeRate: async (name) => DEFAULT_BYTES_PER_S / find(name).slowness,
   }
 }

@@ -81,9 +81,9 @@ describe('messages', () => {
     })
     const message: Message = { src: 'c1', dest: 'a', body: { type: 'request', msg_id: 1 } }
     network.send(message)
-    expect(network.isDoubled(message)).toBe(false)
+    expect(network.isDuplicated(message)).toBe(false)
     network.shape([{ from: 'clients', to: 'a' }], { kind: 'duplicate', percent: 100 })
     network.send(message)
-    expect(network.isDoubled(message)).toBe(true)
+    expect(network.isDuplicated(message)).toBe(true)
   })
 })

@@ -32,7 +32,7 @@ interface NetworkOptions {
 }
 
 /** The default latency in ms: `min`, plus an exponentially distributed part with mean `meanExtra`. */
-const LATENCY_MS = { least: 0.2, more: 0.8 }
+const LATENCY_MS = { min: 0.2, meanExtra: 0.8 }
 /** The assumed size of a message, for rate limits. */
 const MESSAGE_BITS = 8 * 400
 /** The headers of an echo request: ICMP, IP and Ethernet. */
@@ -55,7 +55,7 @@ interface ShapedLink {
   burst: number
 }
 
-interface Touching<K extends Shaping['kind']> {
+interface LinkShaping<K extends Shaping['kind']> {
   readonly shaping: Extract<Shaping, { kind: K }>
   readonly on: ShapedLink
 }
@@ -65,7 +65,7 @@ export class SimNetwork {
   private grudge: ReadonlyMap<string, ReadonlySet<string>> = new Map()
   private readonly shaped = new Map<Shaping['kind'], Shaped>()
   private readonly nodes: ReadonlySet<string>
-  private readonly doubled = new WeakSet<Message>()
+  private readonly duplicated = new WeakSet<Message>()
   /** For each receiver, how many corrupted messages it has dropped. */
   readonly refused: Map<string, number>
   /** How many messages the current partition has dropped. */
@@ -82,7 +82,10 @@ export class SimNetwork {
   }
 
   isCut(from: string, to: string): boolean {
-    return this.grudge.size > 0 && this.grudge.get(this.end(to))?.has(this.end(from)) === true
+    return (
+      this.grudge.size > 0 &&
+      this.grudge.get(this.toEndpoint(to))?.has(this.toEndpoint(from)) === true
+    )
   }
 
   shape(links: readonly Link[], shaping: Shaping): void {
@@ -123,7 +126,7 @@ export class SimNetwork {
       for (const at of times) for (let copy = this.copies(one); copy > 0; copy--) copies.push(at)
       return copies
         .filter(() => !this.isCut(one.src, one.dest) && !this.isLost(one))
-        .filter(() => this.touching('hold', one) === undefined)
+        .filter(() => this.findShaping('hold', one) === undefined)
         .map((at) => at + this.travelNs(one, at, bits))
     }
     const replies: EchoReply[] = []
@@ -137,17 +140,17 @@ export class SimNetwork {
 
   send(message: Message): void {
     const copies = this.options.mayDuplicate?.(message) === false ? 1 : this.copies(message)
-    if (copies > 1) this.doubled.add(message)
+    if (copies > 1) this.duplicated.add(message)
     for (let copy = copies; copy > 0; copy--) this.travel(message)
   }
 
   /** Whether a message was duplicated. If so, one copy may have been executed although the other was refused. */
-  isDoubled(message: Message): boolean {
-    return this.doubled.has(message)
+  isDuplicated(message: Message): boolean {
+    return this.duplicated.has(message)
   }
 
   private copies(message: Message): 1 | 2 {
-    const duplicate = this.touching('duplicate', message)
+    const duplicate = this.findShaping('duplicate', message)
     if (duplicate === undefined || !this.chance(duplicate.shaping.percent)) return 1
     duplicate.on.touched++
     return 2
@@ -160,28 +163,28 @@ export class SimNetwork {
     else
       scheduler.at(
         now + this.travelNs(message, now, MESSAGE_BITS, this.options.latencyMs?.(message)),
-        () => this.land(message, now),
+        () => this.deliverOrHold(message, now),
       )
   }
 
   /** The travel time of a message that is sent at `at`, in ns. */
   private travelNs(message: Message, at: number, bits: number, latencyMs?: number): number {
     const { random } = this.options
-    let ms = latencyMs ?? LATENCY_MS.least - LATENCY_MS.more * Math.log(1 - random.float())
+    let ms = latencyMs ?? LATENCY_MS.min - LATENCY_MS.meanExtra * Math.log(1 - random.float())
     if (this.shaped.size === 0) return ms * 1e6
-    const delay = this.touching('delay', message)
+    const delay = this.findShaping('delay', message)
     if (delay !== undefined) {
       const { ms: mean, jitterMs, distribution } = delay.shaping
-      ms += Math.max(0, mean + jitterMs * this.draw(distribution))
+      ms += Math.max(0, mean + jitterMs * this.sampleJitter(distribution))
     }
-    const reorder = this.touching('reorder', message)
+    const reorder = this.findShaping('reorder', message)
     if (reorder !== undefined && this.chance(reorder.shaping.percent)) ms += reorder.shaping.gapMs
     return ms * 1e6 + this.queueNs(message, at, bits)
   }
 
   /** How long a message waits for a link whose rate is limited. */
   private queueNs(message: Message, at: number, bits: number): number {
-    const rate = this.touching('rate', message)
+    const rate = this.findShaping('rate', message)
     if (rate === undefined) return 0
     const { shaping, on } = rate
     on.busyUntil = Math.max(at, on.busyUntil) + (bits / (shaping.kbitS * 1000)) * 1e9
@@ -190,14 +193,14 @@ export class SimNetwork {
 
   private isLost(message: Message): boolean {
     if (this.shaped.size === 0) return false
-    const corrupt = this.touching('corrupt', message)
+    const corrupt = this.findShaping('corrupt', message)
     // The receiver finds a wrong checksum and drops the message.
     if (corrupt !== undefined && this.chance(corrupt.shaping.percent)) {
       corrupt.on.touched++
       this.refused.set(message.dest, (this.refused.get(message.dest) ?? 0) + 1)
       return true
     }
-    const loss = this.touching('loss', message)
+    const loss = this.findShaping('loss', message)
     if (loss === undefined) return false
     const { shaping, on } = loss
     const { percent, burst = 1 } = shaping
@@ -208,8 +211,8 @@ export class SimNetwork {
   }
 
   /** Delivers a message, unless its link holds messages. */
-  private land(message: Message, sentAt: number): void {
-    if (this.touching('hold', message) === undefined) this.arrive(message, sentAt)
+  private deliverOrHold(message: Message, sentAt: number): void {
+    if (this.findShaping('hold', message) === undefined) this.arrive(message, sentAt)
     else this.shaped.get('hold')!.held.push([message, sentAt])
   }
 
@@ -221,18 +224,18 @@ export class SimNetwork {
   }
 
   /** Returns the shaping of a kind on a message's link, if there is one, and counts the message. */
-  private touching<K extends Shaping['kind']>(
+  private findShaping<K extends Shaping['kind']>(
     kind: K,
     { src, dest }: Message,
-  ): Touching<K> | undefined {
+  ): LinkShaping<K> | undefined {
     const shaped = this.shaped.get(kind)
-    const on = shaped?.links.get(this.end(src))?.get(this.end(dest))
+    const on = shaped?.links.get(this.toEndpoint(src))?.get(this.toEndpoint(dest))
     if (shaped === undefined || on === undefined) return undefined
     on.packets++
-    return { shaping: shaped.shaping as Touching<K>['shaping'], on }
+    return { shaping: shaped.shaping as LinkShaping<K>['shaping'], on }
   }
 
-  private end(name: string): string {
+  private toEndpoint(name: string): string {
     return this.nodes.has(name) ? name : CLIENTS
   }
 
@@ -241,7 +244,7 @@ export class SimNetwork {
   }
 
   /** Samples a jitter factor with mean 0: uniform in [-1, 1], standard normal, or Pareto. */
-  private draw(distribution: 'uniform' | 'normal' | 'pareto'): number {
+  private sampleJitter(distribution: 'uniform' | 'normal' | 'pareto'): number {
     const { random } = this.options
     if (distribution === 'uniform') return 2 * random.float() - 1
     if (distribution === 'pareto') return (1 - random.float()) ** (-1 / 3) - 1.5

@@ -6,7 +6,7 @@ import { SimNode } from './node.ts'
 import { Scheduler } from './scheduler.ts'
 
 /** Runs a program on one node for 100 simulated ms. `events` schedules the faults and messages. */
-const played = async (
+const simulateNode = async (
   start: StartProgram,
   events: (node: SimNode, scheduler: Scheduler) => void,
 ) => {
@@ -29,14 +29,14 @@ const played = async (
 }
 
 test('messages and timers wait while a node is paused, and a waiting timer can still be cancelled', async () => {
-  const heard: string[] = []
-  await played(
+  const received: string[] = []
+  await simulateNode(
     ({ after }) => {
-      const cancel = after(10, () => heard.push('reminder'))
-      after(10, () => heard.push('timer'))
+      const cancel = after(10, () => received.push('reminder'))
+      after(10, () => received.push('timer'))
       return {
         receive: ({ body }) => {
-          heard.push(body.type)
+          received.push(body.type)
           cancel()
         },
       }
@@ -46,17 +46,17 @@ test('messages and timers wait while a node is paused, and a waiting timer can s
       at(5, () => node.pause())
       at(8, () => node.receive({ src: 'c1', dest: 'n1', body: { type: 'answer' } }))
       at(50, () => {
-        expect(heard).toEqual([])
+        expect(received).toEqual([])
         node.resume()
       })
     },
   )
-  expect(heard).toEqual(['answer', 'timer'])
+  expect(received).toEqual(['answer', 'timer'])
 })
 
 test('a sync that began while the disk was slow ends soon once it is fast again', async () => {
   const ends: number[] = []
-  await played(
+  await simulateNode(
     ({ storage, steady }) => {
       storage.put('key', 1)
       storage.sync(() => ends.push(steady()))

@@ -94,7 +94,7 @@ export class SimNode {
     this.state = 'running'
     const due = this.waiting
     this.waiting = []
-    for (const one of due) this.do(this.run, one)
+    for (const one of due) this.runCallback(this.run, one)
   }
 
   /** Ends the stall of the disk. */
@@ -169,7 +169,7 @@ export class SimNode {
         const at = scheduler.now() + ns
         const end = (): void => {
           this.syncs.delete(sync)
-          const done = (): void => this.do(run, then)
+          const done = (): void => this.runCallback(run, then)
           if (this.isStalled) this.stalled.push(done)
           else done()
         }
@@ -183,7 +183,7 @@ export class SimNode {
         const due = (): void => {
           if (!isCancelled) callback()
         }
-        const timer = scheduler.at(scheduler.now() + ms * 1e6, () => this.do(run, due))
+        const timer = scheduler.at(scheduler.now() + ms * 1e6, () => this.runCallback(run, due))
         return () => {
           isCancelled = true
           scheduler.cancel(timer)
@@ -197,7 +197,7 @@ export class SimNode {
   }
 
   /** Runs a callback, or defers it while the node is paused. Drops it if the process that scheduled it has been killed. */
-  private do(run: number, work: () => void): void {
+  private runCallback(run: number, work: () => void): void {
     if (run !== this.run || this.state === 'gone') return
     if (this.state === 'paused') {
       this.waiting.push(work)

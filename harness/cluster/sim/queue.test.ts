@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Queue, type QueueEntry } from './queue.ts'
+import { EventQueue, type QueueEntry } from './queue.ts'
 
 const action = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('push'), number: fc.nat(20) }) },
@@ -13,12 +13,12 @@ const action = fc.oneof(
 test('pops entries in time order, even after arbitrary removals', () => {
   fc.assert(
     fc.property(fc.array(action, { maxLength: 200, size: 'max' }), (actions) => {
-      const queue = new Queue<QueueEntry>()
+      const queue = new EventQueue<QueueEntry>()
       const pushed: QueueEntry[] = []
       let expected: readonly QueueEntry[] = []
       for (const [order, { kind, number }] of actions.entries()) {
         if (kind === 'push') {
-          const due = { at: number, order, place: -1 }
+          const due = { at: number, order, heapIndex: -1 }
           queue.push(due)
           pushed.push(due)
           expected = [...expected, due].toSorted((a, b) => a.at - b.at || a.order - b.order)

@@ -9,15 +9,15 @@ export interface QueueEntry {
   /** A unique number that breaks ties between entries with the same time. */
   readonly order: number
   /** The entry's index in the heap, which the queue maintains; -1 if it is not queued. */
-  place: number
+  heapIndex: number
 }
 
-export class Queue<D extends QueueEntry> {
+export class EventQueue<D extends QueueEntry> {
   private readonly heap: D[] = []
 
   push(entry: D): void {
     this.heap.push(entry)
-    this.rise(entry, this.heap.length - 1)
+    this.siftUp(entry, this.heap.length - 1)
   }
 
   pop(): D | undefined {
@@ -28,49 +28,50 @@ export class Queue<D extends QueueEntry> {
 
   /** Removes an entry, if it is still there. */
   remove(entry: D): void {
-    const { place } = entry
-    if (place < 0) return
-    entry.place = -1
+    const { heapIndex } = entry
+    if (heapIndex < 0) return
+    entry.heapIndex = -1
     const last = this.heap.pop()!
     if (last === entry) return
     // The last entry fills the gap, and may have to move up or down from there.
-    if (place > 0 && isBefore(last, this.heap[(place - 1) >> 1]!)) this.rise(last, place)
-    else this.sink(last, place)
+    if (heapIndex > 0 && isBefore(last, this.heap[(heapIndex - 1) >> 1]!))
+      this.siftUp(last, heapIndex)
+    else this.siftDown(last, heapIndex)
   }
 
   /** Sifts an entry up from index `from`. */
-  private rise(entry: D, from: number): void {
+  private siftUp(entry: D, from: number): void {
     const { heap } = this
-    let place = from
-    while (place > 0) {
-      const up = (place - 1) >> 1
+    let heapIndex = from
+    while (heapIndex > 0) {
+      const up = (heapIndex - 1) >> 1
       const above = heap[up]!
       if (!isBefore(entry, above)) break
-      heap[place] = above
-      above.place = place
-      place = up
+      heap[heapIndex] = above
+      above.heapIndex = heapIndex
+      heapIndex = up
     }
-    heap[place] = entry
-    entry.place = place
+    heap[heapIndex] = entry
+    entry.heapIndex = heapIndex
   }
 
   /** Sifts an entry down from index `from`. */
-  private sink(entry: D, from: number): void {
+  private siftDown(entry: D, from: number): void {
     const { heap } = this
     const { length } = heap
-    let place = from
+    let heapIndex = from
     for (;;) {
-      let down = 2 * place + 1
+      let down = 2 * heapIndex + 1
       if (down >= length) break
       if (down + 1 < length && isBefore(heap[down + 1]!, heap[down]!)) down++
       const below = heap[down]!
       if (!isBefore(below, entry)) break
-      heap[place] = below
-      below.place = place
-      place = down
+      heap[heapIndex] = below
+      below.heapIndex = heapIndex
+      heapIndex = down
     }
-    heap[place] = entry
-    entry.place = place
+    heap[heapIndex] = entry
+    entry.heapIndex = heapIndex
   }
 }
 

@@ -53,7 +53,7 @@ describe('virtual time', () => {
     const beat = (): void => void scheduler.at(scheduler.now() + seconds(1), beat)
     beat()
     const interrupted = new Promise<void>((resolve) => setTimeout(resolve, 1))
-    await scheduler.run(interrupted.then(() => scheduler.stir()))
+    await scheduler.run(interrupted.then(() => scheduler.notifyPromiseSettled()))
   })
 
   test('fails at its time limit if events continue but the work never settles', async () => {

@@ -8,12 +8,12 @@
  * ms fires.
  */
 import type { Clock } from '../../clock.ts'
-import { Queue, type QueueEntry } from './queue.ts'
+import { EventQueue, type QueueEntry } from './queue.ts'
 
-interface Step extends QueueEntry {
+interface ScheduledEvent extends QueueEntry {
   readonly callback: () => void
   /** Whether the callback may settle promises. */
-  readonly stirs: boolean
+  readonly settlesPromises: boolean
 }
 
 const WINDOW_NS = 1e9
@@ -33,19 +33,19 @@ export class Scheduler implements Clock {
   private secondEnd = 0
   private eventsInSecond = 0
   private orders = 0
-  private readonly queue = new Queue<Step>()
+  private readonly queue = new EventQueue<ScheduledEvent>()
   /** Whether promise continuations may be pending. They must run before time advances. */
-  private stirred = true
+  private hasPendingPromises = true
   /** How many events have happened. */
   steps = 0
 
   /**
-   * @param patienceNs how much virtual time one call of `run` may take
-   * @param mostEvents per simulated second
+   * @param timeLimitNs how much virtual time one call of `run` may take
+   * @param maxEventsPerSecond per simulated second
    */
   constructor(
-    private readonly patienceNs = Number.POSITIVE_INFINITY,
-    private readonly mostEvents = Number.POSITIVE_INFINITY,
+    private readonly timeLimitNs = Number.POSITIVE_INFINITY,
+    private readonly maxEventsPerSecond = Number.POSITIVE_INFINITY,
   ) {}
 
   now(): number {
@@ -63,17 +63,17 @@ export class Scheduler implements Clock {
   }
 
   /** Schedules a callback for the absolute time `ns`, or now if that has passed. Nodes use this; it must not settle promises. */
-  at(ns: number, callback: () => void): Step {
+  at(ns: number, callback: () => void): ScheduledEvent {
     return this.push(Math.max(this.time, Math.ceil(ns)), callback, false)
   }
 
-  cancel(step: Step): void {
+  cancel(step: ScheduledEvent): void {
     this.queue.remove(step)
   }
 
   /** Signals that a promise was settled, so that its continuations run before time advances. */
-  stir(): void {
-    this.stirred = true
+  notifyPromiseSettled(): void {
+    this.hasPendingPromises = true
   }
 
   /**
@@ -82,38 +82,38 @@ export class Scheduler implements Clock {
    * @throws EventStorm
    */
   async run<T>(work: Promise<T>): Promise<T> {
-    const patience = this.time + this.patienceNs
+    const deadline = this.time + this.timeLimitNs
     let settled = false
     const finish = (): void => {
       settled = true
     }
     work.then(finish, finish)
-    this.stirred = true
+    this.hasPendingPromises = true
     for (;;) {
-      if (this.stirred) {
-        this.stirred = false
+      if (this.hasPendingPromises) {
+        this.hasPendingPromises = false
         await settlePromises()
         if (settled) return work
       }
       if (this.steps % YIELD_STEPS === 0) await yieldToProcess()
       const next = this.queue.pop()
       if (next === undefined) throw new Error('simulation deadlock: no events are scheduled')
-      if (next.at > patience)
-        throw new Error(`the work still waits after ${this.patienceNs / 1e9} simulated seconds`)
+      if (next.at > deadline)
+        throw new Error(`the work still waits after ${this.timeLimitNs / 1e9} simulated seconds`)
       this.time = next.at
       this.steps++
       if (next.at >= this.secondEnd) {
         this.secondEnd = next.at + WINDOW_NS
         this.eventsInSecond = 0
       }
-      if (++this.eventsInSecond > this.mostEvents) throw new EventStorm(this.eventsInSecond)
-      if (next.stirs) this.stirred = true
+      if (++this.eventsInSecond > this.maxEventsPerSecond) throw new EventStorm(this.eventsInSecond)
+      if (next.settlesPromises) this.hasPendingPromises = true
       next.callback()
     }
   }
 
-  private push(at: number, callback: () => void, stirs: boolean): Step {
-    const step = { at, order: this.orders++, place: -1, callback, stirs }
+  private push(at: number, callback: () => void, settlesPromises: boolean): ScheduledEvent {
+    const step = { at, order: this.orders++, heapIndex: -1, callback, settlesPromises }
     this.queue.push(step)
     return step
   }

@@ -20,9 +20,14 @@ import { random } from '../../random.ts'
 import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
 import { clusterMembership, restrictToMembers } from '../membership.ts'
 import { MessageLog } from '../message-log.ts'
-import { simClocks, simLinks, simProcesses, simTraffic } from './capabilities.ts'
+import {
+  createSimClocks,
+  createSimLinks,
+  createSimProcesses,
+  createSimTraffic,
+} from './capabilities.ts'
 import { SimClients } from './clients.ts'
-import { simDisks } from './disks.ts'
+import { createSimDisks } from './disks.ts'
 import { SimNetwork } from './network.ts'
 import { SimNode } from './node.ts'
 import { Scheduler } from './scheduler.ts'
@@ -45,7 +50,7 @@ export const simAbilities: ReadonlySet<Ability> = new Set<Ability>([
   'membership',
 ])
 
-const ASK_MS = 50
+const READY_POLL_MS = 50
 
 interface SimulatedRun {
   readonly seed: number
@@ -59,7 +64,7 @@ interface SimRequest extends Pick<ClusterRequest, 'system' | 'nodes' | 'options'
   readonly seed: number
   readonly scheduler: Scheduler
   /** Is called with every message that a running node receives. */
-  readonly heard?: (message: Message) => void
+  readonly onDelivery?: (message: Message) => void
   readonly logsMessages: boolean
 }
 
@@ -68,7 +73,7 @@ interface SimulatedEnvironment extends Environment {
 }
 
 /** The time that a run may take beyond its time limit. The cluster must become ready twice: at the start and after healing. */
-const AROUND_S = 1800
+const OVERTIME_S = 1800
 
 /** The event storm threshold per simulated second: the larger of `events` and `perOperation` times the operation rate. */
 const STORM = { events: 500_000, perOperation: 2000 }
@@ -76,15 +81,15 @@ const STORM = { events: 500_000, perOperation: 2000 }
 /**
  * Creates the environment for a simulated run. Messages are logged only if the schedule lists its calls, as in a minimized
  * finding, because such runs are small.
- * @param heard receives the delivered messages, and turns the log off
+ * @param onDelivery receives the delivered messages, and turns the log off
  */
 export const simulatedEnvironment = (
   { seed, timeLimitS, rate, schedule }: SimulatedRun,
-  heard?: SimRequest['heard'],
+  onDelivery?: SimRequest['onDelivery'],
 ): SimulatedEnvironment => {
-  const logsMessages = schedule.calls !== undefined && heard === undefined
-  const mostEvents = Math.max(STORM.events, STORM.perOperation * rate)
-  const scheduler = new Scheduler(seconds(timeLimitS + AROUND_S), mostEvents)
+  const logsMessages = schedule.calls !== undefined && onDelivery === undefined
+  const maxEvents = Math.max(STORM.events, STORM.perOperation * rate)
+  const scheduler = new Scheduler(seconds(timeLimitS + OVERTIME_S), maxEvents)
   return {
     clock: scheduler,
     drive: (work) => scheduler.run(work),
@@ -94,7 +99,7 @@ export const simulatedEnvironment = (
         seed,
         scheduler,
         logsMessages,
-        ...(heard === undefined ? {} : { heard }),
+        ...(onDelivery === undefined ? {} : { onDelivery }),
       }),
   }
 }
@@ -102,7 +107,7 @@ export const simulatedEnvironment = (
 /** Starts a simulated cluster. @throws EnvironmentError if the system or one of the faults cannot be simulated */
 const simCluster = (request: SimRequest): RunningCluster => {
   const { system, options, scheduler } = request
-  refuseMissing(request)
+  requireSimulatedAbilities(request)
   const peers = system.members(request.nodes).map((member) => ({ ...member, address: member.name }))
   const chance = random(request.seed).fork('simulation')
   const log = request.logsMessages ? new MessageLog(scheduler) : undefined
@@ -110,23 +115,23 @@ const simCluster = (request: SimRequest): RunningCluster => {
     if (system.program === undefined) throw new EnvironmentError('it has no programs to simulate')
     return system.program(peer, peers, options)
   })
-  parts.heard = request.heard ?? parts.heard
+  parts.onDelivery = request.onDelivery ?? parts.onDelivery
   const { nodes, network, clients } = parts
   const own = peers.map(clusterNode)
   const outside = new Set<string>()
-  const processes = restrictToMembers(simProcesses(nodes, scheduler), outside, system)
+  const processes = restrictToMembers(createSimProcesses(nodes, scheduler), outside, system)
   const running: RunningCluster = {
     nodes: own,
     ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
     facts: { cluster: 'simulated, on virtual time' },
-    network: simLinks(network, nodes),
-    traffic: simTraffic(network),
+    network: createSimLinks(network, nodes),
+    traffic: createSimTraffic(network),
     processes,
-    clocks: simClocks(nodes, scheduler),
-    disks: simDisks(nodes, chance.fork('power')),
+    clocks: createSimClocks(nodes, scheduler),
+    disks: createSimDisks(nodes, chance.fork('power')),
     messages: clients,
-    logs: { follow: async (hear) => parts.follow(hear) },
-    ...membershipOf(request, own, outside, processes, clients),
+    logs: { follow: async (listener) => parts.follow(listener) },
+    ...createMembership(request, own, outside, processes, clients),
     uptimeMs: () => scheduler.now() / 1e6,
     sleep: (ms, signal) => sleep(scheduler, milliseconds(ms), signal),
     exec: async () => {
@@ -149,7 +154,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
 }
 
 /** Creates the `membership` capability, if the system has one. There are no spare nodes, so only removed nodes can be added. */
-const membershipOf = (
+const createMembership = (
   { system, scheduler }: SimRequest,
   own: readonly ClusterNode[],
   outside: Set<string>,
@@ -170,7 +175,7 @@ const clusterNode = (peer: Peer): ClusterNode => ({
   },
 })
 
-const refuseMissing = ({ needs = {} }: SimRequest): void => {
+const requireSimulatedAbilities = ({ needs = {} }: SimRequest): void => {
   for (const [fault, abilities] of Object.entries(needs))
     for (const ability of abilities)
       if (!simAbilities.has(ability))
@@ -183,7 +188,7 @@ class Simulation {
   readonly network: SimNetwork
   readonly clients: SimClients
   readonly lines = new Map<string, string[]>()
-  heard: (message: Message) => void = () => {}
+  onDelivery: (message: Message) => void = () => {}
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private bug: string | undefined
   private observe: ((observation: Observation) => void) | undefined
@@ -234,7 +239,7 @@ class Simulation {
       )
       if (reason === undefined) return
       if (this.scheduler.now() > deadline) throw new NotReady(`not ready: ${reason}`)
-      await sleep(this.scheduler, milliseconds(ASK_MS), signal)
+      await sleep(this.scheduler, milliseconds(READY_POLL_MS), signal)
     }
   }
 
@@ -254,7 +259,7 @@ class Simulation {
     // The stack is omitted, because its paths would make the history depend on the host.
     const logLine = error instanceof Error ? `${error.name}: ${messageOf(error)}` : messageOf(error)
     this.observe?.({ kind: 'exit', node, logLine, isNeverIntended: true })
-    this.scheduler.stir()
+    this.scheduler.notifyPromiseSettled()
   }
 
   private deliver(message: Message, sentAt: number): void {
@@ -263,15 +268,15 @@ class Simulation {
     else this.log?.addDelivered(message, sentAt)
     if (node === undefined) this.clients.receive(message)
     else if (node.state !== 'gone') {
-      this.heard(message)
+      this.onDelivery(message)
       node.receive(message)
-    } else if (!this.network.isDoubled(message)) this.clients.refused(message)
+    } else if (!this.network.isDuplicated(message)) this.clients.refused(message)
   }
 
   /** Subscribes to the nodes' output. @returns a function that unsubscribes */
-  follow(hear: (line: PrintedLine) => void): () => void {
-    this.listeners.add(hear)
-    return () => this.listeners.delete(hear)
+  follow(listener: (line: PrintedLine) => void): () => void {
+    this.listeners.add(listener)
+    return () => this.listeners.delete(listener)
   }
 
   private printed(node: string, text: string): void {
@@ -280,7 +285,7 @@ class Simulation {
     lines.push(`${(this.scheduler.now() / 1e9).toFixed(6)} ${text}`)
     this.log?.addEvent(node, `prints ${text}`)
     if (this.listeners.size === 0) return
-    for (const hear of this.listeners) hear({ node, text })
-    this.scheduler.stir()
+    for (const listener of this.listeners) listener({ node, text })
+    this.scheduler.notifyPromiseSettled()
   }
 }

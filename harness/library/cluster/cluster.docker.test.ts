@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { baseImage } from '../../cluster/docker/dockerfile.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
 import { labelKeys } from '../../cluster/docker/labels.ts'
-import { RELAY } from '../../cluster/docker/tunnel/tunnel.ts'
+import { RELAY_NAME } from '../../cluster/docker/tunnel/tunnel.ts'
 import { succeeds } from '../../promises.ts'
 import { readGuide } from '../../testing/guide.ts'
 import type { TestCluster } from './index.ts'
@@ -203,7 +203,7 @@ test('a process that is killed or never calls stop() leaves no containers behind
   expect(await connects(cluster, 'web')).toBe(false)
 
   // A broken tunnel must not look like a broken system.
-  const filters = { label: [`${labelKeys.job}=${job}`], name: [RELAY] }
+  const filters = { label: [`${labelKeys.job}=${job}`], name: [RELAY_NAME] }
   const [relay] = await engine.listContainers({ filters })
   await engine.getContainer(relay!.Id).kill()
   await expect.poll(() => cluster.exits().catch(String)).toContain('lost contact')

@@ -1,7 +1,7 @@
 /** The messages between a user's process and the process that owns its cluster (`owner-main.ts`). */
 import type { Evidence, Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../../results/outcome.ts'
-import type { ContainerAddress, Route } from '../../cluster/cluster.ts'
+import type { ContainerAddress, TunnelRoute } from '../../cluster/cluster.ts'
 import type { Endpoint, HealEvidence } from './types.ts'
 
 export interface InjectionResult {
@@ -14,7 +14,7 @@ export interface InjectionResult {
 export interface ClusterLayout {
   readonly containers: readonly ContainerAddress[]
   /** `route` and `proxy` are undefined if this machine reaches the containers without a tunnel. */
-  readonly route: Route | undefined
+  readonly route: TunnelRoute | undefined
   readonly proxy: string | undefined
 }
 

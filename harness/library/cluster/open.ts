@@ -6,7 +6,7 @@ import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
 import { loadPlugIns, requirePlugIn } from '../../catalog.ts'
 import type { ClusterRequest, RunningCluster } from '../../cluster/cluster.ts'
 import { type AttachedCluster, attachCluster } from '../../cluster/docker/attached.ts'
-import { storageFor } from '../../cluster/docker/disks/storage.ts'
+import { chooseStorage } from '../../cluster/docker/disks/storage.ts'
 import { dockerCluster } from '../../cluster/docker/docker.ts'
 import { UsageError } from '../../errors.ts'
 import { parseOptions } from '../../options.ts'
@@ -115,7 +115,7 @@ export const startOwnedCluster = async (
 
 /** Whether the cluster was started with the disks, spare nodes and images that a fault needs. They cannot be added later. */
 const isPrepared = (needs: readonly Ability[], prepared: readonly Ability[]): boolean =>
-  storageFor({ needs, prepared }) === storageFor({ prepared }) &&
+  chooseStorage({ needs, prepared }) === chooseStorage({ prepared }) &&
   needs.every((need) => (need !== 'spare' && need !== 'versions') || prepared.includes(need))
 
 const containerIds = z

@@ -47,7 +47,7 @@ export interface Executors {
 /** Whether runs can use containers. With a remote queue, the workers provide the container engine. */
 export const hasContainerEngine = async (queueAddress: string | undefined): Promise<boolean> =>
   Boolean(queueAddress) ||
-  (await (await import('../../cluster/docker/require-engine.ts')).missing()) === undefined
+  (await (await import('../../cluster/docker/require-engine.ts')).whyNoCluster()) === undefined
 
 /** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
 export const withExecutors = <T>(

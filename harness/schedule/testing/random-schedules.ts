@@ -15,7 +15,7 @@ import { monotonicMs, realClock } from '../../clock.ts'
 import type { RunningCluster } from '../../cluster/cluster.ts'
 import { dockerCluster } from '../../cluster/docker/docker.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
-import { leftOf } from '../../cluster/docker/testing/toy-cluster.ts'
+import { listLeftovers } from '../../cluster/docker/testing/toy-cluster.ts'
 import { collectDefaults } from '../../define.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
@@ -80,7 +80,7 @@ export const randomSchedules = async (options: Options): Promise<readonly Outcom
   } finally {
     await cluster.down()
   }
-  const left = await leftOf(runId)
+  const left = await listLeftovers(runId)
   if (left.length > 0) throw new EnvironmentError(`left in the engine: ${left.join(', ')}`)
   return outcomes
 }

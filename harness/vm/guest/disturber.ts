@@ -27,8 +27,8 @@ export interface Disturber {
 export const startDisturber = async (cluster: RunningCluster): Promise<Disturber> => {
   const nodes = await Promise.all(cluster.nodes.map(({ name }) => locateNode(name)))
   const program = join(import.meta.dirname, 'disturb.pl')
-  const words = [mailboxLayout.requests, mailboxLayout.script, ...nodes.map(({ device }) => device)]
-  const child = spawn('chrt', ['-f', '50', 'perl', program, ...words.map(String)], {
+  const args = [mailboxLayout.requests, mailboxLayout.script, ...nodes.map(({ device }) => device)]
+  const child = spawn('chrt', ['-f', '50', 'perl', program, ...args.map(String)], {
     stdio: ['pipe', 'inherit', 'inherit'],
   })
   // tc runs with real-time priority, so it applies each command before this process continues.
@@ -70,7 +70,8 @@ const separateTraffic = (device: string): string => {
     ...clients.map(({ family, address }) =>
       family === 'IPv4' ? `ip u32 match ip src ${address}` : `ipv6 u32 match ip6 src ${address}`,
     ),
-    ...['ip u32 match ip protocol 1 0xff', 'ipv6 u32 match ip6 protocol 58 0xff'],
+    'ip u32 match ip protocol 1 0xff',
+    'ipv6 u32 match ip6 protocol 58 0xff',
     `ip u32 match ip dport ${probePort} 0xffff`,
     `ipv6 u32 match ip6 dport ${probePort} 0xffff`,
     'arp u32 match u32 0 0',

@@ -11,7 +11,7 @@ import { realClock } from '../../clock.ts'
 import { type RunningCluster, realEnvironment } from '../../cluster/cluster.ts'
 import type { System } from '../../plugin/system.ts'
 import { TestRun } from '../../run/test-run.ts'
-import { type GuestMessage, type Job, mailboxLayout, type Setup } from '../protocol.ts'
+import { type GuestJob, type GuestMessage, type GuestSetup, mailboxLayout } from '../protocol.ts'
 import { type Disturber, startDisturber } from './disturber.ts'
 import { completeSystem, startGuestCluster } from './start-cluster.ts'
 
@@ -47,7 +47,7 @@ class GuestMailbox {
     return numbers[0]!
   }
 
-  readJob(): Job {
+  readJob(): GuestJob {
     const bytes = Buffer.alloc(this.readInteger(mailboxLayout.job))
     readSync(this.file, bytes, 0, bytes.length, mailboxLayout.job + 4)
     return JSON.parse(bytes.toString())
@@ -58,7 +58,7 @@ class GuestMailbox {
 export const runGuest = async (given: System, plugIns: Catalog): Promise<void> => {
   const mailbox = new GuestMailbox()
   try {
-    const setup = JSON.parse(readFileSync('/schism/setup.json', 'utf8')) as Setup
+    const setup = JSON.parse(readFileSync('/schism/setup.json', 'utf8')) as GuestSetup
     const system = completeSystem(given, setup)
     const cluster = await startGuestCluster(system, setup, (line) => mailbox.send({ line }))
     const disturber = await startDisturber(cluster)

@@ -11,7 +11,7 @@ import { awaitProgressStream } from '../../cluster/docker/pull.ts'
 import type { NodeSpec } from '../../plugin/container.ts'
 import type { System } from '../../plugin/system.ts'
 import { packFiles } from '../archive.ts'
-import { GUEST_RUN_ID, type Setup } from '../protocol.ts'
+import { GUEST_RUN_ID, type GuestSetup } from '../protocol.ts'
 
 /** The readiness timeout in virtual ms. It is long, because all nodes start on one slow CPU. */
 const READY_MS = 300_000
@@ -19,7 +19,7 @@ const READY_MS = 300_000
 const FIRST_IMAGE_DISK = 3
 
 /** Fills in the parts of a system that depend on host files, which the guest cannot read, from the host's `setup`. */
-export const completeSystem = (system: Partial<System>, setup: Setup): System =>
+export const completeSystem = (system: Partial<System>, setup: GuestSetup): System =>
   ({
     members: () => setup.members,
     helpers: setup.helpers,
@@ -47,7 +47,7 @@ const withCarriedFiles = (own: NodeSpec, carried: NodeSpec): NodeSpec => {
 
 export const startGuestCluster = async (
   system: System,
-  setup: Setup,
+  setup: GuestSetup,
   progress: (line: string) => void,
 ): Promise<RunningCluster> => {
   const { systemName, nodes, options, version, abilities } = setup

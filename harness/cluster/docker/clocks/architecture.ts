@@ -14,13 +14,13 @@ export interface Architecture {
   /** The name of the vDSO function that the shim calls to get the true time. */
   readonly real: string
   /** Encodes a jump from address `from` to address `to`. `old` holds the bytes that the jump will overwrite. */
-  jump(from: number, to: number, old: Buffer): Buffer
+  encodeJump(from: number, to: number, old: Buffer): Buffer
   /**
    * Builds a trampoline for address `at`, which behaves like the unpatched function at `from`. `old` holds that function's
    * first bytes. Returns undefined if they cannot be relocated.
    */
-  moved(from: number, at: number, old: Buffer): Buffer | undefined
-  /** The fallback for `moved`: code that makes the clock_gettime system call. */
+  buildTrampoline(from: number, at: number, old: Buffer): Buffer | undefined
+  /** The fallback for `buildTrampoline`: code that makes the clock_gettime system call. */
   readonly systemCall: Buffer
 }
 

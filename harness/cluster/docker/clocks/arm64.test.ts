@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { jump, moved } from './arm64.ts'
+import { buildTrampoline, encodeJump } from './arm64.ts'
 
 const words = (...values: readonly number[]) => {
   const bytes = Buffer.alloc(4 * values.length)
@@ -19,18 +19,18 @@ const PACIASP = 0xd503233f
 
 describe('an arm64 function', () => {
   test('is redirected by a branch, forwards or backwards', () => {
-    expect(hex(jump(0x1000, 0x1800, words(CMP, STP)))).toEqual(['14000200'])
-    expect(hex(jump(0x1800, 0x1000, words(CMP, STP)))).toEqual(['17fffe00'])
+    expect(hex(encodeJump(0x1000, 0x1800, words(CMP, STP)))).toEqual(['14000200'])
+    expect(hex(encodeJump(0x1800, 0x1000, words(CMP, STP)))).toEqual(['17fffe00'])
   })
 
   test('keeps a landing pad in front of the branch', () => {
-    expect(hex(jump(0x1000, 0x1800, words(BTI_C, CMP)))).toEqual(['d503245f', '140001ff'])
-    expect(hex(jump(0x1000, 0x1800, words(PACIASP, STP)))).toEqual(['d503245f', '140001ff'])
+    expect(hex(encodeJump(0x1000, 0x1800, words(BTI_C, CMP)))).toEqual(['d503245f', '140001ff'])
+    expect(hex(encodeJump(0x1000, 0x1800, words(PACIASP, STP)))).toEqual(['d503245f', '140001ff'])
   })
 
   test('gets a trampoline that runs the overwritten instructions and branches back', () => {
-    expect(hex(moved(0x1000, 0x1800, words(CMP, STP)))).toEqual(['71005c1f', '17fffe00'])
-    expect(hex(moved(0x1000, 0x1800, words(PACIASP, STP, CMP)))).toEqual([
+    expect(hex(buildTrampoline(0x1000, 0x1800, words(CMP, STP)))).toEqual(['71005c1f', '17fffe00'])
+    expect(hex(buildTrampoline(0x1000, 0x1800, words(PACIASP, STP, CMP)))).toEqual([
       'd503233f',
       'a9bf7bfd',
       '17fffe00',
@@ -51,7 +51,7 @@ describe('an arm64 function', () => {
       ldr: 0x58000041,
     }
     for (const [name, word] of Object.entries(relative))
-      expect([name, moved(0x1000, 0x1800, words(word, STP))]).toEqual([name, undefined])
-    expect(moved(0x1000, 0x1800, words(BTI_C, relative.adrp))).toBeUndefined()
+      expect([name, buildTrampoline(0x1000, 0x1800, words(word, STP))]).toEqual([name, undefined])
+    expect(buildTrampoline(0x1000, 0x1800, words(BTI_C, relative.adrp))).toBeUndefined()
   })
 })

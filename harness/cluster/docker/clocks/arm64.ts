@@ -9,20 +9,23 @@ const BTI_C = 0xd503245f
 const landingPads: readonly number[] = [BTI_C, 0xd50324df, 0xd503233f, 0xd503237f]
 
 /** A branch from one address (or offset) to another, preceded by a landing pad if the function had one. */
-export const jump = (from: number, to: number, old: Buffer): Buffer =>
+export const encodeJump = (from: number, to: number, old: Buffer): Buffer =>
   landingPads.includes(old.readUInt32LE(0))
-    ? words(BTI_C, branch(from + 4, to))
-    : words(branch(from, to))
+    ? encodeInstructions(BTI_C, branch(from + 4, to))
+    : encodeInstructions(branch(from, to))
 
 /**
  * A trampoline for address `at`: the instructions that the jump overwrites, then a branch back. Undefined if one is
  * PC-relative.
  */
-export const moved = (from: number, at: number, old: Buffer): Buffer | undefined => {
-  const covered = jump(from, at, old).length
+export const buildTrampoline = (from: number, at: number, old: Buffer): Buffer | undefined => {
+  const covered = encodeJump(from, at, old).length
   for (let offset = 0; offset < covered; offset += 4)
     if (isRelative(old.readUInt32LE(offset))) return undefined
-  return Buffer.concat([old.subarray(0, covered), words(branch(at + covered, from + covered))])
+  return Buffer.concat([
+    old.subarray(0, covered),
+    encodeInstructions(branch(at + covered, from + covered)),
+  ])
 }
 
 const branch = (from: number, to: number): number =>
@@ -38,10 +41,10 @@ const relative: readonly (readonly [number, number])[] = [
   [0x3b000000, 0x18000000], // ldr of a literal
 ]
 
-const isRelative = (word: number): boolean =>
-  relative.some(([mask, value]) => (word & mask) >>> 0 === value)
+const isRelative = (instruction: number): boolean =>
+  relative.some(([mask, value]) => (instruction & mask) >>> 0 === value)
 
-const words = (...values: readonly number[]): Buffer => {
+const encodeInstructions = (...values: readonly number[]): Buffer => {
   const bytes = Buffer.alloc(4 * values.length)
   values.forEach((value, at) => {
     bytes.writeUInt32LE(value, 4 * at)

@@ -6,10 +6,17 @@ import { monotonicMs, wallTime } from '../../../clock.ts'
 import { random } from '../../../random.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { dockerCluster } from '../docker.ts'
-import { measured, toyRequest, toySystem } from '../testing/toy-cluster.ts'
-import { encodeHeader, HEADER_BYTES, noShift, noShifts, type Shift, shiftTime } from './header.ts'
+import { logDuration, toyRequest, toySystem } from '../testing/toy-cluster.ts'
+import {
+  type ClockShift,
+  encodeHeader,
+  HEADER_BYTES,
+  noShift,
+  noShifts,
+  shiftTime,
+} from './header.ts'
 import { arm64, type Shim, x64 } from './shims.ts'
-import { assembleCommand, parseShim, sources } from './testing/assemble.ts'
+import { assembleCommand, parseShim, shimSources } from './testing/assemble.ts'
 
 const text = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8')
 
@@ -73,7 +80,7 @@ const clocks = () => cluster.clocks!
 const sh = (node: string, command: string) => cluster.exec(node, ['sh', '-c', command])
 
 /** Returns the clock offsets that a node's program has measured, all taken after this call began. */
-const says = async (node: string) => {
+const readMeasurements = async (node: string) => {
   const read = async (): Promise<readonly number[]> =>
     (await cluster.exec(node, ['cat', '/data/state'])).trim().split(' ').map(Number)
   const [turn] = await read()
@@ -89,17 +96,17 @@ const says = async (node: string) => {
 }
 
 describe('the clocks of a docker cluster', () => {
-  it('jump as seen by a running program, and return when cleared', async () => {
-    await measured('install', () => clocks().set(['n2'], { kind: 'jump', ms: FIRST }))
-    const during = await says('n2')
+  it('jump for a running program, and show the true time again once cleared', async () => {
+    await logDuration('install', () => clocks().set(['n2'], { kind: 'jump', ms: FIRST }))
+    const during = await readMeasurements('n2')
     expect(during.wallMs).toBeCloseTo(FIRST, 0)
     expect(during.monotonicMs).toBeCloseTo(0, 0)
-    expect((await says('n3')).wallMs).toBeCloseTo(0, 0)
+    expect((await readMeasurements('n3')).wallMs).toBeCloseTo(0, 0)
     const { n2, n3 } = await clocks().read(['n2', 'n3'])
     expect(n2).toMatchObject([{ process: 'spin', offsetMs: FIRST, wantedMs: FIRST }])
     expect(n3).toMatchObject([{ process: 'spin', offsetMs: 0, wantedMs: 0 }])
-    await measured('clear', () => clocks().clear('jump'))
-    expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+    await logDuration('clear', () => clocks().clear('jump'))
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
   it('drift and strobe on top of a jump, and each skew can be cleared separately', async () => {
@@ -109,30 +116,30 @@ describe('the clocks of a docker cluster', () => {
     const set = monotonicMs()
     await wait(1000)
     const before = monotonicMs()
-    const drifted = (await says('n2')).wallMs - 1000
+    const drifted = (await readMeasurements('n2')).wallMs - 1000
     // The drift must be a tenth of the elapsed time. The timestamps around the two calls bound that time.
     expect(drifted).toBeGreaterThan(0.099 * (before - set))
     expect(drifted).toBeLessThan(0.101 * (monotonicMs() - asked))
     await clocks().clear('drift')
-    expect((await says('n2')).wallMs).toBeCloseTo(1000, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(1000, 0)
     await clocks().set(['n2'], { kind: 'strobe', ms: 500, periodMs: 100 })
     const seen = new Set<number>()
-    const both = async () => seen.add(Math.round((await says('n2')).wallMs)).size
+    const both = async () => seen.add(Math.round((await readMeasurements('n2')).wallMs)).size
     await expect.poll(both, { timeout: 30_000 }).toBe(2)
     expect([...seen].toSorted((a, b) => a - b)).toEqual([1000, 1500])
     await clocks().clear('jump')
     await clocks().clear('strobe')
-    expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
   it('are shifted only in the named processes, and monotonic clocks are shifted on request', async () => {
     await clocks().set(['n2', 'n3'], { kind: 'jump', ms: 5000 }, { process: 'another' })
-    expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(0, 0)
     await clocks().set(['n2'], { kind: 'jump', ms: 5000 }, { process: 'spin', monotonic: true })
-    const { wallMs, monotonicMs } = await says('n2')
+    const { wallMs, monotonicMs } = await readMeasurements('n2')
     expect([wallMs, monotonicMs].map(Math.round)).toEqual([5000, 5000])
     await clocks().clear('jump')
-    const after = await says('n2')
+    const after = await readMeasurements('n2')
     expect([after.wallMs, after.monotonicMs].map((ms) => Math.round(ms) + 0)).toEqual([0, 0])
   })
 
@@ -151,20 +158,20 @@ describe('the clocks of a docker cluster', () => {
     await expect
       .poll(async () => (await clocks().read(['n3'])).n3, { timeout: 30_000 })
       .toMatchObject([{ process: 'spin', offsetMs: FIRST }])
-    expect((await says('n3')).wallMs).toBeCloseTo(FIRST, 0)
+    expect((await readMeasurements('n3')).wallMs).toBeCloseTo(FIRST, 0)
     await clocks().clear('jump')
   })
 
   it('jump in a paused node without resuming it', async () => {
     await cluster.processes!.pause(['n1'])
-    await measured('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
+    await logDuration('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
     expect((await cluster.processes!.state('n1')).state).toBe('paused')
     const { n1 } = await clocks().read(['n1'])
     expect(n1).toMatchObject([{ process: 'spin', offsetMs: FIRST }])
-    await measured('clear, paused', () => clocks().clear('jump'))
+    await logDuration('clear, paused', () => clocks().clear('jump'))
     expect((await cluster.processes!.state('n1')).state).toBe('paused')
     await cluster.processes!.resume(['n1'])
-    expect(await says('n1')).toMatchObject({ wrong: 0 })
+    expect(await readMeasurements('n1')).toMatchObject({ wrong: 0 })
   })
 
   it('jump in a process stopped by SIGSTOP without continuing it', async () => {
@@ -178,11 +185,11 @@ describe('the clocks of a docker cluster', () => {
     expect((await stateOf()).trim()).toBe('T')
     await clocks().set(['n2'], { kind: 'jump', ms: OTHER })
     process.kill(pid!, 'SIGCONT')
-    expect((await says('n2')).wallMs).toBeCloseTo(OTHER, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(OTHER, 0)
     await clocks().clear('jump')
   })
 
-  it('jump while processes constantly start and exit', async () => {
+  it('can be shifted while processes constantly start and exit', async () => {
     const storm = 'for n in 1 2 3 4; do (while [ -e /tmp/storm ]; do /bin/true; done) & done; wait'
     const running = sh('n2', `touch /tmp/storm; ${storm}`)
     try {
@@ -194,7 +201,7 @@ describe('the clocks of a docker cluster', () => {
       await sh('n2', 'rm /tmp/storm')
       await running
     }
-    expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
   it('cannot be shifted in a process that already has a tracer, and the error says why', async () => {
@@ -215,7 +222,7 @@ describe('the clocks of a docker cluster', () => {
       await running
     }
     await clocks().clear('jump')
-    expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+    expect((await readMeasurements('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
   it('cannot be shifted in a node that runs a program in an emulator', async () => {
@@ -239,13 +246,13 @@ describe('the clocks of a docker cluster', () => {
 
   it('survive hundreds of changes while four threads read the time in a loop', async () => {
     const { pid } = await cluster.processes!.state('n1')
-    const before = await says('n1')
+    const before = await readMeasurements('n1')
     for (let cycle = 0; cycle < CYCLES; cycle++) {
       await clocks().set(['n1'], { kind: 'jump', ms: FIRST })
       await clocks().set(['n1'], { kind: 'jump', ms: OTHER })
       await clocks().clear('jump')
     }
-    const after = await says('n1')
+    const after = await readMeasurements('n1')
     expect(after.answers).toBeGreaterThan(before.answers)
     expect(after.wrong).toBe(0)
     expect(await cluster.processes!.state('n1')).toMatchObject({ state: 'running', pid })
@@ -254,56 +261,57 @@ describe('the clocks of a docker cluster', () => {
 
 describe('the shims', () => {
   for (const name of ['x64', 'arm64'] as const)
-    it(`of ${name} match their assembly source`, async () => {
-      const { file, tools } = sources[name]
+    it(`match their assembly source on ${name}`, async () => {
+      const { file, tools } = shimSources[name]
       const printed = await sh('n2', assembleCommand(`/src/${file}`, tools))
       expect(parseShim(printed)).toEqual(shims[name])
     })
 
-  it('of x64 return the same times as shiftTime', () => drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
-  it('of arm64 return the same times as shiftTime', () =>
+  it('compute the same times as shiftTime on x64', () =>
+    drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
+  it('compute the same times as shiftTime on arm64', () =>
     drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
 })
 
 interface Case {
   readonly clock: number
   readonly t: bigint
-  readonly wall: Shift
-  readonly monotonic: Shift
+  readonly wall: ClockShift
+  readonly monotonic: ClockShift
   readonly bytes: Buffer
 }
 
 /** Cases for every clock ID, with shifts of all sizes. The seed is fixed, so that a failure reproduces. */
 function randomCases(): readonly Case[] {
-  const draw = random(4)
-  const big = (limit: number): bigint => BigInt(Math.round((draw.float() * 2 - 1) * limit))
+  const generator = random(4)
+  const big = (limit: number): bigint => BigInt(Math.round((generator.float() * 2 - 1) * limit))
   const t0 = 1_800_000_000_000_000_000n
-  const shift = (): Shift =>
-    draw.int(0, 4) === 0
+  const shift = (): ClockShift =>
+    generator.int(0, 4) === 0
       ? noShift
       : {
           t0: t0 + big(1e12),
-          offset: draw.pick([0n, big(1e9), big(1e15), -t0 * 2n]),
-          rate: draw.pick([0n, big(2 ** 32 / 10), big(2 ** 20)]),
-          half: draw.pick([0n, 1_000_000n + BigInt(draw.int(0, 1e9))]),
-          amplitude: draw.pick([0n, big(1e12)]),
+          offset: generator.pick([0n, big(1e9), big(1e15), -t0 * 2n]),
+          rate: generator.pick([0n, big(2 ** 32 / 10), big(2 ** 20)]),
+          half: generator.pick([0n, 1_000_000n + BigInt(generator.int(0, 1e9))]),
+          amplitude: generator.pick([0n, big(1e12)]),
         }
   return Array.from({ length: 3000 }, () => {
-    const clock = draw.pick([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 64, -6])
+    const clock = generator.pick([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 64, -6])
     const t = t0 + big(1e13)
     const [wall, monotonic] = [shift(), shift()]
     const start = Buffer.alloc(24)
     start.writeBigInt64LE(BigInt(clock), 0)
     start.writeBigInt64LE(t / 1_000_000_000n, 8)
     start.writeBigInt64LE(t % 1_000_000_000n, 16)
-    const header = encodeHeader(draw.int(0, 255), { wall, monotonic }, noShifts)
+    const header = encodeHeader(generator.int(0, 255), { wall, monotonic }, noShifts)
     return { clock, t, wall, monotonic, bytes: Buffer.concat([start, header]) }
   })
 }
 
 /** Links the shim against a stub for the real clock, and compares every result with `shiftTime`. */
 const drive = async (name: 'x64' | 'arm64', run: string): Promise<void> => {
-  const { tools } = sources[name]
+  const { tools } = shimSources[name]
   const { labels } = shims[name]
   const folder = `/tmp/${randomBytes(4).toString('hex')}`
   const places = Object.entries({
@@ -327,14 +335,17 @@ const drive = async (name: 'x64' | 'arm64', run: string): Promise<void> => {
   const answers = Buffer.from(printed, 'hex')
   expect(answers.length).toBe(cases.length * 40)
   cases.forEach(({ clock, t, wall, monotonic }, n) => {
-    const said = (field: number) => answers.readBigInt64LE(n * 40 + field * 8)
+    const readField = (field: number) => answers.readBigInt64LE(n * 40 + field * 8)
     const kind = [0, 5, 8, 11].includes(clock) ? wall : monotonic
     const expected = [0, 1, 4, 5, 6, 7, 8, 9, 11].includes(clock) ? shiftTime(t, kind) : t
     const day = shiftTime(t, wall)
     const seconds = (ns: bigint) => ns / 1_000_000_000n
-    expect({ n, clock: said(0) * 1_000_000_000n + said(1) }).toEqual({ n, clock: expected })
-    expect(said(2)).toBe(seconds(day))
-    expect(said(3)).toBe((day % 1_000_000_000n) / 1000n)
-    if (name === 'x64') expect(said(4)).toBe(seconds(day))
+    expect({ n, clock: readField(0) * 1_000_000_000n + readField(1) }).toEqual({
+      n,
+      clock: expected,
+    })
+    expect(readField(2)).toBe(seconds(day))
+    expect(readField(3)).toBe((day % 1_000_000_000n) / 1000n)
+    if (name === 'x64') expect(readField(4)).toBe(seconds(day))
   })
 }

@@ -22,10 +22,17 @@ import { findNode } from '../../cluster.ts'
 import type { Agent } from '../agent.ts'
 import type { VdsoAccess } from '../memory.ts'
 import type { DockerNode } from '../node.ts'
-import { decodeHeader, type Shifts, shiftTime } from './header.ts'
-import { type VdsoPatch, vdsoPatch } from './image.ts'
-import { type ClockTarget, Installer } from './installer.ts'
-import { headerOf, isSkewed, type NodeSkews, replaceSkew, type SetSkew, unskewed } from './skews.ts'
+import { type ClockShifts, decodeHeader, shiftTime } from './header.ts'
+import { computeVdsoPatch, type VdsoPatch } from './image.ts'
+import { type ClockTarget, PatchInstaller } from './installer.ts'
+import {
+  type ActiveSkew,
+  buildHeader,
+  isSkewed,
+  type NodeSkews,
+  noSkews,
+  replaceSkew,
+} from './skews.ts'
 
 const WATCH_MS = 30
 
@@ -51,7 +58,7 @@ interface RunningClocks extends Clocks {
   close(): void
 }
 
-export const nodeClocks = (parts: ClockParts): RunningClocks => new NodeClocks(parts)
+export const createNodeClocks = (parts: ClockParts): RunningClocks => new NodeClocks(parts)
 
 class NodeClocks implements RunningClocks {
   readonly #parts: ClockParts
@@ -82,12 +89,13 @@ class NodeClocks implements RunningClocks {
 
   read(nodes: readonly string[]): Promise<Readonly<Record<string, readonly ClockReading[]>>> {
     return this.#inTurn(async () => {
-      const patch = await this.#loaded()
-      const places = this.#places(nodes)
-      const processes = await new Installer(this.#memory, patch).scan(places)
+      const patch = await this.#loadPatch()
+      const targets = this.#targets(nodes)
+      const processes = await new PatchInstaller(this.#memory, patch).scan(targets)
       const { wall } = await this.#parts.agent.readTime()
-      const ahead = ({ wall: shift }: Shifts): number => Number(shiftTime(wall, shift) - wall) / 1e6
-      const readings = places.map(({ node, container, skews }) => {
+      const ahead = ({ wall: shift }: ClockShifts): number =>
+        Number(shiftTime(wall, shift) - wall) / 1e6
+      const readings = targets.map(({ node, container, skews }) => {
         const own = processes.filter((process) => process.container === container)
         const read = own.map(({ pid, name, bytes }): ClockReading => {
           const header = patch.headerIn(bytes)
@@ -95,7 +103,7 @@ class NodeClocks implements RunningClocks {
             pid,
             process: name,
             offsetMs: header === undefined ? 0 : ahead(decodeHeader(header)),
-            wantedMs: ahead(decodeHeader(headerOf(skews, name))),
+            wantedMs: ahead(decodeHeader(buildHeader(skews, name))),
             isSkewed: isSkewed(skews, name),
           }
         })
@@ -109,12 +117,12 @@ class NodeClocks implements RunningClocks {
     findNode(this.#parts.nodes, node)
     try {
       const before = await this.#readWallMs()
-      const said = await this.#parts.ask(node, AbortSignal.timeout(ASK_MS))
-      if (said === undefined) return undefined
+      const reported = await this.#parts.ask(node, AbortSignal.timeout(ASK_MS))
+      if (reported === undefined) return undefined
       const after = await this.#readWallMs()
       return {
-        offsetMs: said.ms - (before + after) / 2,
-        withinMs: said.withinMs + (after - before) / 2,
+        offsetMs: reported.ms - (before + after) / 2,
+        withinMs: reported.withinMs + (after - before) / 2,
       }
     } catch {
       // The node is stopped, partitioned or busy. The fault can still be verified by reading its processes' memory.
@@ -142,18 +150,22 @@ class NodeClocks implements RunningClocks {
       )
   }
 
-  #change(kind: Skew['kind'], nodes: readonly string[], next: SetSkew | undefined): Promise<void> {
+  #change(
+    kind: Skew['kind'],
+    nodes: readonly string[],
+    next: ActiveSkew | undefined,
+  ): Promise<void> {
     return this.#inTurn(async () => {
       const previous = new Map(this.#skews)
       for (const node of this.#names) {
-        const known = this.#skews.get(node) ?? unskewed
+        const known = this.#skews.get(node) ?? noSkews
         const had = known.now.some(({ skew }) => skew.kind === kind)
         const set = nodes.includes(node) ? next : undefined
         if (had || set !== undefined) this.#skews.set(node, replaceSkew(known, kind, set))
       }
       // Reconcile all nodes, not just the targets, because an earlier schism process may have left a clock shifted.
-      const places = this.#places(this.#names, previous)
-      await new Installer(this.#memory, await this.#loaded()).converge(places)
+      const targets = this.#targets(this.#names, previous)
+      await new PatchInstaller(this.#memory, await this.#loadPatch()).converge(targets)
       this.#watch()
     })
   }
@@ -163,19 +175,19 @@ class NodeClocks implements RunningClocks {
     clearTimeout(this.#watching)
     const shifted = [...this.#skews].flatMap(([node, { now }]) => (now.length > 0 ? [node] : []))
     if (shifted.length === 0) return
-    const look = async (): Promise<void> => {
-      await this.#inTurn(() => this.#look(shifted)).catch((error: unknown) => {
+    const rescan = async (): Promise<void> => {
+      await this.#inTurn(() => this.#rescan(shifted)).catch((error: unknown) => {
         // Stay silent if no clock is shifted any more, as after `close`.
         if (this.#skews.size > 0) this.#warn(error)
       })
       this.#watch()
     }
-    this.#watching = setTimeout(() => void look(), WATCH_MS)
+    this.#watching = setTimeout(() => void rescan(), WATCH_MS)
   }
 
-  async #look(nodes: readonly string[]): Promise<void> {
-    const installer = new Installer(this.#memory, await this.#loaded())
-    await installer.step(this.#places(nodes))
+  async #rescan(nodes: readonly string[]): Promise<void> {
+    const installer = new PatchInstaller(this.#memory, await this.#loadPatch())
+    await installer.step(this.#targets(nodes))
   }
 
   #warn(error: unknown): void {
@@ -184,20 +196,20 @@ class NodeClocks implements RunningClocks {
     this.#warned = message
   }
 
-  #places(
+  #targets(
     names: readonly string[],
     previous: ReadonlyMap<string, NodeSkews> = new Map(),
   ): readonly ClockTarget[] {
     return names.map((node) => ({
       node,
       container: describeContainer(findNode(this.#parts.nodes, node)),
-      skews: this.#skews.get(node) ?? unskewed,
+      skews: this.#skews.get(node) ?? noSkews,
       previous: previous.get(node),
     }))
   }
 
-  #loaded(): Promise<VdsoPatch> {
-    this.#patch ??= this.#memory.vdso().then(vdsoPatch)
+  #loadPatch(): Promise<VdsoPatch> {
+    this.#patch ??= this.#memory.vdso().then(computeVdsoPatch)
     return this.#patch
   }
 }

@@ -1,10 +1,24 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { decodeHeader, encodeHeader, noShift, noShifts, type Shift, shiftTime } from './header.ts'
-import { headerOf, replaceSkew, type SetSkew, type Skews, shiftOf, unskewed } from './skews.ts'
+import {
+  type ClockShift,
+  decodeHeader,
+  encodeHeader,
+  noShift,
+  noShifts,
+  shiftTime,
+} from './header.ts'
+import {
+  type ActiveSkew,
+  buildHeader,
+  noSkews,
+  replaceSkew,
+  type Skews,
+  sumSkews,
+} from './skews.ts'
 
 const big = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n })
-const shift: fc.Arbitrary<Shift> = fc.record({
+const shift: fc.Arbitrary<ClockShift> = fc.record({
   t0: big,
   offset: big,
   rate: big,
@@ -12,7 +26,7 @@ const shift: fc.Arbitrary<Shift> = fc.record({
   amplitude: big,
 })
 const since = (s: number) => ({ wall: BigInt(s) * 1_000_000_000n, monotonic: BigInt(s) })
-const set = (skew: SetSkew['skew'], s = 0, scope = {}): SetSkew => ({
+const set = (skew: ActiveSkew['skew'], s = 0, scope = {}): ActiveSkew => ({
   skew,
   scope,
   since: since(s),
@@ -20,7 +34,7 @@ const set = (skew: SetSkew['skew'], s = 0, scope = {}): SetSkew => ({
 /** How far the clock is ahead at second `s`, in ms. */
 const ahead = (skews: Skews, s: number) => {
   const t = since(s).wall
-  return Number(shiftTime(t, shiftOf(skews, 'wall')) - t) / 1e6
+  return Number(shiftTime(t, sumSkews(skews, 'wall')) - t) / 1e6
 }
 
 describe('a header', () => {
@@ -36,9 +50,9 @@ describe('a header', () => {
 
   test('is updated in its inactive slot and its counter, while the active slot stays the same', () => {
     const [first, second] = [set({ kind: 'jump', ms: 1 }), set({ kind: 'jump', ms: 2 })]
-    const before = replaceSkew(unskewed, 'jump', first)
+    const before = replaceSkew(noSkews, 'jump', first)
     const after = replaceSkew(before, 'jump', second)
-    const [a, b] = [headerOf(before, 'x'), headerOf(after, 'x')]
+    const [a, b] = [buildHeader(before, 'x'), buildHeader(after, 'x')]
     const slot = (header: Buffer, n: number) => header.subarray(16 + 96 * n, 16 + 96 * (n + 1))
     expect(slot(b, 1)).toEqual(slot(a, 1))
     expect(slot(b, 0)).not.toEqual(slot(a, 0))
@@ -70,14 +84,14 @@ describe('the shifted time', () => {
 
   test('applies only to the clocks and processes in the scope of the skew', () => {
     const skews = replaceSkew(
-      unskewed,
+      noSkews,
       'jump',
       set({ kind: 'jump', ms: 1 }, 0, { process: 'redis-server' }),
     )
-    expect(decodeHeader(headerOf(skews, 'redis-server')).wall.offset).toBe(1_000_000n)
-    expect(decodeHeader(headerOf(skews, 'redis-server')).monotonic).toEqual(noShift)
-    expect(decodeHeader(headerOf(skews, 'sh')).wall).toEqual(noShift)
-    const both = replaceSkew(unskewed, 'jump', set({ kind: 'jump', ms: 1 }, 0, { monotonic: true }))
-    expect(decodeHeader(headerOf(both, 'sh')).monotonic.offset).toBe(1_000_000n)
+    expect(decodeHeader(buildHeader(skews, 'redis-server')).wall.offset).toBe(1_000_000n)
+    expect(decodeHeader(buildHeader(skews, 'redis-server')).monotonic).toEqual(noShift)
+    expect(decodeHeader(buildHeader(skews, 'sh')).wall).toEqual(noShift)
+    const both = replaceSkew(noSkews, 'jump', set({ kind: 'jump', ms: 1 }, 0, { monotonic: true }))
+    expect(decodeHeader(buildHeader(both, 'sh')).monotonic.offset).toBe(1_000_000n)
   })
 })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { encodeHeader, HEADER_BYTES, noShifts } from './header.ts'
-import { vdsoPatch } from './image.ts'
+import { computeVdsoPatch } from './image.ts'
 
 const PAGE = 4096
 const X64 = { machine: 62, names: ['__vdso_clock_gettime', '__vdso_gettimeofday', '__vdso_time'] }
@@ -44,7 +44,10 @@ const elf = (
 }
 
 const header = encodeHeader(1, noShifts, noShifts)
-const apply = (image: Buffer, changes: ReturnType<ReturnType<typeof vdsoPatch>['install']>) => {
+const apply = (
+  image: Buffer,
+  changes: ReturnType<ReturnType<typeof computeVdsoPatch>['install']>,
+) => {
   const patched = Buffer.from(image)
   for (const { offset, text, old } of changes) {
     if (old !== undefined) expect(patched.subarray(offset, offset + old.length)).toEqual(old)
@@ -52,7 +55,7 @@ const apply = (image: Buffer, changes: ReturnType<ReturnType<typeof vdsoPatch>['
   }
   return patched
 }
-const scanned = (image: Buffer, ranges: ReturnType<typeof vdsoPatch>['ranges']) =>
+const scanned = (image: Buffer, ranges: ReturnType<typeof computeVdsoPatch>['ranges']) =>
   Buffer.concat(ranges.map(({ from, length }) => image.subarray(from, from + length)))
 
 describe('the patch of a vDSO', () => {
@@ -60,7 +63,7 @@ describe('the patch of a vDSO', () => {
     for (const behind of [0, 0x200, 0x400])
       test(`is detected by a scan and can be undone: ${name}, ${behind} bytes after the code`, () => {
         const image = elf(kind, { behind })
-        const patch = vdsoPatch(image)
+        const patch = computeVdsoPatch(image)
         expect(scanned(image, patch.ranges)).toEqual(patch.untouched)
         const patched = apply(image, patch.install(header))
         expect(scanned(patched, patch.ranges)).toEqual(patch.patched(header))
@@ -73,34 +76,38 @@ describe('the patch of a vDSO', () => {
       })
 
   test('is placed after all existing data if there is room', () => {
-    const [first] = vdsoPatch(elf(X64, { behind: 0x200 })).ranges
+    const [first] = computeVdsoPatch(elf(X64, { behind: 0x200 })).ranges
     expect(first).toEqual({ from: 0xc00, length: HEADER_BYTES })
   })
 
   test('overwrites the section table if there is no other room', () => {
-    const [first] = vdsoPatch(elf(X64, { end: 0xa00, behind: 0x5f0 })).ranges
+    const [first] = computeVdsoPatch(elf(X64, { end: 0xa00, behind: 0x5f0 })).ranges
     expect(first).toEqual({ from: 0xa00, length: HEADER_BYTES })
   })
 
   test('can be updated in place to a new header', () => {
-    const patch = vdsoPatch(elf(X64))
+    const patch = computeVdsoPatch(elf(X64))
     const next = encodeHeader(2, { ...noShifts, wall: { ...noShifts.wall, offset: 7n } }, noShifts)
     const image = apply(apply(elf(X64), patch.install(header)), patch.update(next))
     expect(scanned(image, patch.ranges)).toEqual(patch.patched(next))
   })
 
-  test('marks the overwritten bytes as unsafe for threads, except for the first byte', () => {
-    expect(vdsoPatch(elf(X64)).windows).toEqual([
+  test('lists the bytes inside each jump as places where no thread may be stopped', () => {
+    expect(computeVdsoPatch(elf(X64)).windows).toEqual([
       { from: 0x801, length: 4 },
       { from: 0x841, length: 4 },
       { from: 0x881, length: 4 },
     ])
-    expect(vdsoPatch(elf(ARM64)).windows).toEqual([])
+    expect(computeVdsoPatch(elf(ARM64)).windows).toEqual([])
   })
 
   test('fails if there is no room or no clock function, or the processor is unsupported', () => {
-    expect(() => vdsoPatch(elf(X64, { end: 0xe00 }))).toThrow(/512 free bytes where \d+ are needed/)
-    expect(() => vdsoPatch(elf({ machine: 62, names: ['getcpu'] }))).toThrow(/no __vdso_clock_get/)
-    expect(() => vdsoPatch(elf({ machine: 243, names: [] }))).toThrow(/x86-64 and arm64/)
+    expect(() => computeVdsoPatch(elf(X64, { end: 0xe00 }))).toThrow(
+      /512 free bytes where \d+ are needed/,
+    )
+    expect(() => computeVdsoPatch(elf({ machine: 62, names: ['getcpu'] }))).toThrow(
+      /no __vdso_clock_get/,
+    )
+    expect(() => computeVdsoPatch(elf({ machine: 243, names: [] }))).toThrow(/x86-64 and arm64/)
   })
 })

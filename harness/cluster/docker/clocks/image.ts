@@ -9,13 +9,13 @@
  * caller → clock_gettime (jump) → shim → trampoline (the overwritten instructions) → rest of clock_gettime
  */
 import { EnvironmentError } from '../../../errors.ts'
-import type { Change, Range } from '../memory.ts'
+import type { VdsoRange, VdsoWrite } from '../memory.ts'
 import { type Architecture, architectures, ENTRY_BYTES } from './architecture.ts'
 import { HEADER_BYTES } from './header.ts'
 
 export interface VdsoPatch {
   /** The byte ranges of the vDSO that show whether and how a process is patched. */
-  readonly ranges: readonly Range[]
+  readonly ranges: readonly VdsoRange[]
   /** The concatenated content of `ranges` in an unpatched process. */
   readonly untouched: Buffer
   /** The concatenated content of `ranges` in a process that is patched with this header. */
@@ -23,13 +23,13 @@ export interface VdsoPatch {
   /** Extracts the header from the content of `ranges`. Returns undefined if the process is not patched. */
   headerIn(bytes: Buffer): Buffer | undefined
   /** The ranges in which no thread may be stopped while the jumps are written: it would resume in the middle of a jump. */
-  readonly windows: readonly Range[]
+  readonly windows: readonly VdsoRange[]
   /** The writes that install the patch. All threads of the process must be stopped while they are applied. */
-  install(header: Buffer): readonly Change[]
+  install(header: Buffer): readonly VdsoWrite[]
   /** The writes that restore the original functions. The shim's code stays, because a thread may still be running it. */
-  remove(): readonly Change[]
+  remove(): readonly VdsoWrite[]
   /** Replaces the header while the process runs: fills the inactive slot, then increments the counter to switch to it. */
-  update(header: Buffer): readonly Change[]
+  update(header: Buffer): readonly VdsoWrite[]
 }
 
 interface Entry {
@@ -39,19 +39,19 @@ interface Entry {
 }
 
 /** Computes the patch for a vDSO image. @throws EnvironmentError with the reason, if this vDSO cannot be patched */
-export const vdsoPatch = (image: Buffer): VdsoPatch => {
+export const computeVdsoPatch = (image: Buffer): VdsoPatch => {
   const { architecture, symbols, end } = parse(image)
   const { shim } = architecture
   const code = Buffer.from(shim.code, 'hex')
-  const at = placeFor(code, image, end)
+  const at = findShimOffset(code, image, end)
   const entries = Object.entries(architecture.entries).flatMap(([name, label]): Entry[] => {
     const offset = symbols.get(name)
     if (offset === undefined) return []
     const first = image.subarray(offset, offset + ENTRY_BYTES)
-    const jump = architecture.jump(offset, at + shim.labels[label]!, first)
+    const jump = architecture.encodeJump(offset, at + shim.labels[label]!, first)
     return [{ offset, old: Buffer.from(first.subarray(0, jump.length)), jump }]
   })
-  withReal(code, architecture, { symbols, at, image })
+  writeTrampoline(code, architecture, { symbols, at, image })
   const ranges = [
     { from: at, length: HEADER_BYTES },
     ...entries.map(({ offset, jump }) => ({ from: offset, length: jump.length })),
@@ -90,7 +90,7 @@ export const vdsoPatch = (image: Buffer): VdsoPatch => {
 }
 
 /** Places the shim after all data in the image or, if there is no room, over the section table, which only debuggers read. */
-const placeFor = (code: Buffer, image: Buffer, end: number): number => {
+const findShimOffset = (code: Buffer, image: Buffer, end: number): number => {
   const used = image.findLastIndex((byte) => byte !== 0) + 1
   const at = [Math.max(used, end), end]
     .map((from) => (from + 63) & ~63)
@@ -102,16 +102,16 @@ const placeFor = (code: Buffer, image: Buffer, end: number): number => {
 }
 
 /** Fills the shim's `real` with a trampoline to the original function, or else with the system call. */
-const withReal = (
+const writeTrampoline = (
   code: Buffer,
-  { real, shim, moved, systemCall }: Architecture,
+  { real, shim, buildTrampoline, systemCall }: Architecture,
   where: { symbols: ReadonlyMap<string, number>; at: number; image: Buffer },
 ): void => {
   const { symbols, at, image } = where
   const from = symbols.get(real)
   if (from === undefined) throw new EnvironmentError(`this kernel's vDSO has no ${real}`)
   const { real: label = 0, end = 0 } = shim.labels
-  const text = moved(from, at + label, image.subarray(from, from + ENTRY_BYTES))
+  const text = buildTrampoline(from, at + label, image.subarray(from, from + ENTRY_BYTES))
   const fits = text !== undefined && text.length <= end - label
   code.set(fits ? text : systemCall, label)
 }
@@ -137,14 +137,14 @@ const parse = (image: Buffer): Parsed => {
     throw new EnvironmentError(
       "this processor's vDSO is not known here: x86-64 and arm64 are, with 64 bits",
     )
-  const word = (offset: number): number => Number(image.readBigUInt64LE(offset))
+  const readUint64 = (offset: number): number => Number(image.readBigUInt64LE(offset))
   const headers = Array.from({ length: image.readUInt16LE(56) }, (_, n) => {
-    const at = word(32) + n * image.readUInt16LE(54)
+    const at = readUint64(32) + n * image.readUInt16LE(54)
     return {
       type: image.readUInt32LE(at),
-      offset: word(at + 8),
-      address: word(at + 16),
-      size: word(at + 32),
+      offset: readUint64(at + 8),
+      address: readUint64(at + 16),
+      size: readUint64(at + 32),
     }
   })
   const load = headers.find(({ type }) => type === LOAD)
@@ -154,7 +154,7 @@ const parse = (image: Buffer): Parsed => {
   const bias = load.address - load.offset
   const tables = new Map<number, number>()
   for (let at = dynamic.offset; at < dynamic.offset + dynamic.size; at += 16)
-    tables.set(word(at), word(at + 8) - bias)
+    tables.set(readUint64(at), readUint64(at + 8) - bias)
   const strings = tables.get(STRING_TABLE) ?? 0
   const table = tables.get(SYMBOL_TABLE) ?? 0
   const hash = tables.get(HASH)
@@ -164,7 +164,7 @@ const parse = (image: Buffer): Parsed => {
   for (let n = 0; n < count; n++) {
     const at = table + n * SYMBOL_BYTES
     const name = strings + image.readUInt32LE(at)
-    symbols.set(image.toString('latin1', name, image.indexOf(0, name)), word(at + 8) - bias)
+    symbols.set(image.toString('latin1', name, image.indexOf(0, name)), readUint64(at + 8) - bias)
   }
   return { architecture, symbols, end: load.offset + load.size }
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { Change, Outcomes, Scanned, VdsoAccess } from '../memory.ts'
+import type { ScannedProcess, VdsoAccess, VdsoWrite, WriteOutcomes } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
-import { Installer } from './installer.ts'
-import { headerOf, type NodeSkews, replaceSkew, unskewed } from './skews.ts'
+import { PatchInstaller } from './installer.ts'
+import { buildHeader, type NodeSkews, noSkews, replaceSkew } from './skews.ts'
 
 const C = 'c'.repeat(64)
 
@@ -34,7 +34,7 @@ class ToyMemory implements VdsoAccess {
   ) {}
   vdso = async () => Buffer.alloc(0)
   scan: VdsoAccess['scan'] = async (_, containers) =>
-    [...this.processes].flatMap(([pid, { bytes, name = 'toy', base = 1 }]): Scanned[] =>
+    [...this.processes].flatMap(([pid, { bytes, name = 'toy', base = 1 }]): ScannedProcess[] =>
       containers.get(C)?.equals(bytes) ? [] : [{ container: C, pid, base, name, bytes }],
     )
   findUnshiftable: VdsoAccess['findUnshiftable'] = async () => undefined
@@ -46,9 +46,9 @@ class ToyMemory implements VdsoAccess {
     this.write('patch', changes, processes)
   private write(
     how: string,
-    changes: readonly Change[],
+    changes: readonly VdsoWrite[],
     processes: Parameters<VdsoAccess['poke']>[1],
-  ): Outcomes {
+  ): WriteOutcomes {
     return new Map(
       processes.map(({ pid }) => {
         const toy = this.processes.get(pid)
@@ -68,17 +68,17 @@ const at = (ms: number, process?: string) => ({
   scope: process === undefined ? {} : { process },
   since: { wall: 0n, monotonic: 0n },
 })
-const first = replaceSkew(unskewed, 'jump', at(1))
+const first = replaceSkew(noSkews, 'jump', at(1))
 const second = replaceSkew(first, 'jump', at(2))
 const none = replaceSkew(second, 'jump', undefined)
 const fresh = (more: Partial<Toy> = {}): Toy => ({ bytes: patch.untouched, ...more })
 const holding = (skews: NodeSkews, more: Partial<Toy> = {}): Toy => ({
-  bytes: headerOf(skews, 'toy'),
+  bytes: buildHeader(skews, 'toy'),
   ...more,
 })
 const converge = async (memory: ToyMemory, skews: NodeSkews, previous?: NodeSkews) => {
   const place = { node: 'n1', container: C, skews, ...(previous && { previous }) }
-  await new Installer(memory, patch).converge([place])
+  await new PatchInstaller(memory, patch).converge([place])
   return memory.done
 }
 
@@ -91,8 +91,8 @@ describe('the installer', () => {
       ]),
     )
     expect(await converge(memory, second, first)).toEqual(['poke 1 ok', 'patch 2 ok'])
-    expect(memory.processes.get(1)!.bytes).toEqual(headerOf(second, 'toy'))
-    expect(memory.processes.get(2)!.bytes).toEqual(headerOf(second, 'toy'))
+    expect(memory.processes.get(1)!.bytes).toEqual(buildHeader(second, 'toy'))
+    expect(memory.processes.get(2)!.bytes).toEqual(buildHeader(second, 'toy'))
   })
 
   test('stops and repatches a process that has missed an update', async () => {
@@ -110,11 +110,11 @@ describe('the installer', () => {
     )
     expect(await converge(memory, none, second)).toEqual(['patch 1 ok'])
     const forgetful = new ToyMemory(new Map([[1, holding(second)]]))
-    expect(await converge(forgetful, unskewed)).toEqual(['patch 1 ok'])
+    expect(await converge(forgetful, noSkews)).toEqual(['patch 1 ok'])
     expect(forgetful.processes.get(1)!.bytes).toEqual(patch.untouched)
   })
 
-  test('retries when a thread is in the way, and tolerates processes that exit', async () => {
+  test('retries when a thread is executing the bytes to patch, and tolerates processes that exit', async () => {
     const memory = new ToyMemory(
       new Map([
         [1, fresh({ answers: ['busy', 'changed'] })],
@@ -134,14 +134,14 @@ describe('the installer', () => {
     expect(await converge(memory, second, first)).toEqual(['patch 1 ok'])
   })
 
-  test('leaves processes of other names alone', async () => {
+  test('patches only the processes with the requested name', async () => {
     const memory = new ToyMemory(
       new Map([
         [1, fresh({ name: 'sh' })],
         [2, fresh()],
       ]),
     )
-    expect(await converge(memory, replaceSkew(unskewed, 'jump', at(1, 'toy')))).toEqual([
+    expect(await converge(memory, replaceSkew(noSkews, 'jump', at(1, 'toy')))).toEqual([
       'patch 2 ok',
     ])
   })

@@ -5,9 +5,9 @@
  */
 import { monotonicMs } from '../../../clock.ts'
 import { EnvironmentError } from '../../../errors.ts'
-import type { Mapped, Outcomes, Scanned, VdsoAccess } from '../memory.ts'
+import type { MappedProcess, ScannedProcess, VdsoAccess, WriteOutcomes } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
-import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
+import { buildHeader, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 
 /** How long to retry. A thread may be executing the bytes to be patched, and new processes keep starting. */
 const CONVERGE_MS = 15_000
@@ -21,50 +21,50 @@ export interface ClockTarget {
   readonly previous?: NodeSkews | undefined
 }
 
-export class Installer {
+export class PatchInstaller {
   constructor(
     private readonly memory: VdsoAccess,
     private readonly patch: VdsoPatch,
   ) {}
 
   /** Lists all processes of these nodes, with the current bytes of their patch ranges. */
-  scan(places: readonly ClockTarget[]): Promise<readonly Scanned[]> {
+  scan(targets: readonly ClockTarget[]): Promise<readonly ScannedProcess[]> {
     return this.memory.scan(
       this.patch.ranges,
-      new Map(places.map(({ container }) => [container, undefined])),
+      new Map(targets.map(({ container }) => [container, undefined])),
     )
   }
 
   /** Returns when every process has the wanted shifts. @throws EnvironmentError naming a process that cannot be patched */
-  async converge(places: readonly ClockTarget[]): Promise<void> {
+  async converge(targets: readonly ClockTarget[]): Promise<void> {
     const deadline = monotonicMs() + CONVERGE_MS
     for (let pause = 1; ; pause = Math.min(2 * pause, 20)) {
-      const wrong = await this.step(places)
+      const wrong = await this.step(targets)
       if (wrong.length === 0) return
       const failed = wrong.find(({ reason }) => !transient.includes(reason))
       const late = monotonicMs() > deadline ? wrong[0] : undefined
-      if (failed ?? late) throw new EnvironmentError(complaint((failed ?? late)!, places))
+      if (failed ?? late) throw new EnvironmentError(describeFailure((failed ?? late)!, targets))
       // Wait before the next pass, unless all writes succeeded and only need to be verified.
       if (wrong.some(({ reason }) => reason !== 'ok')) await wait(pause)
     }
   }
 
   /** Makes one pass: patches every process that differs from the wanted state, and returns the outcome for each. */
-  async step(places: readonly ClockTarget[]): Promise<readonly Correction[]> {
-    const known = places.map(
+  async step(targets: readonly ClockTarget[]): Promise<readonly Correction[]> {
+    const known = targets.map(
       ({ container, skews }) =>
         [container, isUniform(skews) ? this.wanted(skews, '') : undefined] as const,
     )
     const scanned = await this.memory.scan(this.patch.ranges, new Map(known))
-    const placeOf = new Map(places.map((place) => [place.container, place]))
+    const targetByContainer = new Map(targets.map((target) => [target.container, target]))
     const batches = new Map<string, Batch>()
     for (const process of scanned) {
-      const place = placeOf.get(process.container)!
-      const wanted = this.wanted(place.skews, process.name)
+      const target = targetByContainer.get(process.container)!
+      const wanted = this.wanted(target.skews, process.name)
       if (process.bytes.equals(wanted)) continue
-      const how = this.how(process, place)
+      const how = this.how(process, target)
       const key = `${how} ${wanted.toString('hex')}`
-      const batch = batches.get(key) ?? { how, skews: place.skews, processes: [] }
+      const batch = batches.get(key) ?? { how, skews: target.skews, processes: [] }
       batch.processes.push(process)
       batches.set(key, batch)
     }
@@ -73,23 +73,26 @@ export class Installer {
 
   private wanted(skews: NodeSkews, process: string): Buffer {
     return isSkewed(skews, process)
-      ? this.patch.patched(headerOf(skews, process))
+      ? this.patch.patched(buildHeader(skews, process))
       : this.patch.untouched
   }
 
-  private how({ base, bytes, name }: Scanned, { skews, previous }: ClockTarget): Batch['how'] {
+  private how(
+    { base, bytes, name }: ScannedProcess,
+    { skews, previous }: ClockTarget,
+  ): Batch['how'] {
     if (base === 0 || bytes.length < this.patch.untouched.length) return 'cannot'
     if (!isSkewed(skews, name)) return 'remove'
     const holdsPrevious =
       previous !== undefined &&
       isSkewed(previous, name) &&
       skews.changes === previous.changes + 1 &&
-      bytes.equals(this.patch.patched(headerOf(previous, name)))
+      bytes.equals(this.patch.patched(buildHeader(previous, name)))
     return holdsPrevious ? 'update' : 'install'
   }
 
   private async correct({ how, skews, processes }: Batch): Promise<readonly Correction[]> {
-    const outcomes = await this.write(how, headerOf(skews, processes[0]!.name), processes)
+    const outcomes = await this.write(how, buildHeader(skews, processes[0]!.name), processes)
     return processes.map((process) => ({
       process,
       reason: outcomes.get(process.pid) ?? 'gone',
@@ -99,8 +102,8 @@ export class Installer {
   private async write(
     how: Batch['how'],
     header: Buffer,
-    processes: readonly Mapped[],
-  ): Promise<Outcomes> {
+    processes: readonly MappedProcess[],
+  ): Promise<WriteOutcomes> {
     const { memory, patch } = this
     switch (how) {
       case 'cannot':
@@ -123,19 +126,22 @@ export class Installer {
 interface Batch {
   readonly how: 'install' | 'update' | 'remove' | 'cannot'
   readonly skews: NodeSkews
-  readonly processes: Scanned[]
+  readonly processes: ScannedProcess[]
 }
 
 interface Correction {
-  readonly process: Scanned
+  readonly process: ScannedProcess
   readonly reason: string
 }
 
 /** Outcomes that lead to another pass instead of an error. */
 const transient = ['ok', 'gone', 'busy', 'changed']
 
-const complaint = ({ process, reason }: Correction, places: readonly ClockTarget[]): string => {
-  const node = places.find(({ container }) => container === process.container)?.node
+const describeFailure = (
+  { process, reason }: Correction,
+  targets: readonly ClockTarget[],
+): string => {
+  const node = targets.find(({ container }) => container === process.container)?.node
   const why = { busy: 'never stops', changed: 'holds a changed vDSO' }[reason] ?? reason
   return `${node}: the clock of process ${process.pid} (${process.name}) cannot be shifted: it ${why}`
 }

@@ -1,9 +1,9 @@
 /** Tests whether clocks can be shifted on this engine: sets a process in the agent an hour ahead, and back again. */
 import { EnvironmentError, messageOf } from '../../../errors.ts'
 import type { Agent } from '../agent.ts'
-import { vdsoPatch } from './image.ts'
-import { Installer } from './installer.ts'
-import { type NodeSkews, replaceSkew, unskewed } from './skews.ts'
+import { computeVdsoPatch } from './image.ts'
+import { PatchInstaller } from './installer.ts'
+import { type NodeSkews, noSkews, replaceSkew } from './skews.ts'
 
 const NAME = 'schism-clock'
 const HOUR_MS = 3_600_000
@@ -19,21 +19,21 @@ const tried = new WeakMap<Agent, Promise<true | string>>()
 
 /** Returns true, or the reason why clocks cannot be shifted. The result is cached per agent. */
 export const tryClock = (agent: Agent): Promise<true | string> => {
-  const answer = tried.get(agent) ?? attempt(agent)
+  const answer = tried.get(agent) ?? runTrial(agent)
   tried.set(agent, answer)
   return answer
 }
 
-const attempt = async (agent: Agent): Promise<true | string> => {
+const runTrial = async (agent: Agent): Promise<true | string> => {
   let pid = ''
   try {
-    const installer = new Installer(agent.memory, vdsoPatch(await agent.memory.vdso()))
+    const installer = new PatchInstaller(agent.memory, computeVdsoPatch(await agent.memory.vdso()))
     const background = `perl -e '${program}' </dev/null >/dev/null 2>&1 & echo $!`
     pid = (await agent.run(['sh', '-c', background])).trim()
     const container = `${agent.containerId}/only/${pid}`
     const since = { wall: 0n, monotonic: 0n }
     const skew = { kind: 'jump', ms: HOUR_MS } as const
-    const ahead = replaceSkew(unskewed, 'jump', { skew, scope: { process: NAME }, since })
+    const ahead = replaceSkew(noSkews, 'jump', { skew, scope: { process: NAME }, since })
     const put = (skews: NodeSkews) => installer.converge([{ node: 'the agent', container, skews }])
     await awaitOffset(agent, 0, async () => {})
     await awaitOffset(agent, HOUR_MS, () => put(ahead))
@@ -57,9 +57,9 @@ const awaitOffset = async (
   for (let tries = 0; tries < 25; tries++) {
     await put()
     await new Promise((resolve) => setTimeout(resolve, 40))
-    const said = await agent.run(['sh', '-c', 'cat /tmp/clock || true'])
+    const output = await agent.run(['sh', '-c', 'cat /tmp/clock || true'])
     const nowMs = Number((await agent.readTime()).wall / 1_000_000n)
-    offsetMs = said === '' ? Number.NaN : Number(said) * 1000 - nowMs
+    offsetMs = output === '' ? Number.NaN : Number(output) * 1000 - nowMs
     if (Math.abs(offsetMs - aheadMs) < 3000) return
   }
   throw new EnvironmentError(

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { jump, moved } from './x64.ts'
+import { buildTrampoline, encodeJump } from './x64.ts'
 
 const bytes = (hex: string) => Buffer.from(hex.replaceAll(' ', '').padEnd(64, '9'), 'hex')
 const FROM = 0x1000
 const AT = 0x1800
 
 /** The relocated code without the jump back, and the offset in the original function at which that jump lands. */
-const movedTo = (hex: string) => {
-  const code = moved(FROM, AT, bytes(hex))
+const relocate = (hex: string) => {
+  const code = buildTrampoline(FROM, AT, bytes(hex))
   if (code === undefined) return undefined
   const own = code.length - 5
   expect(code[own]).toBe(0xe9)
@@ -17,29 +17,29 @@ const movedTo = (hex: string) => {
 
 describe('an x86-64 function', () => {
   test('is redirected by a five-byte jump', () => {
-    expect(jump(FROM, AT).toString('hex')).toBe('e9fb070000')
-    expect(jump(AT, FROM).toString('hex')).toBe('e9fbf7ffff')
+    expect(encodeJump(FROM, AT).toString('hex')).toBe('e9fb070000')
+    expect(encodeJump(AT, FROM).toString('hex')).toBe('e9fbf7ffff')
   })
 
   test('that sets up a frame pointer can be relocated', () => {
     // push %rbp; mov %rsp,%rbp; push %r14 (Linux 6.18)
-    expect(movedTo('55 4889e5 4156 53')).toEqual({ code: '554889e54156', covers: 6 })
+    expect(relocate('55 4889e5 4156 53')).toEqual({ code: '554889e54156', covers: 6 })
   })
 
   test('that begins with a landing pad can be relocated', () => {
-    expect(movedTo('f30f1efa 55 4889e5')).toEqual({ code: 'f30f1efa55', covers: 5 })
+    expect(relocate('f30f1efa 55 4889e5')).toEqual({ code: 'f30f1efa55', covers: 5 })
   })
 
   test('keeps its branch targets when it is relocated', () => {
     // cmp $0x17,%edi; ja +0x40. The jump gets a 32-bit displacement, relative to its new address.
-    const near = movedTo('83ff17 7740 90')
+    const near = relocate('83ff17 7740 90')
     const distance = FROM + 5 + 0x40 - (AT + 3 + 6)
     const far = Buffer.alloc(4)
     far.writeInt32LE(distance)
     expect(near).toEqual({ code: `83ff170f87${far.toString('hex')}`, covers: 5 })
     const long = Buffer.alloc(4)
     long.writeInt32LE(FROM + 9 + 0x100 - (AT + 9))
-    expect(movedTo('83ff17 0f8700010000')).toEqual({
+    expect(relocate('83ff17 0f8700010000')).toEqual({
       code: `83ff170f87${long.toString('hex')}`,
       covers: 9,
     })
@@ -57,12 +57,12 @@ describe('an x86-64 function', () => {
       '488d4610 90', // lea 0x10(%rsi),%rax; nop
     ]) {
       const plain = code.replaceAll(' ', '')
-      expect(movedTo(code)).toEqual({ code: plain, covers: plain.length / 2 })
+      expect(relocate(code)).toEqual({ code: plain, covers: plain.length / 2 })
     }
   })
 
   test('with a RIP-relative operand or an unknown instruction cannot be relocated', () => {
     for (const code of ['488d35 00010000', '8b05 00010000', 'e800010000', '0f01f9 90 90', 'c3'])
-      expect(moved(FROM, AT, bytes(code))).toBeUndefined()
+      expect(buildTrampoline(FROM, AT, bytes(code))).toBeUndefined()
   })
 })

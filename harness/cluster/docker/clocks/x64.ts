@@ -12,33 +12,34 @@
 const JUMP_BYTES = 5
 
 /** `jmp` from one address (or offset) to another. */
-export const jump = (from: number, to: number): Buffer => withDistance([0xe9], from, to)
+export const encodeJump = (from: number, to: number): Buffer =>
+  encodeWithDisplacement([0xe9], from, to)
 
 /**
  * A trampoline for address `at`: the instructions that the jump overwrites, then a jump back. Undefined if that is
  * impossible.
  */
-export const moved = (from: number, at: number, old: Buffer): Buffer | undefined => {
+export const buildTrampoline = (from: number, at: number, old: Buffer): Buffer | undefined => {
   const parts: Buffer[] = []
   let read = 0
   let written = 0
   while (read < JUMP_BYTES) {
     const length = plainLength(old.subarray(read))
-    const branch = length === undefined ? branchOf(old.subarray(read)) : undefined
+    const branch = length === undefined ? decodeBranch(old.subarray(read)) : undefined
     if (length === undefined && branch === undefined) return undefined
     const part =
       branch === undefined
         ? old.subarray(read, read + length!)
-        : withDistance([0x0f, branch.code], at + written, from + read + branch.to)
+        : encodeWithDisplacement([0x0f, branch.code], at + written, from + read + branch.to)
     parts.push(part)
     read += length ?? branch!.length
     written += part.length
   }
-  return Buffer.concat([...parts, jump(at + written, from + read)])
+  return Buffer.concat([...parts, encodeJump(at + written, from + read)])
 }
 
 /** Encodes an instruction with a 32-bit displacement, which is relative to the end of the instruction. */
-const withDistance = (code: readonly number[], from: number, to: number): Buffer => {
+const encodeWithDisplacement = (code: readonly number[], from: number, to: number): Buffer => {
   const bytes = Buffer.alloc(code.length + 4)
   bytes.set(code)
   bytes.writeInt32LE(to - (from + bytes.length), code.length)
@@ -46,7 +47,7 @@ const withDistance = (code: readonly number[], from: number, to: number): Buffer
 }
 
 /** Decodes a conditional jump: the opcode of its long form, its length, and its target relative to its start. */
-const branchOf = (
+const decodeBranch = (
   bytes: Buffer,
 ): { readonly code: number; readonly length: number; readonly to: number } | undefined => {
   const [first = 0, second = 0] = bytes
@@ -56,7 +57,7 @@ const branchOf = (
 }
 
 /** Maps opcodes that take a ModRM byte to the size of their immediate operand. */
-const withModRm = new Map<number, number>([
+const immediateSizes = new Map<number, number>([
   ...[0x01, 0x03, 0x09, 0x0b, 0x21, 0x23, 0x29, 0x2b, 0x31, 0x33, 0x39, 0x3b].map(
     (code) => [code, 0] as const,
   ),
@@ -77,10 +78,10 @@ const plainLength = (bytes: Buffer): number | undefined => {
   if (code >> 4 === 5) return prefix + 1 // push, pop
   if (code === 0x90) return prefix + 1 // nop
   if (code >> 3 === 0xb8 >> 3 && prefix === 0) return 5 // mov of an immediate
-  const behind = withModRm.get(code)
-  if (behind === undefined) return undefined
+  const immediateSize = immediateSizes.get(code)
+  if (immediateSize === undefined) return undefined
   const operand = operandLength(bytes.subarray(prefix + 1))
-  return operand === undefined ? undefined : prefix + 1 + operand + behind
+  return operand === undefined ? undefined : prefix + 1 + operand + immediateSize
 }
 
 /** The length of a ModRM byte with its SIB byte and displacement; undefined for a RIP-relative operand. */

@@ -15,13 +15,17 @@ export class UnexpectedResponse extends Error {
   }
 }
 
-export const codeOf = (error: unknown): string => String(Object(error).code ?? '')
+export const readErrorCode = (error: unknown): string => String(Object(error).code ?? '')
 
 /** Formats an engine's address for messages, with the variable or Docker context that it came from. */
 export const describeEndpoint = ({ address, source }: Endpoint): string =>
   source === undefined ? address : `${address} (${source})`
 
-export const explain = (endpoint: Endpoint, error: unknown, platform: NodeJS.Platform): string => {
+export const explainConnectionError = (
+  endpoint: Endpoint,
+  error: unknown,
+  platform: NodeJS.Platform,
+): string => {
   if (endpoint.kind === 'socket') return explainSocket(endpoint, error, platform)
   return endpoint.kind === 'tcp' ? explainTcp(endpoint, error) : explainSsh(endpoint, error)
 }
@@ -39,20 +43,20 @@ const explainSocket = (
   error: unknown,
   platform: NodeJS.Platform,
 ): string => {
-  const code = codeOf(error)
+  const code = readErrorCode(error)
   if (code === 'EACCES' || code === 'EPERM')
     return `permission denied on ${describeEndpoint(endpoint)}: ${howToGetAccess(endpoint, platform)}`
   const start = findProduct(endpoint.path)?.howToStart
   const isAbsent = code === 'ENOENT' || code === 'ECONNREFUSED'
-  const place = `no Docker engine answers at ${describeEndpoint(endpoint)}`
-  if (!isAbsent) return `${place}: ${messageOf(error)}; ${start ?? 'restart the engine'}`
+  const location = `no Docker engine answers at ${describeEndpoint(endpoint)}`
+  if (!isAbsent) return `${location}: ${messageOf(error)}; ${start ?? 'restart the engine'}`
   const { source } = endpoint
-  if (source === undefined) return `${place}: ${start ?? howToInstall(platform)}`
+  if (source === undefined) return `${location}: ${start ?? howToInstall(platform)}`
   // Also suggest changing the setting, which may be left over from an engine that is no longer used.
   const other = source.startsWith('Docker context')
     ? 'choose another with "docker context use"'
     : `unset ${source}`
-  return `${place}: ${start ?? 'start that engine'}, or ${other}`
+  return `${location}: ${start ?? 'start that engine'}, or ${other}`
 }
 
 const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): string => {
@@ -64,12 +68,12 @@ const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): st
 }
 
 const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
-  const place = describeEndpoint(endpoint)
+  const location = describeEndpoint(endpoint)
   const { tls } = endpoint
-  const code = codeOf(error)
+  const code = readErrorCode(error)
   if (error instanceof UnexpectedResponse && tls === undefined && error.status === 400)
     return (
-      `the server at ${place} seems to expect TLS: ` +
+      `the server at ${location} seems to expect TLS: ` +
       'set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem'
     )
   if (tls !== undefined) {
@@ -79,31 +83,31 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
       /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ??
       messageOf(error)
     if (/wrong version number|packet length too long/.test(reason))
-      return `the server at ${place} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
+      return `the server at ${location} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
     if (/alert.*(certificate|unknown ca)/.test(reason))
-      return `the Docker engine at ${place} rejects the client certificate (${reason}): check cert.pem and key.pem in ${tls.folder}`
+      return `the Docker engine at ${location} rejects the client certificate (${reason}): check cert.pem and key.pem in ${tls.folder}`
     if (code.startsWith('ERR_OSSL'))
       return `cannot use cert.pem and key.pem in ${tls.folder} (${reason}): expected a certificate and its unencrypted key, in PEM`
     if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-      return `the certificate of ${place} is for another name (${reason}): use one of its names in the address`
+      return `the certificate of ${location} is for another name (${reason}): use one of its names in the address`
     if (/CERT|SIGNATURE/.test(code))
-      return `the certificate of ${place} is not trusted (${reason}): check ca.pem in ${tls.folder}`
+      return `the certificate of ${location} is not trusted (${reason}): check ca.pem in ${tls.folder}`
   }
   // Fall back to the code: if a host name has several addresses, Node's error has no message.
   const reason = messageOf(error) || code
-  return `no Docker engine answers at ${place}: ${reason}; check the address, and that the engine has started`
+  return `no Docker engine answers at ${location}: ${reason}; check the address, and that the engine has started`
 }
 
 const explainSsh = (endpoint: SshEndpoint, error: unknown): string => {
-  const place = describeEndpoint(endpoint)
-  if (codeOf(error) === 'ENOENT')
-    return `cannot reach ${place}: there is no ssh program in PATH; install OpenSSH's client`
+  const location = describeEndpoint(endpoint)
+  if (readErrorCode(error) === 'ENOENT')
+    return `cannot reach ${location}: there is no ssh program in PATH; install OpenSSH's client`
   const login = ['ssh', ...endpoint.destination.filter((word) => word !== '--')].join(' ')
   const reason = messageOf(error).replace(/\.$/, '')
   if (error instanceof SshFailure && error.exitCode === 255)
-    return `cannot log in to ${place}: ${reason}; "${login}" must work without a question`
+    return `cannot log in to ${location}: ${reason}; "${login}" must work without a question`
   if (error instanceof UnexpectedResponse && error.status === undefined)
-    return `no Docker engine answers at ${place}: ${reason}; the shell on the server must print nothing when it starts`
+    return `no Docker engine answers at ${location}: ${reason}; the shell on the server must print nothing when it starts`
   const check = [login, ...endpoint.command.slice(0, -2), 'version'].join(' ')
-  return `no Docker engine answers at ${place}: ${reason}; "${check}" must work`
+  return `no Docker engine answers at ${location}: ${reason}; "${check}" must work`
 }

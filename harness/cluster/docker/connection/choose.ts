@@ -14,7 +14,7 @@ import {
   type Endpoint,
   NoEngine,
   parseAddress,
-  type Tls,
+  type TlsSettings,
 } from './endpoint.ts'
 
 /** The environment variables that affect which engine is chosen. */
@@ -34,7 +34,7 @@ const VARIABLES = [
 ] as const
 
 /** The machine that schism runs on. */
-export interface Machine {
+export interface ControllerHost {
   readonly env: Readonly<Partial<Record<(typeof VARIABLES)[number], string>>>
   readonly platform: NodeJS.Platform
   readonly home: string
@@ -43,7 +43,7 @@ export interface Machine {
 }
 
 /** Describes this machine. An empty environment variable counts as unset, as it does for `docker`. */
-export const currentHost = (): Machine => ({
+export const describeControllerHost = (): ControllerHost => ({
   env: Object.fromEntries(VARIABLES.map((name) => [name, process.env[name] || undefined])),
   platform: process.platform,
   home: findHome(),
@@ -60,16 +60,16 @@ const findHome = (): string => {
   }
 }
 
-export type Candidates = readonly [Endpoint, ...Endpoint[]]
+export type EngineCandidates = readonly [Endpoint, ...Endpoint[]]
 
 /** The engine that the user has configured, or else the well-known sockets in order. @throws NoEngine for an invalid setting */
-export const listCandidates = (machine: Machine): Candidates => {
+export const listCandidates = (machine: ControllerHost): EngineCandidates => {
   const { env } = machine
-  if (env.DOCKER_HOST) return [endpointAt(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
+  if (env.DOCKER_HOST) return [parseEndpoint(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
   const context = env.DOCKER_CONTEXT ?? readCurrentContext(machine)
   if (context && context !== 'default') return [readContext(context, machine)]
   const tlsVariable = (['DOCKER_TLS_VERIFY', 'DOCKER_TLS'] as const).find((name) => env[name])
-  if (tlsVariable) return [endpointAt('tcp://localhost:2376', tlsVariable, machine)]
+  if (tlsVariable) return [parseEndpoint('tcp://localhost:2376', tlsVariable, machine)]
   const standard = machine.platform === 'win32' ? DEFAULT_PIPE : DEFAULT_SOCKET
   if (env.DOCKER_CONTEXT) return [parseAddress(standard, { source: 'DOCKER_CONTEXT' })]
   if (env.CONTAINER_HOST) {
@@ -80,15 +80,15 @@ export const listCandidates = (machine: Machine): Candidates => {
   return [
     parseAddress(standard),
     ...usualSockets(machine).map((address) => parseAddress(address)),
-    ...service.map((address) => endpointAt(address, 'DOCKER_TLS_CERTDIR', machine)),
+    ...service.map((address) => parseEndpoint(address, 'DOCKER_TLS_CERTDIR', machine)),
   ]
 }
 
 /** Parses an address, with TLS settings from the environment variables. @throws NoEngine */
-export const endpointAt = (address: string, source: string, machine: Machine): Endpoint =>
+export const parseEndpoint = (address: string, source: string, machine: ControllerHost): Endpoint =>
   parseAddress(address, { source, readTls: () => readTlsOfVariables(machine) })
 
-const usualSockets = ({ env, platform, home, temp, uid }: Machine): readonly string[] => {
+const usualSockets = ({ env, platform, home, temp, uid }: ControllerHost): readonly string[] => {
   if (platform === 'win32')
     return ['dockerDesktopLinuxEngine', 'podman-machine-default'].map(
       (name) => `npipe:////./pipe/${name}`,
@@ -113,7 +113,8 @@ const usualSockets = ({ env, platform, home, temp, uid }: Machine): readonly str
   ].map((path) => `unix://${path}`)
 }
 
-const configFolder = ({ env, home }: Machine): string => env.DOCKER_CONFIG ?? join(home, '.docker')
+const configFolder = ({ env, home }: ControllerHost): string =>
+  env.DOCKER_CONFIG ?? join(home, '.docker')
 
 /** Ignores an unreadable file, as `docker` does. */
 const readJson = (file: string) => {
@@ -124,10 +125,10 @@ const readJson = (file: string) => {
   }
 }
 
-const readCurrentContext = (machine: Machine): string =>
+const readCurrentContext = (machine: ControllerHost): string =>
   String(readJson(join(configFolder(machine), 'config.json'))?.currentContext ?? '')
 
-const readContext = (name: string, machine: Machine): Endpoint => {
+const readContext = (name: string, machine: ControllerHost): Endpoint => {
   const store = join(configFolder(machine), 'contexts')
   const readMeta = (id: string) => readJson(join(store, 'meta', id, 'meta.json'))
   const id = createHash('sha256').update(name).digest('hex')
@@ -135,12 +136,12 @@ const readContext = (name: string, machine: Machine): Endpoint => {
   if (typeof Host !== 'string') {
     const ids = existsSync(join(store, 'meta')) ? readdirSync(join(store, 'meta')) : []
     const known = ['default', ...ids.flatMap((other) => readMeta(other)?.Name ?? [])]
-    const place = machine.env.DOCKER_CONTEXT
+    const setting = machine.env.DOCKER_CONTEXT
       ? 'DOCKER_CONTEXT'
       : join(configFolder(machine), 'config.json')
-    throw new NoEngine(`${place}: unknown Docker context '${name}'${suggestion(name, known)}`)
+    throw new NoEngine(`${setting}: unknown Docker context '${name}'${suggestion(name, known)}`)
   }
-  const readTls = (): Tls | undefined => {
+  const readTls = (): TlsSettings | undefined => {
     const tls = readTlsFiles(join(store, 'tls', id, 'docker'), !SkipTLSVerify)
     return SkipTLSVerify || tls.ca || tls.cert ? tls : undefined
   }
@@ -148,12 +149,12 @@ const readContext = (name: string, machine: Machine): Endpoint => {
 }
 
 /** The folder in which a Docker-in-Docker service has put certificates for its clients. The `docker` image looks there too. */
-const serviceCertificates = ({ env }: Machine): string | undefined => {
+const serviceCertificates = ({ env }: ControllerHost): string | undefined => {
   const folder = env.DOCKER_TLS_CERTDIR && join(env.DOCKER_TLS_CERTDIR, 'client')
   return folder && existsSync(join(folder, 'key.pem')) ? folder : undefined
 }
 
-const readTlsOfVariables = (machine: Machine): Tls | undefined => {
+const readTlsOfVariables = (machine: ControllerHost): TlsSettings | undefined => {
   const { DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH } = machine.env
   const service = DOCKER_CERT_PATH ? undefined : serviceCertificates(machine)
   // Any value turns verification on, even 0.
@@ -168,7 +169,7 @@ const readTlsOfVariables = (machine: Machine): Tls | undefined => {
   return tls
 }
 
-const readTlsFiles = (folder: string, verify: boolean): Tls => {
+const readTlsFiles = (folder: string, verify: boolean): TlsSettings => {
   const read = (name: string): string | undefined => {
     try {
       return readFileSync(join(folder, name), 'utf8')

@@ -6,18 +6,18 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { attempt, engineAddress, openEngine, whyNoEngine } from '../engine.ts'
-import { explain } from './advice.ts'
-import { currentHost, listCandidates, type Machine } from './choose.ts'
+import { callEngine, engineAddress, openEngine, whyNoEngine } from '../engine.ts'
+import { explainConnectionError } from './advice.ts'
+import { type ControllerHost, describeControllerHost, listCandidates } from './choose.ts'
 import { parseAddress } from './endpoint.ts'
-import { Pool } from './pool.ts'
+import { ConnectionPool } from './pool.ts'
 
 let home: string
 const servers: Server[] = []
 
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'home-'))
-  for (const name of Object.keys(currentHost().env)) vi.stubEnv(name, '')
+  for (const name of Object.keys(describeControllerHost().env)) vi.stubEnv(name, '')
   vi.stubEnv('HOME', home)
 })
 
@@ -39,11 +39,11 @@ const addContext = (Name: string, docker: object, files: readonly string[] = [])
   for (const file of files) write(`.docker/contexts/tls/${id}/docker/${file}`, `${file} of ${Name}`)
 }
 
-const candidates = (env: Machine['env'], platform: NodeJS.Platform = 'linux') =>
+const candidates = (env: ControllerHost['env'], platform: NodeJS.Platform = 'linux') =>
   listCandidates({ env, platform, home, temp: '/tmp', uid: 1000 })
 
 // The expected addresses come from `docker context inspect` in Docker 28.2.
-describe('the engine is the one that docker would use', () => {
+describe('choosing an engine', () => {
   beforeEach(() => {
     addContext('current', { Host: 'unix:///current.sock' })
     addContext('secure', { Host: 'tcp://secure:2376' }, ['ca.pem', 'cert.pem', 'key.pem'])
@@ -64,12 +64,12 @@ describe('the engine is the one that docker would use', () => {
     [{ DOCKER_HOST: ' tcp://:12 ' }, 'tcp://localhost:12'],
     [{ DOCKER_CONFIG: '/nowhere', DOCKER_TLS: '1' }, 'tcp://localhost:2376'],
     [{ DOCKER_CONFIG: '/nowhere', CONTAINER_HOST: 'unix:///podman.sock' }, 'unix:///podman.sock'],
-  ])('%j selects only %s', (env, address) => {
+  ])('with the environment %j, the only candidate is %s', (env, address) => {
     expect(candidates(env).map((one) => one.address)).toEqual([address])
   })
 
-  it('takes TLS from the context, or from the variables', () => {
-    const tlsOf = (env: Machine['env']) => Object(candidates(env).at(-1)).tls
+  it('TLS settings come from the Docker context or from environment variables', () => {
+    const tlsOf = (env: ControllerHost['env']) => Object(candidates(env).at(-1)).tls
     const env = { DOCKER_HOST: 'tcp://host:2376', DOCKER_CERT_PATH: join(home, 'certs/client') }
     const files = { ca: 'ca', cert: 'cert', key: 'key' }
     expect(tlsOf(env)).toBeUndefined()
@@ -94,7 +94,7 @@ describe('the engine is the one that docker would use', () => {
     [{ DOCKER_HOST: 'ssh://-oProxyCommand=reboot' }, 'expected'],
     [{ DOCKER_HOST: 'ssh://`reboot`@host' }, 'expected'],
     [{ DOCKER_HOST: 'ssh://host/a;reboot' }, 'expected'],
-  ])('%j is refused', (env, message) => {
+  ])('the environment %j is rejected', (env, message) => {
     expect(() => candidates(env)).toThrow(message)
   })
 })
@@ -106,17 +106,23 @@ it.each([
   ['darwin', 'unix:///Users/me/.colima/default/docker.sock', 'ECONNREFUSED', /"colima start"/],
   ['linux', 'unix://', 'ENOENT', /^no Docker engine answers at .*install-docker\.sh$/],
   ['linux', 'unix://', 'EACCES', /^permission denied on .*usermod -aG docker/],
-] as const)('on %s, the advice for %s fits the error %s', (platform, address, code, advice) => {
-  expect(explain(parseAddress(address), { code }, platform)).toMatch(advice)
-})
+] as const)(
+  'on %s, a connection to %s that fails with %s gets specific advice',
+  (platform, address, code, advice) => {
+    expect(explainConnectionError(parseAddress(address), { code }, platform)).toMatch(advice)
+  },
+)
 
 it.each([
   ['DOCKER_HOST', /start that engine, or unset DOCKER_HOST$/],
   ['Docker context old', /start that engine, or choose another with "docker context use"$/],
-])('the advice for a dead engine that %s names is not to install one', (source, advice) => {
-  const endpoint = parseAddress('unix:///old.sock', { source })
-  expect(explain(endpoint, { code: 'ENOENT' }, 'linux')).toMatch(advice)
-})
+])(
+  'if the engine from %s is down, the advice is to start it or change that setting',
+  (source, advice) => {
+    const endpoint = parseAddress('unix:///old.sock', { source })
+    expect(explainConnectionError(endpoint, { code: 'ENOENT' }, 'linux')).toMatch(advice)
+  },
+)
 
 describe.skipIf(process.platform === 'win32')('a connection', () => {
   /** A server that answers every request as an engine answers /info, with the path of its socket as its name. */
@@ -129,7 +135,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     await once(server.listen(join(home, path)), 'listening')
     return server
   }
-  const askName = async () => (await attempt('ask', () => openEngine().info())).Name
+  const askName = async () => (await callEngine('ask', () => openEngine().info())).Name
 
   it('skips a stale socket, and never switches away from the engine that it found', async () => {
     const stale = await serve('stale.sock')
@@ -140,7 +146,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     await serve('.rd/docker.sock')
     // Skip the first candidate, the default socket, where this machine may have a real engine.
     const [, second, ...others] = candidates({})
-    const pool = new Pool(() => [second!, ...others], 'darwin')
+    const pool = new ConnectionPool(() => [second!, ...others], 'darwin')
     const ping = () => once(get({ agent: pool, socketPath: 'engine' }), 'response')
     await ping()
     expect(pool.endpoint?.address).toContain('.colima')
@@ -240,7 +246,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     ],
     ['echo docker: not found >&2; exit 127', /docker: not found; ".* host docker .* version" must/],
     ['echo Welcome; exec cat', /it answers "Welcome"; the shell on the server must print nothing/],
-  ])('over SSH fails with advice after: %s', async (script, message) => {
+  ])('over SSH fails with advice if ssh behaves like: %s', async (script, message) => {
     fakeSsh(script)
     await expect(askName()).rejects.toThrow(message)
   })

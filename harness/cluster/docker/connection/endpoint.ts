@@ -2,7 +2,7 @@
 import { EnvironmentError } from '../../../errors.ts'
 
 /** Certificates and keys in PEM. */
-export interface Tls {
+export interface TlsSettings {
   /** The folder that contains the certificates, for error messages. */
   readonly folder: string
   readonly verify: boolean
@@ -27,7 +27,7 @@ export interface TcpEndpoint extends Named {
   readonly kind: 'tcp'
   readonly host: string
   readonly port: number
-  readonly tls: Tls | undefined
+  readonly tls: TlsSettings | undefined
 }
 
 export interface SshEndpoint extends Named {
@@ -49,7 +49,7 @@ export const DEFAULT_PIPE = 'npipe:////./pipe/docker_engine'
 export interface AddressContext {
   readonly source?: string
   /** Loads the TLS settings. It is called only for TCP addresses, since `docker` ignores TLS for all others. */
-  readonly readTls?: () => Tls | undefined
+  readonly readTls?: () => TlsSettings | undefined
   /** Set for an address from Podman's settings. Over SSH we then run `podman` on the server, and log in with `keyFile`. */
   readonly podman?: { readonly keyFile: string | undefined }
 }

@@ -8,8 +8,8 @@
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { inspect } from 'node:util'
-import { codeOf, describeEndpoint, explain } from './advice.ts'
-import type { Candidates } from './choose.ts'
+import { describeEndpoint, explainConnectionError, readErrorCode } from './advice.ts'
+import type { EngineCandidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngine } from './endpoint.ts'
 import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
@@ -35,7 +35,7 @@ const reportBreak = (request: ClientRequest, response: IncomingMessage): void =>
   response.once('close', () => response.complete || setImmediate(report))
 }
 
-export class Pool extends Agent {
+export class ConnectionPool extends Agent {
   /** The chosen engine; undefined until a candidate has answered a ping. */
   endpoint: Endpoint | undefined
   private finding: Promise<Endpoint> | undefined
@@ -48,7 +48,7 @@ export class Pool extends Agent {
   private silence: NoEngine | undefined
 
   constructor(
-    readonly listCandidates: () => Candidates,
+    readonly listCandidates: () => EngineCandidates,
     private readonly platform: NodeJS.Platform,
   ) {
     // Keeping connections open is safe, because idle ones do not prevent the process from exiting.
@@ -81,13 +81,16 @@ export class Pool extends Agent {
         failures.push({ endpoint, error })
       }
     // Report the most informative failure: an engine that rejects us, then a stale socket, then a missing one.
-    const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(codeOf(error))
+    const rank = (error: unknown): number =>
+      ['ECONNREFUSED', 'ENOENT'].indexOf(readErrorCode(error))
     const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0]!
     throw this.describe(endpoint, error)
   }
 
   private describe(endpoint: Endpoint, error: unknown): NoEngine {
-    return error instanceof NoEngine ? error : new NoEngine(explain(endpoint, error, this.platform))
+    return error instanceof NoEngine
+      ? error
+      : new NoEngine(explainConnectionError(endpoint, error, this.platform))
   }
 
   private keep(connection: Connection): void {

@@ -3,7 +3,7 @@
  * probes.
  */
 
-export interface Product {
+export interface EngineProduct {
   /** Matches the path of its socket. */
   readonly socket: RegExp
   /** Matches the engine's operating system or host name. This identifies the product if the socket path is a symlink. */
@@ -20,7 +20,7 @@ const updateKernelOf = (name: string): string =>
   `${name} provides the kernel: update it, or use Colima or an engine on Linux`
 
 /** `findProduct` returns the first match, so more specific patterns come first. */
-const PRODUCTS: readonly Product[] = [
+const PRODUCTS: readonly EngineProduct[] = [
   {
     socket: /\.docker\/(run|desktop)\/|dockerDesktop/,
     host: /Docker Desktop/,
@@ -52,5 +52,5 @@ const PRODUCTS: readonly Product[] = [
 ]
 
 /** Identifies the product behind an engine's socket. @param host the engine's operating system and host name, if known */
-export const findProduct = (path: string, host = ''): Product | undefined =>
+export const findProduct = (path: string, host = ''): EngineProduct | undefined =>
   PRODUCTS.find((product) => product.socket.test(path) || product.host?.test(host))

@@ -8,45 +8,45 @@ import type { System } from '../../../plugin/system.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { tryVolume } from '../abilities.ts'
 import { startAgent } from '../agent.ts'
-import { imageId } from '../base-image.ts'
+import { findImageId } from '../base-image.ts'
 import { dockerCluster } from '../docker.ts'
 import { baseImage } from '../dockerfile.ts'
 import { openEngine } from '../engine.ts'
 import { findAgentImage } from '../images.ts'
-import { labelsOfRun } from '../labels.ts'
+import { createRunLabels } from '../labels.ts'
 import { removeLabelled } from '../remove.ts'
 import {
-  bytesOf,
-  leftOf,
-  measured,
+  listLeftovers,
+  logDuration,
+  readCounter,
   toyRequest,
   toySystem,
   withCluster,
 } from '../testing/toy-cluster.ts'
-import { agentStorage } from './storage.ts'
+import { describeAgentStorage } from './storage.ts'
 
 const signal = new AbortController().signal
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const needs = { 'lose-unsynced': ['processes', 'volume'] } as const
 
-describe('data folders on file systems of their own', () => {
+describe('data folders on per-node file systems', () => {
   const request = toyRequest({ nodes: 3, needs })
   let cluster: RunningCluster
   const processes = () => cluster.processes!
   const disks = () => cluster.disks!
   beforeAll(async () => {
-    cluster = await measured('up, 3 nodes with volumes', () => dockerCluster.up(request))
+    cluster = await logDuration('up, 3 nodes with volumes', () => dockerCluster.up(request))
     await cluster.awaitReady(60_000, signal)
   })
   afterAll(() => cluster.down())
 
-  it('lose what was not synced, and nothing else', async () => {
+  it('lose only their unsynced writes in a power failure', async () => {
     await cluster.exec('n1', ['sh', '-c', 'echo kept > /data/kept; sync -f /data'])
-    const synced = await bytesOf(cluster, 'n1')
+    const synced = await readCounter(cluster, 'n1')
     await wait(300)
-    const before = await bytesOf(cluster, 'n1')
+    const before = await readCounter(cluster, 'n1')
     await processes().kill(['n1', 'n2'])
-    const losses = await measured('power failure of two nodes', () =>
+    const losses = await logDuration('power failure of two nodes', () =>
       disks().loseUnsynced(['n1', 'n2']),
     )
     expect(losses).toMatchObject([
@@ -56,7 +56,7 @@ describe('data folders on file systems of their own', () => {
     expect(losses[0]!.filesBack).toBe(1)
     expect(losses[0]!.bytesBack).toBeGreaterThan(10)
     await processes().start(['n1', 'n2'])
-    const after = await bytesOf(cluster, 'n1')
+    const after = await readCounter(cluster, 'n1')
     expect(before).toBeGreaterThan(synced + 10)
     expect(after).toBeLessThan(before)
     expect(await cluster.exec('n1', ['cat', '/data/kept'])).toBe('kept\n')
@@ -64,10 +64,10 @@ describe('data folders on file systems of their own', () => {
   })
 
   it('lose nothing when the node is only killed', async () => {
-    const before = await bytesOf(cluster, 'n3')
+    const before = await readCounter(cluster, 'n3')
     await processes().kill(['n3'])
     await processes().start(['n3'])
-    expect(await bytesOf(cluster, 'n3')).toBeGreaterThanOrEqual(before)
+    expect(await readCounter(cluster, 'n3')).toBeGreaterThanOrEqual(before)
   })
 
   it('report to a probe whether they are writable, full, stalled or failed', async () => {
@@ -126,10 +126,10 @@ describe('a data folder on its own file system', () => {
   it('is refused with a reason if loop devices are unavailable', async () => {
     const engine = openEngine()
     const { runId } = toyRequest()
-    const image = (await findAgentImage(engine, (await imageId(engine, baseImage))!))!
-    const labels = labelsOfRun(runId)
+    const image = (await findAgentImage(engine, (await findImageId(engine, baseImage))!))!
+    const labels = createRunLabels(runId)
     const name = `schism-${runId}-agent`
-    const storage = agentStorage('plain', new Map(), labels)
+    const storage = describeAgentStorage('plain', new Map(), labels)
     const agent = await startAgent(engine, { name, image, labels, storage })
     try {
       expect(await tryVolume(agent)).toMatch(/^no ext4 on a loop device: .*loop-control/)
@@ -146,8 +146,8 @@ describe('a killed controller', () => {
     await killController(runId)
     const devices = devicesOf(runId)
     expect(devices).toHaveLength(2)
-    await measured('clean with frozen disks', () => dockerCluster.clean({ all: false }))
-    expect(await leftOf(runId)).toEqual([])
+    await logDuration('clean with frozen disks', () => dockerCluster.clean({ all: false }))
+    expect(await listLeftovers(runId)).toEqual([])
     expect(devicesOf(runId)).toEqual([])
     await expect.poll(() => devices.filter(isStillThere), { timeout: 30_000 }).toEqual([])
   })
@@ -156,8 +156,8 @@ describe('a killed controller', () => {
     const { runId } = toyRequest()
     await killController(runId)
     await openEngine().getContainer(`schism-${runId}-agent`).kill()
-    await measured('clean without the agent', () => dockerCluster.clean({ all: false }))
-    expect(await leftOf(runId)).toEqual([])
+    await logDuration('clean without the agent', () => dockerCluster.clean({ all: false }))
+    expect(await listLeftovers(runId)).toEqual([])
     expect(devicesOf(runId)).toEqual([])
   })
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseRate } from './disks.ts'
 import { matchFiles } from './files.ts'
-import { agentStorage, storageFor } from './storage.ts'
+import { chooseStorage, describeAgentStorage } from './storage.ts'
 
 const files = ['b.log', 'a/b/c.db', 'a/.hidden', '.schism-ballast', 'B'].map((path) => ({
   path,
@@ -23,17 +23,17 @@ describe('a glob', () => {
   })
 })
 
-describe('storage', () => {
+describe('the kind of storage', () => {
   it('is chosen for the most demanding fault', () => {
-    expect(storageFor({})).toBe('plain')
-    expect(storageFor({ kill: ['processes'] })).toBe('plain')
-    expect(storageFor({ bitflip: ['files', 'processes'] })).toBe('visible')
-    expect(storageFor({ 'disk-slow': ['disk-rate'] })).toBe('visible')
-    expect(storageFor({ bitflip: ['files'], 'disk-full': ['volume'] })).toBe('own')
+    expect(chooseStorage({})).toBe('plain')
+    expect(chooseStorage({ kill: ['processes'] })).toBe('plain')
+    expect(chooseStorage({ bitflip: ['files', 'processes'] })).toBe('visible')
+    expect(chooseStorage({ 'disk-slow': ['disk-rate'] })).toBe('visible')
+    expect(chooseStorage({ bitflip: ['files'], 'disk-full': ['volume'] })).toBe('own')
   })
-  it('adds a Linux capability only if a fault needs it', () => {
-    expect(agentStorage('plain', new Map([['n1', 'v']]), {})).toEqual({ CapAdd: [] })
-    expect(agentStorage('visible', new Map(), {}).CapAdd).not.toContain('MKNOD')
+  it('gives the agent a Linux capability only if a fault needs it', () => {
+    expect(describeAgentStorage('plain', new Map([['n1', 'v']]), {})).toEqual({ CapAdd: [] })
+    expect(describeAgentStorage('visible', new Map(), {}).CapAdd).not.toContain('MKNOD')
   })
 })
 

@@ -5,7 +5,7 @@
 import picomatch from 'picomatch'
 import type { DataFile, Disks } from '../../../plugin/capabilities/disks.ts'
 import type { Agent } from '../agent.ts'
-import { jailOf, runJailed, runJailedProgram } from './jail.ts'
+import { locateJail, runJailed, runJailedProgram } from './jail.ts'
 
 type Files = Pick<
   Disks,
@@ -13,24 +13,24 @@ type Files = Pick<
 >
 
 /** Arguments that make `find` print each file's size and path, and tolerate files that vanish meanwhile. */
-const listed = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
+const findArguments = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
 
 /** Files that schism itself writes into a data folder during faults. */
-const own = /^\.schism-/
+const schismFilePattern = /^\.schism-/
 
 /** Prints the jails whose data is marked as damaged. Jails exist only if a fault needs access to files. */
 const findMarked =
   'for jail; do if [ -x "$jail/enter" ] && "$jail/enter" stat /data/.schism-damaged >/dev/null 2>&1; then echo "$jail"; fi; done'
 
-export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
+export const createDataFileAccess = (agent: Agent, nodes: readonly string[]): Files => {
   const lines = async (
     verb: string,
     node: string,
     ...rest: readonly (string | number)[]
   ): Promise<readonly string[]> => {
     const task = `${verb} files of ${node}`
-    const said = await runJailedProgram(agent, node, task, 'disks/files.pl', [verb, ...rest])
-    return said.split('\n').slice(0, -1)
+    const output = await runJailedProgram(agent, node, task, 'disks/files.pl', [verb, ...rest])
+    return output.split('\n').slice(0, -1)
   }
   const buffers = async (...request: Parameters<typeof lines>): Promise<readonly Buffer[]> =>
     (await lines(...request)).map((hex) => Buffer.from(hex, 'hex'))
@@ -38,12 +38,12 @@ export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
     runJailedProgram(agent, node, `${verb} the files of ${node}`, 'disks/copy.sh', [verb])
   return {
     list: async (node, glob) => {
-      const argv = ['find', '/data', ...listed]
+      const argv = ['find', '/data', ...findArguments]
       const listing = await runJailed(agent, node, `list the files of ${node}`, argv)
       return matchFiles(parseFiles(listing), glob)
     },
-    read: (node, places) =>
-      buffers('read', node, ...places.flatMap(({ path, at, bytes }) => [path, at, bytes])),
+    read: (node, ranges) =>
+      buffers('read', node, ...ranges.flatMap(({ path, at, bytes }) => [path, at, bytes])),
     write: (node, edits) =>
       buffers(
         'write',
@@ -63,8 +63,8 @@ export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
     },
     changes: async (node) => Number(await copy('compare', node)),
     damaged: async () => {
-      const said = await agent.run(['sh', '-c', findMarked, 'sh', ...nodes.map(jailOf)])
-      return nodes.filter((node) => said.split('\n').includes(jailOf(node)))
+      const output = await agent.run(['sh', '-c', findMarked, 'sh', ...nodes.map(locateJail)])
+      return nodes.filter((node) => output.split('\n').includes(locateJail(node)))
     },
   }
 }
@@ -77,8 +77,8 @@ const parseFiles = (listing: string): readonly DataFile[] =>
 
 /** The files that match a glob, sorted by path. */
 export const matchFiles = (files: readonly DataFile[], glob: string): readonly DataFile[] => {
-  const isMeant = picomatch(glob, { dot: true })
+  const matchesGlob = picomatch(glob, { dot: true })
   return files
-    .filter(({ path }) => !own.test(path) && isMeant(path))
+    .filter(({ path }) => !schismFilePattern.test(path) && matchesGlob(path))
     .toSorted((a, b) => (a.path < b.path ? -1 : 1))
 }

@@ -3,13 +3,13 @@
  * program that opens a node's files must run there; `make-jail.sh` explains why.
  */
 import type { Agent } from '../agent.ts'
-import { programCommand } from '../programs.ts'
+import { buildProgramCommand } from '../programs.ts'
 
 /** The folder of a node's jail in the agent's container. */
-export const jailOf = (node: string): string => `/disks/${node}`
+export const locateJail = (node: string): string => `/disks/${node}`
 
 /** Where the agent mounts a node's data. Outside the jail, only this mount point itself may be opened. */
-export const mountPointOf = (jail: string): string => `${jail}/data`
+export const locateDataMount = (jail: string): string => `${jail}/data`
 
 export const makeJail = (agent: Agent, jail: string): Promise<string> =>
   agent.runProgram(`make the jail ${jail}`, 'disks/make-jail.sh', [jail])
@@ -23,7 +23,7 @@ export const runJailed = (
   node: string,
   task: string,
   argv: readonly string[],
-): Promise<string> => agent.runTask(task, [`${jailOf(node)}/enter`, ...argv])
+): Promise<string> => agent.runTask(task, [`${locateJail(node)}/enter`, ...argv])
 
 /** Like `runJailed`, for one of our helper programs (programs.ts). */
 export const runJailedProgram = (
@@ -32,4 +32,4 @@ export const runJailedProgram = (
   task: string,
   file: string,
   args: readonly (string | number)[],
-): Promise<string> => runJailed(agent, node, task, programCommand(file, args))
+): Promise<string> => runJailed(agent, node, task, buildProgramCommand(file, args))

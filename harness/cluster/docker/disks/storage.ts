@@ -9,36 +9,36 @@
 import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import type { Agent, AgentStorage } from '../agent.ts'
 import { type Labels, labelKeys } from '../labels.ts'
-import { jailOf, makeJail, mountPointOf } from './jail.ts'
+import { locateDataMount, locateJail, makeJail } from './jail.ts'
 
 /** `plain`: ordinary volumes. `visible`: volumes that the agent mounts too. `own`: a separate file system for each node. */
 export type Storage = 'plain' | 'visible' | 'own'
 
-export const storageFor = (needs: Readonly<Record<string, readonly Ability[]>>): Storage => {
+export const chooseStorage = (needs: Readonly<Record<string, readonly Ability[]>>): Storage => {
   const wanted = Object.values(needs).flat()
   if (wanted.includes('volume')) return 'own'
   return wanted.includes('files') || wanted.includes('disk-rate') ? 'visible' : 'plain'
 }
 
 /** The capabilities to change any user's files while keeping their owners, and to drop all other capabilities in a jail. */
-const anyFile = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
+const fileCapabilities = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
 
 /** Loop devices, and /dev/loop-control. */
 const loopDevices = ['b 7:* rwm', 'c 10:237 rwm']
 
 /** Returns the container settings that the agent needs to reach the nodes' data. @param volumes node → its volume */
-export const agentStorage = (
+export const describeAgentStorage = (
   storage: Storage,
   volumes: ReadonlyMap<string, string>,
   labels: Labels,
 ): AgentStorage => {
   if (storage === 'plain') return { CapAdd: [] }
   if (storage === 'own')
-    return { CapAdd: [...anyFile, 'MKNOD'], DeviceCgroupRules: [...loopDevices] }
+    return { CapAdd: [...fileCapabilities, 'MKNOD'], DeviceCgroupRules: [...loopDevices] }
   const mounts = [...volumes].map(([node, volume]) => ({
     Type: 'volume' as const,
     Source: volume,
-    Target: mountPointOf(jailOf(node)),
+    Target: locateDataMount(locateJail(node)),
     VolumeOptions: {
       // Only the node's own mount may copy the image's content into the volume.
       NoCopy: true,
@@ -46,7 +46,7 @@ export const agentStorage = (
       DriverConfig: { Name: 'local', Options: {} },
     },
   }))
-  return { CapAdd: anyFile, Mounts: mounts }
+  return { CapAdd: fileCapabilities, Mounts: mounts }
 }
 
 /** The command that thaws all nodes' file systems, in the agent's container. It ignores those that are not frozen. */
@@ -75,9 +75,9 @@ export const prepareVolume = async (
   node: string,
 ): Promise<VolumeOptions | undefined> => {
   if (storage === 'plain') return undefined
-  await makeJail(await agent, jailOf(node))
+  await makeJail(await agent, locateJail(node))
   if (storage === 'visible') return undefined
-  const device = await mountNew(await agent, jailOf(node), imageSize)
+  const device = await createFileSystem(await agent, locateJail(node), imageSize)
   return { type: 'ext4', device, o: mountOptions }
 }
 
@@ -87,11 +87,17 @@ export const syncVolumes = async (
   nodes: readonly { readonly name: string; readonly device: string | undefined }[],
 ): Promise<void> => {
   const own = nodes.filter(({ device }) => device !== undefined)
-  await Promise.all(own.map(({ name }) => agent.run(['sync', '-f', mountPointOf(jailOf(name))])))
+  await Promise.all(
+    own.map(({ name }) => agent.run(['sync', '-f', locateDataMount(locateJail(name))])),
+  )
 }
 
 /** Makes an ext4 file system in `<jail>.img`, and mounts it as the jail's data. @returns its loop device */
-export const mountNew = async (agent: Agent, jail: string, size: string): Promise<string> => {
+export const createFileSystem = async (
+  agent: Agent,
+  jail: string,
+  size: string,
+): Promise<string> => {
   const args = [jail, size, mountOptions]
   const task = `make a file system in ${jail}`
   return (await agent.runProgram(task, 'disks/make-volume.sh', args)).trim()

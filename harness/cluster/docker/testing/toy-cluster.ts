@@ -29,7 +29,7 @@ export const toySystem = (changes: Partial<System> & { spec?: () => NodeSpec } =
   spec: () => ({ argv: ['perl', '-MIO::Handle', '-e', counting], dataFolder: '/data' }),
   ready: async (cluster: Cluster) => {
     for (const { name } of cluster.nodes)
-      if ((await bytesOf(cluster, name)) === 0) throw new Error(`${name} has not counted yet`)
+      if ((await readCounter(cluster, name)) === 0) throw new Error(`${name} has not counted yet`)
   },
   clients: {},
   claims: () => ({}),
@@ -62,11 +62,11 @@ export const withCluster = async (
 }
 
 /** Returns the size of a toy node's data file, which grows as long as the node runs. */
-export const bytesOf = async (cluster: Cluster, node: string): Promise<number> =>
+export const readCounter = async (cluster: Cluster, node: string): Promise<number> =>
   Number((await cluster.exec(node, ['sh', '-c', 'cat /data/bytes | wc -c'])).trim())
 
 /** Whether one node can ping another within 0.3 s over the given IP family. Tries three times, in case the host is busy. */
-export const answers = async (
+export const canPing = async (
   cluster: Cluster,
   from: string,
   to: string,
@@ -84,7 +84,7 @@ const addressOf = async (cluster: Cluster, node: string, family: 'ipv4' | 'ipv6'
 }
 
 /** The names of the containers, networks and volumes that a run has left in the engine. */
-export const leftOf = async (runId: string): Promise<readonly string[]> => {
+export const listLeftovers = async (runId: string): Promise<readonly string[]> => {
   const engine = openEngine()
   const filters = JSON.stringify({ label: [`${labelKeys.run}=${runId}`] })
   const [containers, networks, volumes] = await Promise.all([
@@ -100,7 +100,7 @@ export const leftOf = async (runId: string): Promise<readonly string[]> => {
 }
 
 /** Runs `work` and prints how long it took, so that the test log records the timings. */
-export const measured = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
+export const logDuration = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
   const start = monotonicMs()
   const result = await work()
   console.log(`  ${what}: ${Math.round(monotonicMs() - start)} ms`)

@@ -5,52 +5,54 @@ import {
   type EchoOptions,
   type Link,
 } from '../../../plugin/capabilities/traffic.ts'
-import { programCommand } from '../programs.ts'
-import type { AgentOf } from './places.ts'
-import { byNode, departureOf, type Topology } from './places.ts'
+import { buildProgramCommand } from '../programs.ts'
+import type { AgentLookup } from './places.ts'
+import { findDeparturePoint, groupByNode, type Topology } from './places.ts'
 
 /** Pings over each link. To test a link from the clients, the node pings their address, so the reply crosses that link. */
-export const echo = async (
-  agentOf: AgentOf,
+export const measureEchoes = async (
+  agentOf: AgentLookup,
   ends: Topology,
   links: readonly Link[],
   options: EchoOptions,
 ): Promise<readonly Echo[]> => {
   const { count, gapMs = 2, waitMs = 500, bytes = 56 } = options
   const numbers = [count, gapMs / 1000, waitMs / 1000, bytes]
-  const turned = ({ from, to }: Link): Link =>
+  const orientFromNode = ({ from, to }: Link): Link =>
     from === CLIENTS ? { from: to, to: from } : { from, to }
-  const places = byNode(links.map((link) => departureOf(turned(link), ends)))
+  const pointsByNode = groupByNode(
+    links.map((link) => findDeparturePoint(orientFromNode(link), ends)),
+  )
   const found = await Promise.all(
-    [...places].map(async ([node, there]) => {
+    [...pointsByNode].map(async ([node, there]) => {
       const addresses = there.map(({ addresses: { ipv4 } }) => ipv4)
-      const argv = programCommand('traffic/echo.pl', [...numbers, ...addresses])
+      const argv = buildProgramCommand('traffic/echo.pl', [...numbers, ...addresses])
       const replies = parseReplies(await agentOf(node).runIn(node.pid, argv))
-      return there.map(({ link }, place) => ({ link, replies: replies.get(place) ?? [] }))
+      return there.map(({ link }, index) => ({ link, replies: replies.get(index) ?? [] }))
     }),
   )
   return links.map((link) => {
-    const { from, to } = turned(link)
+    const { from, to } = orientFromNode(link)
     const answer = found.flat().find((one) => one.link.from === from && one.link.to === to)
     return { link, sent: count, replies: answer?.replies ?? [] }
   })
 }
 
-/** Parses lines of the form `place sequence ms at`, where `place` is the index of the target address. */
+/** Parses lines of the form `place sequence ms at`, where `index` is the index of the target address. */
 const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
   const replies = new Map<number, Echo['replies'][number][]>()
   for (const line of text.split('\n').filter((one) => one !== '')) {
-    const [place = 0, sequence = 0, ms = 0, atMs = 0] = line.split(' ').map(Number)
-    const there = replies.get(place) ?? []
+    const [index = 0, sequence = 0, ms = 0, atMs = 0] = line.split(' ').map(Number)
+    const there = replies.get(index) ?? []
     there.push({ sequence, ms, atMs })
-    replies.set(place, there)
+    replies.set(index, there)
   }
   return replies
 }
 
 /** Counts the packets that each node has dropped for a bad checksum: `InCsumErrors` of all protocols and both IP families. */
-export const badChecksums = async (
-  agentOf: AgentOf,
+export const countBadChecksums = async (
+  agentOf: AgentLookup,
   { members }: Topology,
 ): Promise<Readonly<Record<string, number>>> =>
   Object.fromEntries(
@@ -68,7 +70,7 @@ export const parseBadChecksums = (text: string): number => {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/))
   return lines.reduce((sum, [head = '', ...rest], at) => {
     if (head.endsWith('InCsumErrors')) return sum + Number(rest[0])
-    const place = rest.indexOf('InCsumErrors')
-    return place < 0 ? sum : sum + Number(lines[at + 1]?.[place + 1] ?? 0)
+    const index = rest.indexOf('InCsumErrors')
+    return index < 0 ? sum : sum + Number(lines[at + 1]?.[index + 1] ?? 0)
   }, 0)
 }

@@ -19,7 +19,7 @@ export interface NetworkMember {
 }
 
 /** Returns the agent that runs on the same host as a node. */
-export type AgentOf = (member: NetworkMember) => Agent
+export type AgentLookup = (member: NetworkMember) => Agent
 
 export interface ShapingPoint {
   readonly link: Link
@@ -43,27 +43,27 @@ export interface Topology {
  * Places a link's rules at its receiver, or at its sender if the receiver is the clients.
  * @throws EnvironmentError if both ends of the link are the same, or it names an unknown node
  */
-export const arrivalOf = (link: Link, ends: Topology): ShapingPoint =>
-  link.to === CLIENTS ? at(link, ends, 'out') : at(link, ends, 'in')
+export const findArrivalPoint = (link: Link, topology: Topology): ShapingPoint =>
+  link.to === CLIENTS ? at(link, topology, 'out') : at(link, topology, 'in')
 
 /** Places a link's rules at its sender, or at its receiver if the sender is the clients. */
-export const departureOf = (link: Link, ends: Topology): ShapingPoint =>
-  link.from === CLIENTS ? at(link, ends, 'in') : at(link, ends, 'out')
+export const findDeparturePoint = (link: Link, topology: Topology): ShapingPoint =>
+  link.from === CLIENTS ? at(link, topology, 'in') : at(link, topology, 'out')
 
 /** Groups shaping points by the node that holds their rules, and drops duplicates. */
-export const byNode = (
-  places: readonly ShapingPoint[],
+export const groupByNode = (
+  points: readonly ShapingPoint[],
 ): ReadonlyMap<NetworkMember, readonly ShapingPoint[]> => {
   const found = new Map<NetworkMember, ShapingPoint[]>()
-  for (const place of places) {
-    const there = found.get(place.at)
-    if (there === undefined) found.set(place.at, [place])
-    else if (!there.some((other) => isSame(other, place))) there.push(place)
+  for (const point of points) {
+    const there = found.get(point.at)
+    if (there === undefined) found.set(point.at, [point])
+    else if (!there.some((other) => isSame(other, point))) there.push(point)
   }
   return found
 }
 
-export const addressesIn = ({ ipv4, ipv6 }: Addresses): readonly string[] =>
+export const listIpAddresses = ({ ipv4, ipv6 }: Addresses): readonly string[] =>
   ipv6 === undefined ? [ipv4] : [ipv4, ipv6]
 
 const isSame = (a: ShapingPoint, b: ShapingPoint): boolean =>

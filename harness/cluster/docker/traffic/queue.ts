@@ -4,32 +4,36 @@
  */
 
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
-import { programCommand } from '../programs.ts'
-import type { AgentOf } from './places.ts'
-import { addressesIn, type NetworkMember, type ShapingPoint } from './places.ts'
+import { buildProgramCommand } from '../programs.ts'
+import type { AgentLookup } from './places.ts'
+import { listIpAddresses, type NetworkMember, type ShapingPoint } from './places.ts'
 
-export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
+export type QueuedShaping = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
 
 /** Applies one kind of shaping to exactly these links of a node, replacing its earlier links. */
 export const setQueue = (
-  agentOf: AgentOf,
+  agentOf: AgentLookup,
   node: NetworkMember,
-  places: readonly ShapingPoint[],
-  queued: Queued,
+  points: readonly ShapingPoint[],
+  queued: QueuedShaping,
 ): Promise<string> =>
-  command(agentOf, node, `set ${queued.kind} ${valuesOf(queued).join(' ')} ${endsOf(places)}`)
+  command(
+    agentOf,
+    node,
+    `set ${queued.kind} ${listParameters(queued).join(' ')} ${formatPeers(points)}`,
+  )
 
 export const clearQueue = (
-  agentOf: AgentOf,
+  agentOf: AgentLookup,
   node: NetworkMember,
-  kind: Queued['kind'],
+  kind: QueuedShaping['kind'],
 ): Promise<string> => command(agentOf, node, `clear ${kind}`)
 
 /** Reads the packet counts of a node's `queue.pl`, by direction and address. Empty if `queue.pl` is not running. */
-export const queueCounts = async (
-  agentOf: AgentOf,
+export const readQueueCounts = async (
+  agentOf: AgentLookup,
   node: NetworkMember,
-  kind: Queued['kind'],
+  kind: QueuedShaping['kind'],
 ): Promise<ReadonlyMap<string, Omit<ShapingCount, 'link'>>> => {
   const text = await command(agentOf, node, 'counts')
   const lines = text.split('\n').map((line) => line.split(' '))
@@ -40,11 +44,11 @@ export const queueCounts = async (
   )
 }
 
-const command = (agentOf: AgentOf, member: NetworkMember, text: string): Promise<string> =>
-  agentOf(member).runIn(member.pid, programCommand('traffic/queue.pl', [member.pid, text]))
+const command = (agentOf: AgentLookup, member: NetworkMember, text: string): Promise<string> =>
+  agentOf(member).runIn(member.pid, buildProgramCommand('traffic/queue.pl', [member.pid, text]))
 
 /** The three parameters of a kind of shaping, as `queue.pl` expects them. */
-const valuesOf = (queued: Queued): readonly (string | number)[] => {
+const listParameters = (queued: QueuedShaping): readonly (string | number)[] => {
   switch (queued.kind) {
     case 'delay':
       return [queued.ms, queued.jitterMs, queued.distribution]
@@ -57,9 +61,9 @@ const valuesOf = (queued: Queued): readonly (string | number)[] => {
   }
 }
 
-const endsOf = (places: readonly ShapingPoint[]): string =>
-  places
+const formatPeers = (points: readonly ShapingPoint[]): string =>
+  points
     .flatMap(({ direction, addresses }) =>
-      addressesIn(addresses).map((address) => `${direction}:${address}`),
+      listIpAddresses(addresses).map((address) => `${direction}:${address}`),
     )
     .join(' ')

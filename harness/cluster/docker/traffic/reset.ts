@@ -1,39 +1,50 @@
 /** Lists and cuts TCP connections with `ss` at one end. The other end gets a reset. */
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
-import type { AgentOf } from './places.ts'
-import { addressesIn, arrivalOf, byNode, type ShapingPoint, type Topology } from './places.ts'
+import type { AgentLookup } from './places.ts'
+import {
+  findArrivalPoint,
+  groupByNode,
+  listIpAddresses,
+  type ShapingPoint,
+  type Topology,
+} from './places.ts'
 
-export const connections = (agentOf: AgentOf, ends: Topology, links: readonly Link[]) =>
-  ask(agentOf, ends, links, [])
+export const listConnections = (agentOf: AgentLookup, topology: Topology, links: readonly Link[]) =>
+  runSs(agentOf, topology, links, [])
 
 /** Resets the connections on these links, and returns them. */
-export const reset = (agentOf: AgentOf, ends: Topology, links: readonly Link[]) =>
-  ask(agentOf, ends, links, ['-K'])
+export const resetConnections = (
+  agentOf: AgentLookup,
+  topology: Topology,
+  links: readonly Link[],
+) => runSs(agentOf, topology, links, ['-K'])
 
-const ask = async (
-  agentOf: AgentOf,
-  ends: Topology,
+const runSs = async (
+  agentOf: AgentLookup,
+  topology: Topology,
   links: readonly Link[],
   action: readonly string[],
 ): Promise<readonly string[]> => {
-  const places = byNode(links.map((link) => oneWay(link)).map((link) => arrivalOf(link, ends)))
+  const points = groupByNode(
+    links.map((link) => normalizeDirection(link)).map((link) => findArrivalPoint(link, topology)),
+  )
   const listed = await Promise.all(
-    [...places].map(([node, there]) =>
-      agentOf(node).runIn(node.pid, ['ss', ...action, ...options, filterOf(there)]),
+    [...points].map(([node, there]) =>
+      agentOf(node).runIn(node.pid, ['ss', ...action, ...options, buildFilter(there)]),
     ),
   )
   return [...new Set(listed.flatMap(parseConnections))].toSorted()
 }
 
 /** Normalizes the direction of a link, so that each connection is found only once. */
-const oneWay = ({ from, to }: Link): Link =>
+const normalizeDirection = ({ from, to }: Link): Link =>
   from === CLIENTS || (to !== CLIENTS && from < to) ? { from, to } : { from: to, to: from }
 
 const options = ['-tnHO', 'state', 'established', 'state', 'close-wait']
 
-const filterOf = (places: readonly ShapingPoint[]): string =>
-  places
-    .flatMap(({ addresses }) => [`::ffff:${addresses.ipv4}`, ...addressesIn(addresses)])
+const buildFilter = (points: readonly ShapingPoint[]): string =>
+  points
+    .flatMap(({ addresses }) => [`::ffff:${addresses.ipv4}`, ...listIpAddresses(addresses)])
     .map((address) => `dst ${address.includes(':') ? `[${address}]` : address}`)
     .join(' or ')
 

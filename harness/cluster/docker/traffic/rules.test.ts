@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { arrivalOf, type ShapingPoint, type Topology } from './places.ts'
-import { duplicateScript, lossScript, lossTable, parseCounts } from './rules.ts'
+import { findArrivalPoint, type ShapingPoint, type Topology } from './places.ts'
+import { lossTable, parseCounts, renderDuplicateScript, renderLossScript } from './rules.ts'
 
 const member = (n: number) => ({
   name: `n${n}`,
@@ -11,11 +11,11 @@ const ends: Topology = {
   members: [member(1), member(2), member(3)],
   host: { ipv4: '198.18.0.1', ipv6: undefined },
 }
-const place = (from: string, to: string): ShapingPoint => arrivalOf({ from, to }, ends)
+const place = (from: string, to: string): ShapingPoint => findArrivalPoint({ from, to }, ends)
 
-describe('lossScript', () => {
+describe('renderLossScript', () => {
   it('drops a percentage of packets in both IP families, and counts seen and dropped packets', () => {
-    expect(lossScript([place('n2', 'n1'), place('n1', 'clients')], { percent: 2.5 })).toBe(
+    expect(renderLossScript([place('n2', 'n1'), place('n1', 'clients')], { percent: 2.5 })).toBe(
       `table inet schism_loss {}
 flush table inet schism_loss
 table inet schism_loss {
@@ -38,20 +38,20 @@ ip daddr 198.18.0.1 numgen random mod 10000 < 250 counter drop comment "touched 
     )
   })
   it('drops bursts with a counter whose period gives the requested loss rate', () => {
-    expect(lossScript([place('n2', 'n1')], { percent: 20, burst: 5 })).toContain(
+    expect(renderLossScript([place('n2', 'n1')], { percent: 20, burst: 5 })).toContain(
       'numgen inc mod 25 < 5',
     )
-    expect(lossScript([place('n2', 'n1')], { percent: 90, burst: 5 })).toContain(
+    expect(renderLossScript([place('n2', 'n1')], { percent: 90, burst: 5 })).toContain(
       'numgen inc mod 6 < 5',
     )
   })
   it('drops unconditionally at 100 %, which numgen cannot express', () => {
-    expect(lossScript([place('n2', 'n1')], { percent: 100 })).not.toContain('numgen')
+    expect(renderLossScript([place('n2', 'n1')], { percent: 100 })).not.toContain('numgen')
   })
 })
 
-describe('duplicateScript', () => {
-  const script = duplicateScript([place('n2', 'n1'), place('n1', 'clients')], member(1), 30)
+describe('renderDuplicateScript', () => {
+  const script = renderDuplicateScript([place('n2', 'n1'), place('n1', 'clients')], member(1), 30)
   it('duplicates incoming packets to the node itself, and only those from eth0', () => {
     expect(script).toContain(
       'iifname "eth0" ip saddr 198.18.0.12 numgen random mod 10000 < 3000 counter dup to 198.18.0.11',
@@ -61,10 +61,10 @@ describe('duplicateScript', () => {
   it('duplicates outgoing packets to their destination', () => {
     expect(script).toContain('counter dup to 198.18.0.1 device "eth0"')
   })
-  it('has a table for each family', () => {
+  it('creates separate tables for IPv4 and IPv6', () => {
     expect(script).toContain('table ip schism_duplicate {')
     expect(script).toContain('table ip6 schism_duplicate {')
-    expect(duplicateScript([], member(3), 30)).not.toContain('ip6')
+    expect(renderDuplicateScript([], member(3), 30)).not.toContain('ip6')
   })
 })
 

@@ -6,8 +6,8 @@
  * Bursts use the kernel's counter (`numgen inc`): of every `period` packets, the first `burst` are dropped.
  */
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
-import { deleteTables, parseCounters, passNeighbours, replaceTable } from '../nft.ts'
-import { addressesIn, type NetworkMember, type ShapingPoint } from './places.ts'
+import { deleteTables, neighbourDiscoveryRule, parseCounters, replaceTable } from '../nft.ts'
+import { listIpAddresses, type NetworkMember, type ShapingPoint } from './places.ts'
 
 export const lossTable = 'schism_loss'
 export const duplicateTable = 'schism_duplicate'
@@ -15,16 +15,16 @@ export const duplicateTable = 'schism_duplicate'
 type Loss = Omit<Extract<Shaping, { kind: 'loss' }>, 'kind'>
 
 /** The script that drops packets at a node. */
-export const lossScript = (places: readonly ShapingPoint[], loss: Loss): string =>
+export const renderLossScript = (points: readonly ShapingPoint[], loss: Loss): string =>
   replaceTable(
     lossTable,
     hooks.flatMap(({ direction, name }) => [
       `chain ${name} {`,
       `type filter hook ${name} priority -200`,
-      passNeighbours,
-      ...rulesOf(places, direction, ({ match, link }) => [
+      neighbourDiscoveryRule,
+      ...buildRules(points, direction, ({ match, link }) => [
         `${match} counter comment "packets ${link}"`,
-        `${match} ${chance(loss)} counter drop comment "touched ${link}"`,
+        `${match} ${matchPercentage(loss)} counter drop comment "touched ${link}"`,
       ]),
       '}',
     ]),
@@ -36,7 +36,7 @@ const hooks = [
 ] as const
 
 /** An nftables condition that matches the given percentage of packets. */
-const chance = ({ percent, burst = 1 }: Loss): string => {
+const matchPercentage = ({ percent, burst = 1 }: Loss): string => {
   if (percent >= 100) return ''
   return burst <= 1
     ? `numgen random mod 10000 < ${Math.round(percent * 100)}`
@@ -47,8 +47,8 @@ const chance = ({ percent, burst = 1 }: Loss): string => {
  * Generates the script that duplicates packets at a node. Incoming packets are matched on `eth0` only, so that their copies,
  * which arrive over loopback, are not duplicated again.
  */
-export const duplicateScript = (
-  places: readonly ShapingPoint[],
+export const renderDuplicateScript = (
+  points: readonly ShapingPoint[],
   at: NetworkMember,
   percent: number,
 ): string =>
@@ -57,12 +57,12 @@ export const duplicateScript = (
     .map((family) => {
       const self = family === 'ip' ? at.addresses.ipv4 : at.addresses.ipv6
       const rules = (direction: ShapingPoint['direction'], to: (address: string) => string) =>
-        rulesOf(places, direction, ({ match, address, link }) => {
+        buildRules(points, direction, ({ match, address, link }) => {
           if (!match.startsWith(`${family} `)) return []
           const met = direction === 'in' ? `iifname "eth0" ${match}` : match
           return [
             `${met} counter comment "packets ${link}"`,
-            `${met} ${chance({ percent })} counter ${to(address)} comment "touched ${link}"`,
+            `${met} ${matchPercentage({ percent })} counter ${to(address)} comment "touched ${link}"`,
           ]
         })
       return replaceTable(
@@ -94,15 +94,15 @@ interface RuleParts {
 }
 
 /** The rules for one direction, for every address of every peer. */
-const rulesOf = (
-  places: readonly ShapingPoint[],
+const buildRules = (
+  points: readonly ShapingPoint[],
   direction: ShapingPoint['direction'],
   rules: (parts: RuleParts) => readonly string[],
 ): readonly string[] =>
-  places
-    .filter((place) => place.direction === direction)
+  points
+    .filter((point) => point.direction === direction)
     .flatMap(({ addresses, link: { from, to } }) =>
-      addressesIn(addresses).flatMap((address) => {
+      listIpAddresses(addresses).flatMap((address) => {
         const family = address.includes(':') ? 'ip6' : 'ip'
         const side = direction === 'in' ? 'saddr' : 'daddr'
         return rules({ match: `${family} ${side} ${address}`, address, link: `${from} ${to}` })

@@ -7,7 +7,7 @@
  * The tests in this folder also run on kernels without netem. There they only check that `tc` parses its arguments.
  */
 import type { Shaping } from '../../../plugin/capabilities/traffic.ts'
-import { addressesIn, type ShapingPoint } from './places.ts'
+import { listIpAddresses, type ShapingPoint } from './places.ts'
 
 /** The shaping to apply to one link. */
 export interface LinkShape {
@@ -42,7 +42,7 @@ export const unshapeScript = [
   .join('; ')
 
 /** Creates a node's qdisc tree, in a namespace that has none. Empty if nothing is shaped. */
-export const shapeScript = (links: readonly ShapedLink[]): string => {
+export const renderShapeScript = (links: readonly ShapedLink[]): string => {
   const leaving = links.filter(({ place }) => place.direction === 'out')
   const arriving = links.filter(({ place }) => place.direction === 'in')
   return [
@@ -77,11 +77,11 @@ const branch = (
   shape: LinkShape,
   side: 'src' | 'dst',
 ): readonly string[] => {
-  const netem = netemArguments(shape)
+  const netem = formatNetemArguments(shape)
   const rate = shape.rateKbitS
   return [
     `class add dev ${device} parent 1: classid 1:${id} htb rate 100gbit quantum 60000`,
-    ...addressesIn(addresses).map((address) =>
+    ...listIpAddresses(addresses).map((address) =>
       match(`filter add dev ${device} parent 1:`, address, side, `flowid 1:${id}`),
     ),
     ...(rate === undefined
@@ -100,7 +100,7 @@ const branch = (
 }
 
 const redirects = ({ addresses }: ShapingPoint): readonly string[] =>
-  addressesIn(addresses).map((address) =>
+  listIpAddresses(addresses).map((address) =>
     match(
       `filter add dev ${nodeDevice} ingress`,
       address,
@@ -119,7 +119,7 @@ const match = (filter: string, address: string, side: 'src' | 'dst', then: strin
  * netem's `reorder` is the percentage of packets that skip the delay. So to hold back p % of packets, we let the other 100 −
  * p % skip it. If the link also has a delay, the p % skip that delay instead, and overtake the rest.
  */
-export const netemArguments = ({ delay, reorder, corrupt }: LinkShape): string =>
+export const formatNetemArguments = ({ delay, reorder, corrupt }: LinkShape): string =>
   [
     ...(delay === undefined ? [] : [delayArguments(delay)]),
     ...(reorder === undefined

@@ -7,9 +7,9 @@ import type { RunningCluster } from '../../cluster.ts'
 import { runCommand } from '../channel.ts'
 import { dockerCluster } from '../docker.ts'
 import { openEngine } from '../engine.ts'
-import { answers, leftOf, measured, toyRequest } from '../testing/toy-cluster.ts'
-import { departureOf, type Topology } from './places.ts'
-import { type LinkShape, shapeScript } from './shaper.ts'
+import { canPing, listLeftovers, logDuration, toyRequest } from '../testing/toy-cluster.ts'
+import { findDeparturePoint, type Topology } from './places.ts'
+import { type LinkShape, renderShapeScript } from './shaper.ts'
 
 /** Fake nodes, used only to generate scripts. */
 const ends: Topology = {
@@ -28,12 +28,13 @@ const between = (a: string, b: string): readonly Link[] => [
 const shaped = between('n1', 'n2')
 const other: Link = { from: 'n2', to: 'n3' }
 /** A slower reply counts as lost. The limit is generous, because the host may be busy. */
-const PATIENCE_MS = 1500
+const REPLY_TIMEOUT_MS = 1500
 const kinds = ['loss', 'duplicate', 'delay', 'reorder', 'corrupt', 'rate', 'hold'] as const
 
 /** The shortest round trip. A busy host can make replies late, but never early. */
-const leastMs = ({ replies }: Echo): number => Math.min(...replies.map(({ ms }) => ms))
-const got = ({ replies }: Echo): number => new Set(replies.map(({ sequence }) => sequence)).size
+const minRoundTripMs = ({ replies }: Echo): number => Math.min(...replies.map(({ ms }) => ms))
+const countReplies = ({ replies }: Echo): number =>
+  new Set(replies.map(({ sequence }) => sequence)).size
 
 /** The `queue.pl` processes on this host for a node, given the pid that holds its network namespace. */
 const queuePrograms = (holder: string): readonly string[] =>
@@ -51,11 +52,11 @@ describe('shaped links', () => {
   let cluster: RunningCluster
   const traffic = () => cluster.traffic!
   const echo = async (link: Link, count = 100): Promise<Echo> =>
-    (await traffic().echo([link], { count, waitMs: PATIENCE_MS }))[0]!
+    (await traffic().echo([link], { count, waitMs: REPLY_TIMEOUT_MS }))[0]!
   const echoes = async (count = 100): Promise<readonly [Echo, Echo]> => {
     const [on, off] = await traffic().echo([shaped[0]!, other], {
       count,
-      waitMs: PATIENCE_MS,
+      waitMs: REPLY_TIMEOUT_MS,
     })
     return [on!, off!]
   }
@@ -81,12 +82,12 @@ describe('shaped links', () => {
   afterAll(() => cluster.down())
 
   it('lose the planned percentage of packets, while other links lose none', async () => {
-    await measured('loss', () => traffic().shape(shaped, { kind: 'loss', percent: 20 }))
+    await logDuration('loss', () => traffic().shape(shaped, { kind: 'loss', percent: 20 }))
     const [on, off] = await echoes(200)
-    expect(got(off)).toBe(200)
+    expect(countReplies(off)).toBe(200)
     // With 20 % loss in each direction, 64 % are answered. The margin of 20 points is six standard deviations.
-    expect(got(on) / 200).toBeGreaterThan(0.44)
-    expect(got(on) / 200).toBeLessThan(0.84)
+    expect(countReplies(on) / 200).toBeGreaterThan(0.44)
+    expect(countReplies(on) / 200).toBeLessThan(0.84)
     const counts = await traffic().counts('loss')
     expect(counts.map(({ link }) => link.to).toSorted()).toEqual(['n1', 'n2'])
     for (const { packets, touched } of counts) {
@@ -94,7 +95,7 @@ describe('shaped links', () => {
       expect(touched / packets).toBeCloseTo(0.2, 0)
     }
     await traffic().clear('loss')
-    expect(got(await echo(shaped[0]!))).toBe(100)
+    expect(countReplies(await echo(shaped[0]!))).toBe(100)
     expect(await traffic().counts('loss')).toEqual([])
   })
 
@@ -114,44 +115,46 @@ describe('shaped links', () => {
     const links = [...shaped, ...between('n1', 'clients')]
     await traffic().shape(links, { kind: 'loss', percent: 100 })
     const all = await traffic().echo([shaped[0]!, { from: 'clients', to: 'n1' }], { count: 5 })
-    expect(all.map(got)).toEqual([0, 0])
-    expect(await answers(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
-    expect(await answers(cluster, 'n1', 'n3', 'ipv6')).toBe(true)
-    expect(got(await echo({ from: 'n2', to: 'clients' }, 5))).toBe(5)
+    expect(all.map(countReplies)).toEqual([0, 0])
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
+    expect(await canPing(cluster, 'n1', 'n3', 'ipv6')).toBe(true)
+    expect(countReplies(await echo({ from: 'n2', to: 'clients' }, 5))).toBe(5)
     await traffic().clear('loss')
   })
 
-  it('deliver packets twice', async () => {
-    await measured('duplicate', () => traffic().shape(shaped, { kind: 'duplicate', percent: 30 }))
+  it('deliver some packets twice under duplication', async () => {
+    await logDuration('duplicate', () =>
+      traffic().shape(shaped, { kind: 'duplicate', percent: 30 }),
+    )
     const [on, off] = await echoes()
-    expect(got(on)).toBe(100)
+    expect(countReplies(on)).toBe(100)
     expect(on.replies.length).toBeGreaterThan(120)
     expect(off.replies).toHaveLength(100)
     await traffic().clear('duplicate')
     expect((await echo(shaped[0]!)).replies).toHaveLength(100)
   })
 
-  it('delay packets by the planned time, also in IPv6, and are fast again at once', async () => {
+  it('delay packets by the planned time, also in IPv6, and stop delaying them once cleared', async () => {
     const shaping = { kind: 'delay', ms: 200, jitterMs: 10, distribution: 'normal' } as const
-    await measured('delay', () => traffic().shape(shaped, shaping))
+    await logDuration('delay', () => traffic().shape(shaped, shaping))
     const [on, off] = await echoes(20)
-    expect(got(on)).toBe(20)
+    expect(countReplies(on)).toBe(20)
     // The bound is ten standard deviations below the mean delay of each direction.
-    expect(leastMs(on)).toBeGreaterThan(300)
-    expect(leastMs(off)).toBeLessThan(200)
+    expect(minRoundTripMs(on)).toBeGreaterThan(300)
+    expect(minRoundTripMs(off)).toBeLessThan(200)
     // The ping times out after 0.3 s, before the delayed reply arrives.
-    expect(await answers(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
-    await measured('a change of it', () => traffic().shape([shaped[0]!], { ...shaping, ms: 50 }))
-    expect(leastMs(await echo(shaped[0]!, 20))).toBeLessThan(300)
-    await measured('its end', () => traffic().clear('delay'))
-    expect(leastMs(await echo(shaped[0]!, 20))).toBeLessThan(50)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
+    await logDuration('a change of it', () => traffic().shape([shaped[0]!], { ...shaping, ms: 50 }))
+    expect(minRoundTripMs(await echo(shaped[0]!, 20))).toBeLessThan(300)
+    await logDuration('its end', () => traffic().clear('delay'))
+    expect(minRoundTripMs(await echo(shaped[0]!, 20))).toBeLessThan(50)
   })
 
-  it('let packets overtake others', async () => {
+  it('let packets overtake each other under reordering', async () => {
     await traffic().shape([shaped[0]!], { kind: 'reorder', percent: 25, gapMs: 30 })
     const { replies } = await echo(shaped[0]!)
     expect(replies.filter(({ ms }) => ms > 27).length).toBeGreaterThan(5)
-    expect(leastMs({ replies } as Echo)).toBeLessThan(27)
+    expect(minRoundTripMs({ replies } as Echo)).toBeLessThan(27)
     const order = replies.map(({ sequence }) => sequence)
     expect(order).not.toEqual(order.toSorted((a, b) => a - b))
     await traffic().clear('reorder')
@@ -162,20 +165,20 @@ describe('shaped links', () => {
     await traffic().shape([shaped[0]!], { kind: 'corrupt', percent: 50 })
     const [on, off] = await echoes()
     const wrong = (await traffic().badChecksums()).n2! - before.n2!
-    expect(got(on)).toBeGreaterThan(20)
-    expect(got(on)).toBeLessThan(80)
-    expect(wrong).toBe(100 - got(on))
-    expect(got(off)).toBe(100)
+    expect(countReplies(on)).toBeGreaterThan(20)
+    expect(countReplies(on)).toBeLessThan(80)
+    expect(wrong).toBe(100 - countReplies(on))
+    expect(countReplies(off)).toBe(100)
     await traffic().clear('corrupt')
-    expect(got(await echo(shaped[0]!))).toBe(100)
+    expect(countReplies(await echo(shaped[0]!))).toBe(100)
   })
 
-  it('pass no more than their rate', async () => {
+  it('carry no more traffic than their rate limit', async () => {
     const options = { count: 200, gapMs: 4, bytes: 1400 }
     const rate = ({ replies }: Echo): number =>
       ((replies.length - 9) * 1442 * 8) / (replies.at(-1)!.atMs - replies[8]!.atMs)
     const links = [shaped[0]!, { from: 'clients', to: 'n3' }]
-    await measured('rate', () => traffic().shape(links, { kind: 'rate', kbitS: 1000 }))
+    await logDuration('rate', () => traffic().shape(links, { kind: 'rate', kbitS: 1000 }))
     /** Takes the best rate of up to ten measurements, because a busy machine lowers some of them. */
     const best = async (link: Link): Promise<number> => {
       const rates: number[] = []
@@ -193,7 +196,7 @@ describe('shaped links', () => {
   it('hold packets and release them all in order', async () => {
     // Clear once before shaping, to check that the later clear is not skipped as redundant.
     await traffic().clear('hold')
-    await measured('hold', () => traffic().shape(shaped, { kind: 'hold' }))
+    await logDuration('hold', () => traffic().shape(shaped, { kind: 'hold' }))
     const waiting = traffic().echo([shaped[0]!], { count: 20, waitMs: 30_000 })
     await expect
       .poll(async () => (await traffic().counts('hold')).find(({ link }) => link.to === 'n2'))
@@ -220,7 +223,7 @@ describe('shaped links', () => {
     ])
     await expect.poll(() => traffic().connections(shaped)).toHaveLength(1)
     expect(await traffic().reset(between('n1', 'n3'))).toEqual([])
-    expect(await measured('reset', () => traffic().reset([shaped[1]!]))).toHaveLength(1)
+    expect(await logDuration('reset', () => traffic().reset([shaped[1]!]))).toHaveLength(1)
     expect(await ends).toEqual(['reset', 'reset'])
     expect(await traffic().connections(shaped)).toEqual([])
   })
@@ -233,7 +236,7 @@ describe('shaped links', () => {
       traffic().shape(shaped, { kind: 'rate', kbitS: 5000 }),
       cluster.network!.setGrudge({ n3: ['n1'] }),
     ])
-    expect(got(await echo({ from: 'n1', to: 'n3' }, 5))).toBe(0)
+    expect(countReplies(await echo({ from: 'n1', to: 'n3' }, 5))).toBe(0)
     await Promise.all([
       traffic().clear('corrupt'),
       traffic().clear('rate'),
@@ -241,10 +244,10 @@ describe('shaped links', () => {
       traffic().clear('loss'),
     ])
     const [on, off] = await echoes(20)
-    expect(got(on)).toBe(20)
-    expect(leastMs(on)).toBeGreaterThan(79)
-    expect(got(off)).toBe(20)
-    expect(got(await echo({ from: 'n1', to: 'n3' }, 5))).toBe(5)
+    expect(countReplies(on)).toBe(20)
+    expect(minRoundTripMs(on)).toBeGreaterThan(79)
+    expect(countReplies(off)).toBe(20)
+    expect(countReplies(await echo({ from: 'n1', to: 'n3' }, 5))).toBe(5)
     await traffic().clear('delay')
   })
 
@@ -254,7 +257,7 @@ describe('shaped links', () => {
     expect(await traces('n1')).not.toBe('')
     for (const _ of [1, 2]) await Promise.all(kinds.map((kind) => traffic().clear(kind)))
     expect(await Promise.all(['n1', 'n2', 'n3'].map(traces))).toEqual(['', '', ''])
-    expect(got(await echo(shaped[0]!, 5))).toBe(5)
+    expect(countReplies(await echo(shaped[0]!, 5))).toBe(5)
   })
 
   it('cannot name an unknown node or lead from a node to itself', async () => {
@@ -267,7 +270,7 @@ describe('shaped links', () => {
   })
 
   it('get netem arguments that tc accepts', async () => {
-    const place = departureOf({ from: 'n1', to: 'n2' }, ends)
+    const place = findDeparturePoint({ from: 'n1', to: 'n2' }, ends)
     const delay = { kind: 'delay', ms: 50, jitterMs: 10 } as const
     const shapes: LinkShape[] = [
       { delay: { ...delay, distribution: 'uniform' } },
@@ -280,11 +283,17 @@ describe('shaped links', () => {
       },
     ]
     for (const shape of shapes) {
-      const script = shapeScript([{ place, shape }])
+      const script = renderShapeScript([{ place, shape }])
       const run =
         'ip link add eth0 type veth peer name eth1 && ip link set eth0 up && printf %s "$1" | tc -force -batch -'
       const { errors } = await runCommand(openEngine(), `schism-${request.runId}-agent`, [
-        ...['unshare', '-n', 'sh', '-c', run, 'sh', script],
+        'unshare',
+        '-n',
+        'sh',
+        '-c',
+        run,
+        'sh',
+        script,
       ])
       // Without netem, the kernel rejects that one line; tc itself must report no syntax error.
       const lines = errors.split('\n').filter((line) => line !== '')
@@ -299,15 +308,15 @@ describe('shaped links', () => {
     const shaping = { kind: 'delay', ms: 1000, jitterMs: 0, distribution: 'uniform' } as const
     await traffic().shape(shaped, shaping)
     expect(queuePrograms(holder)).toHaveLength(1)
-    expect(await answers(cluster, 'n1', 'n2', 'ipv4')).toBe(false)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv4')).toBe(false)
     await openEngine().getContainer(`schism-${request.runId}-agent`).kill()
     await expect.poll(() => queuePrograms(holder), { timeout: 30_000 }).toEqual([])
-    expect(await answers(cluster, 'n1', 'n2', 'ipv4')).toBe(true)
+    expect(await canPing(cluster, 'n1', 'n2', 'ipv4')).toBe(true)
   })
 })
 
 describe('links shaped by a controller that was killed', () => {
-  it('are gone with everything else after a clean', async () => {
+  it('leave no queue programs or containers after a clean-up', async () => {
     const { runId } = toyRequest()
     const script = `
       const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/../docker.ts`)})
@@ -328,7 +337,7 @@ describe('links shaped by a controller that was killed', () => {
     // A concurrent clean by another run can make ours fail, so only the final state is checked.
     const cleaned = async (): Promise<readonly string[]> => {
       await dockerCluster.clean({ all: false }).catch(() => {})
-      return leftOf(runId)
+      return listLeftovers(runId)
     }
     await expect.poll(cleaned, { timeout: 30_000 }).toEqual([])
     await expect.poll(() => queuePrograms(pid), { timeout: 30_000 }).toEqual([])

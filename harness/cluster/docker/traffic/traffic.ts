@@ -7,56 +7,56 @@ import type { Link, Shaping, ShapingCount, Traffic } from '../../../plugin/capab
 import { oneAtATime, succeeds } from '../../../promises.ts'
 import type { Agent } from '../agent.ts'
 import { deleteTables } from '../nft.ts'
-import { badChecksums, echo } from './echo.ts'
-import type { AgentOf } from './places.ts'
+import { countBadChecksums, measureEchoes } from './echo.ts'
+import type { AgentLookup } from './places.ts'
 import {
-  addressesIn,
-  arrivalOf,
-  byNode,
-  departureOf,
+  findArrivalPoint,
+  findDeparturePoint,
+  groupByNode,
+  listIpAddresses,
   type NetworkMember,
   type ShapingPoint,
   type Topology,
 } from './places.ts'
-import { clearQueue, type Queued, queueCounts, setQueue } from './queue.ts'
-import { connections, reset } from './reset.ts'
+import { clearQueue, type QueuedShaping, readQueueCounts, setQueue } from './queue.ts'
+import { listConnections, resetConnections } from './reset.ts'
 import {
   deleteDuplicateTablesScript,
-  duplicateScript,
   duplicateTable,
-  lossScript,
   lossTable,
   parseCounts,
+  renderDuplicateScript,
+  renderLossScript,
 } from './rules.ts'
 import {
   clientsDevice,
   type LinkShape,
   needsClientsDevice,
+  renderShapeScript,
   type ShapedLink,
-  shapeScript,
   unshapeScript,
 } from './shaper.ts'
 
-export const nodeTraffic = (agentOf: AgentOf, ends: Topology): Traffic => {
-  const rules = shapeByRules(agentOf, ends)
-  const queues = shapeByQueue(agentOf, ends)
-  const disciplines = shapeByDisciplines(agentOf, ends)
+export const createNodeTraffic = (agentOf: AgentLookup, topology: Topology): Traffic => {
+  const rules = shapeByRules(agentOf, topology)
+  const queues = shapeByQueue(agentOf, topology)
+  const disciplines = shapeByQdiscs(agentOf, topology)
   let netem: Promise<boolean> | undefined
-  const shaperOf = async (kind: Shaping['kind']): Promise<Shaper> => {
+  const chooseShaper = async (kind: Shaping['kind']): Promise<Shaper> => {
     if (kind === 'loss' || kind === 'duplicate') return rules
     if (kind === 'rate') return disciplines
     if (kind === 'hold') return queues
-    netem ??= hasNetem(ends.members.map(agentOf))
+    netem ??= hasNetem(topology.members.map(agentOf))
     return (await netem) ? disciplines : queues
   }
   return {
-    shape: async (links, shaping) => (await shaperOf(shaping.kind)).set(links, shaping),
-    clear: async (kind) => (await shaperOf(kind)).clear(kind),
+    shape: async (links, shaping) => (await chooseShaper(shaping.kind)).set(links, shaping),
+    clear: async (kind) => (await chooseShaper(kind)).clear(kind),
     counts: (kind) => (kind === 'hold' ? queues.counts(kind) : rules.counts(kind)),
-    echo: (links, options) => echo(agentOf, ends, links, options),
-    badChecksums: () => badChecksums(agentOf, ends),
-    connections: (links) => connections(agentOf, ends, links),
-    reset: (links) => reset(agentOf, ends, links),
+    echo: (links, options) => measureEchoes(agentOf, topology, links, options),
+    badChecksums: () => countBadChecksums(agentOf, topology),
+    connections: (links) => listConnections(agentOf, topology, links),
+    reset: (links) => resetConnections(agentOf, topology, links),
   }
 }
 
@@ -75,37 +75,38 @@ const hasNetem = (agents: readonly Agent[]): Promise<boolean> => {
 const onEach = async (
   { members }: Topology,
   places: readonly ShapingPoint[],
-  work: (member: NetworkMember, there: readonly ShapingPoint[]) => Promise<unknown>,
+  work: (member: NetworkMember, localPoints: readonly ShapingPoint[]) => Promise<unknown>,
 ): Promise<void> => {
-  const there = byNode(places)
-  await Promise.all(members.map((member) => work(member, there.get(member) ?? [])))
+  const localPoints = groupByNode(places)
+  await Promise.all(members.map((member) => work(member, localPoints.get(member) ?? [])))
 }
 
-type Ruled = Extract<Shaping, { kind: 'loss' | 'duplicate' }>
+type NftShaping = Extract<Shaping, { kind: 'loss' | 'duplicate' }>
 
-const shapeByRules = (agentOf: AgentOf, ends: Topology) => {
+const shapeByRules = (agentOf: AgentLookup, topology: Topology) => {
   const load = (member: NetworkMember, script: string): Promise<string> =>
     agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
-  const removal = (kind: Ruled['kind']): string =>
+  const removal = (kind: NftShaping['kind']): string =>
     kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicateTablesScript
-  const scriptOf = (
-    shaping: Ruled,
+  const buildScript = (
+    shaping: NftShaping,
     member: NetworkMember,
-    there: readonly ShapingPoint[],
+    localPoints: readonly ShapingPoint[],
   ): string => {
-    if (there.length === 0) return removal(shaping.kind)
+    if (localPoints.length === 0) return removal(shaping.kind)
     return shaping.kind === 'loss'
-      ? lossScript(there, shaping)
-      : duplicateScript(there, member, shaping.percent)
+      ? renderLossScript(localPoints, shaping)
+      : renderDuplicateScript(localPoints, member, shaping.percent)
   }
   return {
-    set: (links: readonly Link[], shaping: Ruled) =>
-      onEach(ends, arrivalsOf(links, ends), (member, there) =>
-        load(member, scriptOf(shaping, member, there)),
+    set: (links: readonly Link[], shaping: NftShaping) =>
+      onEach(topology, arrivalsOf(links, topology), (member, localPoints) =>
+        load(member, buildScript(shaping, member, localPoints)),
       ),
-    clear: (kind: Ruled['kind']) => onEach(ends, [], (member) => load(member, removal(kind))),
-    counts: async (kind: Ruled['kind']): Promise<readonly ShapingCount[]> => {
-      const listed = ends.members.map((member) =>
+    clear: (kind: NftShaping['kind']) =>
+      onEach(topology, [], (member) => load(member, removal(kind))),
+    counts: async (kind: NftShaping['kind']): Promise<readonly ShapingCount[]> => {
+      const listed = topology.members.map((member) =>
         agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'ruleset']),
       )
       const table = kind === 'loss' ? lossTable : duplicateTable
@@ -114,8 +115,8 @@ const shapeByRules = (agentOf: AgentOf, ends: Topology) => {
   }
 }
 
-const arrivalsOf = (links: readonly Link[], ends: Topology): readonly ShapingPoint[] =>
-  links.map((link) => arrivalOf(link, ends))
+const arrivalsOf = (links: readonly Link[], topology: Topology): readonly ShapingPoint[] =>
+  links.map((link) => findArrivalPoint(link, topology))
 
 /** Returns a function that serializes work per node. */
 const oneAtATimeOn = ({ members }: Topology) => {
@@ -123,33 +124,37 @@ const oneAtATimeOn = ({ members }: Topology) => {
   return <T>(member: NetworkMember, work: () => Promise<T>): Promise<T> => turns.get(member)!(work)
 }
 
-const shapeByQueue = (agentOf: AgentOf, ends: Topology) => {
-  const inTurn = oneAtATimeOn(ends)
+const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
+  const inTurn = oneAtATimeOn(topology)
   // The pairs of node and shaping kind that this process has cleared. Clearing them again is skipped, because it is slow and
   // each partition does it several times. The first clear is never skipped: an earlier process may have left a queue.
   const cleared = new Set<string>()
-  const clear = (kind: Queued['kind'], member: NetworkMember) =>
+  const clear = (kind: QueuedShaping['kind'], member: NetworkMember) =>
     inTurn(member, async () => {
       if (cleared.has(`${member.name} ${kind}`)) return
       await clearQueue(agentOf, member, kind)
       cleared.add(`${member.name} ${kind}`)
     })
-  const set = (queued: Queued, member: NetworkMember, there: readonly ShapingPoint[]) =>
+  const set = (
+    queued: QueuedShaping,
+    member: NetworkMember,
+    localPoints: readonly ShapingPoint[],
+  ) =>
     inTurn(member, () => {
       cleared.delete(`${member.name} ${queued.kind}`)
-      return setQueue(agentOf, member, there, queued)
+      return setQueue(agentOf, member, localPoints, queued)
     })
   return {
-    set: (links: readonly Link[], queued: Queued) =>
-      onEach(ends, arrivalsOf(links, ends), (member, there) =>
-        there.length === 0 ? clear(queued.kind, member) : set(queued, member, there),
+    set: (links: readonly Link[], queued: QueuedShaping) =>
+      onEach(topology, arrivalsOf(links, topology), (member, localPoints) =>
+        localPoints.length === 0 ? clear(queued.kind, member) : set(queued, member, localPoints),
       ),
-    clear: (kind: Queued['kind']) => onEach(ends, [], (member) => clear(kind, member)),
-    counts: async (kind: Queued['kind']): Promise<readonly ShapingCount[]> => {
-      const counted = ends.members.map(async (member) => {
-        const counts = await queueCounts(agentOf, member, kind)
-        return linksAt(member, ends).flatMap(({ link, direction, addresses }) => {
-          const found = addressesIn(addresses).flatMap(
+    clear: (kind: QueuedShaping['kind']) => onEach(topology, [], (member) => clear(kind, member)),
+    counts: async (kind: QueuedShaping['kind']): Promise<readonly ShapingCount[]> => {
+      const counted = topology.members.map(async (member) => {
+        const counts = await readQueueCounts(agentOf, member, kind)
+        return linksAt(member, topology).flatMap(({ link, direction, addresses }) => {
+          const found = listIpAddresses(addresses).flatMap(
             (address) => counts.get(`${direction}:${address}`) ?? [],
           )
           const sum = (what: 'packets' | 'touched') =>
@@ -164,24 +169,24 @@ const shapeByQueue = (agentOf: AgentOf, ends: Topology) => {
 }
 
 /** Every link that can be shaped at this node. */
-const linksAt = (member: NetworkMember, ends: Topology): readonly ShapingPoint[] => {
-  const peers = ends.members.filter((peer) => peer !== member).map(({ name }) => name)
+const linksAt = (member: NetworkMember, topology: Topology): readonly ShapingPoint[] => {
+  const peers = topology.members.filter((peer) => peer !== member).map(({ name }) => name)
   return [
-    ...[...peers, 'clients'].map((from) => arrivalOf({ from, to: member.name }, ends)),
-    arrivalOf({ from: member.name, to: 'clients' }, ends),
+    ...[...peers, 'clients'].map((from) => findArrivalPoint({ from, to: member.name }, topology)),
+    findArrivalPoint({ from: member.name, to: 'clients' }, topology),
   ]
 }
 
-type Disciplined = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
+type QdiscShaping = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
 
 /** Shapes links with tc qdiscs. All kinds share one qdisc tree per node, so each change rebuilds the tree from the active kinds. */
-const shapeByDisciplines = (agentOf: AgentOf, ends: Topology) => {
-  const inTurn = oneAtATimeOn(ends)
-  const shapings = new Map<string, { places: readonly ShapingPoint[]; shaping: Disciplined }>()
+const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
+  const inTurn = oneAtATimeOn(topology)
+  const shapings = new Map<string, { places: readonly ShapingPoint[]; shaping: QdiscShaping }>()
   const shapesAt = (member: NetworkMember): readonly ShapedLink[] => {
     const links = new Map<string, { place: ShapingPoint; shape: LinkShape }>()
     for (const { places, shaping } of shapings.values())
-      for (const place of byNode(places).get(member) ?? []) {
+      for (const place of groupByNode(places).get(member) ?? []) {
         const key = `${place.direction} ${place.peer}`
         const part =
           shaping.kind === 'rate' ? { rateKbitS: shaping.kbitS } : { [shaping.kind]: shaping }
@@ -196,27 +201,28 @@ const shapeByDisciplines = (agentOf: AgentOf, ends: Topology) => {
       ? `ip link add ${clientsDevice} type ifb && ip link set ${clientsDevice} up && `
       : ''
     const command = `${unshapeScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`
-    return agentOf(member).runIn(member.pid, ['sh', '-c', command], shapeScript(links))
+    return agentOf(member).runIn(member.pid, ['sh', '-c', command], renderShapeScript(links))
   }
   const rebuildAt = async (places: readonly ShapingPoint[]): Promise<void> => {
-    const members = [...byNode(places).keys()]
+    const members = [...groupByNode(places).keys()]
     await Promise.all(members.map((member) => inTurn(member, () => rebuild(member))))
   }
   return {
-    set: (links: readonly Link[], shaping: Disciplined): Promise<void> => {
-      const places = links.map((link) => departureOf(link, ends))
+    set: (links: readonly Link[], shaping: QdiscShaping): Promise<void> => {
+      const places = links.map((link) => findDeparturePoint(link, topology))
       const before = shapings.get(shaping.kind)?.places ?? []
       shapings.set(shaping.kind, { places, shaping })
       return rebuildAt([...before, ...places])
     },
-    clear: async (kind: Disciplined['kind']): Promise<void> => {
+    clear: async (kind: QdiscShaping['kind']): Promise<void> => {
       const before = shapings.get(kind)?.places
       shapings.delete(kind)
       // If this process has shaped nothing, remove the trees of all nodes, because an earlier process may have left them.
-      if (before !== undefined || shapings.size === 0) await rebuildAt(before ?? linksOfAll(ends))
+      if (before !== undefined || shapings.size === 0)
+        await rebuildAt(before ?? linksOfAll(topology))
     },
   }
 }
 
-const linksOfAll = (ends: Topology): readonly ShapingPoint[] =>
-  ends.members.flatMap((member) => linksAt(member, ends).filter(({ at }) => at === member))
+const linksOfAll = (topology: Topology): readonly ShapingPoint[] =>
+  topology.members.flatMap((member) => linksAt(member, topology).filter(({ at }) => at === member))

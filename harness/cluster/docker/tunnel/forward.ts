@@ -14,7 +14,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { EnvironmentError } from '../../../errors.ts'
 import type { Endpoint } from '../../../plugin/members.ts'
 import { succeeds } from '../../../promises.ts'
-import { LOOPBACK, listen } from './loopback.ts'
+import { LOOPBACK, listenOnLoopback } from './loopback.ts'
 import { type Multiplexer, resetSocket, type Stream, WINDOW_BYTES } from './multiplexer.ts'
 
 /** The polling interval for a node that refuses connections, ms. */
@@ -25,7 +25,7 @@ const SILENCE_MS = 1000
 /** The range of local ports. It is below the ephemeral ranges, so no outgoing connection takes a port while we keep it closed. */
 const PORTS = { first: 20_000, end: 32_000 }
 
-export class Forward {
+export class PortForward {
   private server: Server | undefined
   private polling: Promise<void> | undefined
   /** The number of callers that keep the port closed. */
@@ -42,10 +42,10 @@ export class Forward {
   ) {}
 
   /** Returns once the local port mirrors the node: closed if the node refuses connections, and otherwise open. */
-  static async start(multiplexer: Multiplexer, target: Endpoint): Promise<Forward> {
+  static async start(multiplexer: Multiplexer, target: Endpoint): Promise<PortForward> {
     const lock = await reservePort()
     const local = { host: LOOPBACK, port: lock.address().port }
-    const forward = new Forward(multiplexer, target, lock, local)
+    const forward = new PortForward(multiplexer, target, lock, local)
     await forward.openUnlessRefused()
     forward.poll()
     return forward
@@ -91,7 +91,9 @@ export class Forward {
 
   private async openUnlessRefused(): Promise<void> {
     if ((await this.isRefused()) || !this.mayOpen) return
-    const server = await listen(this.local.port, (socket) => this.accept(socket)).catch(() => {})
+    const server = await listenOnLoopback(this.local.port, (socket) => this.accept(socket)).catch(
+      () => {},
+    )
     if (this.mayOpen) this.server = server ?? undefined
     else server?.close()
   }
@@ -158,7 +160,9 @@ const reservePort = async (): Promise<UdpSocket> => {
   for (let tries = 0; tries < 100; tries++) {
     const port = randomInt(PORTS.first, PORTS.end)
     const lock = createSocket('udp4').bind(port, LOOPBACK).unref()
-    const trial = once(lock, 'listening').then(async () => (await listen(port, () => {})).close())
+    const trial = once(lock, 'listening').then(async () =>
+      (await listenOnLoopback(port, () => {})).close(),
+    )
     if (await succeeds(trial)) return lock
     lock.close()
   }

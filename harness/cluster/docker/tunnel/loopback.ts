@@ -9,7 +9,10 @@ export const LOOPBACK = '127.0.0.1'
  * @param port 0 picks a free port
  * @throws if the port is taken
  */
-export const listen = async (port: number, accept: (socket: Socket) => void): Promise<Server> => {
+export const listenOnLoopback = async (
+  port: number,
+  accept: (socket: Socket) => void,
+): Promise<Server> => {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     // A client may reset its connection at any time.
     socket.on('error', () => {})
@@ -19,4 +22,4 @@ export const listen = async (port: number, accept: (socket: Socket) => void): Pr
   return server.unref()
 }
 
-export const portOf = (server: Server): number => (server.address() as AddressInfo).port
+export const readPort = (server: Server): number => (server.address() as AddressInfo).port

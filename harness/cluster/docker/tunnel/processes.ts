@@ -4,7 +4,7 @@ import { findNode } from '../../cluster.ts'
 import type { DockerNode } from '../node.ts'
 import type { OpenTunnel } from './tunnel.ts'
 
-export const closingForwards = (
+export const closeForwardsOnStop = (
   processes: Processes,
   nodes: readonly DockerNode[],
   tunnel: OpenTunnel | undefined,

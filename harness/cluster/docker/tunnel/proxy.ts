@@ -10,7 +10,7 @@
 import { EventEmitter, once } from 'node:events'
 import { isIP, type Socket, SocketAddress } from 'node:net'
 import type { Endpoint } from '../../../plugin/members.ts'
-import { listen, portOf } from './loopback.ts'
+import { listenOnLoopback, readPort } from './loopback.ts'
 import { type Multiplexer, resetSocket, type Stream } from './multiplexer.ts'
 
 interface ProxyContext {
@@ -36,11 +36,14 @@ export const startProxy = async (context: ProxyContext): Promise<TunnelProxy> =>
     socket.unshift(first)
     await (first[0] === SOCKS ? serveSocks(socket, context) : serveNode(socket, context, unclaimed))
   }
-  const proxy = await listen(0, (socket) => void serve(socket).catch(() => socket.destroy()))
-  const data = await listen(0, (socket) => unclaimed.add(socket))
+  const proxy = await listenOnLoopback(
+    0,
+    (socket) => void serve(socket).catch(() => socket.destroy()),
+  )
+  const data = await listenOnLoopback(0, (socket) => unclaimed.add(socket))
   return {
-    proxyPort: portOf(proxy),
-    dataPort: portOf(data),
+    proxyPort: readPort(proxy),
+    dataPort: readPort(data),
     close: () => {
       proxy.close()
       data.close()

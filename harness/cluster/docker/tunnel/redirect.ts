@@ -11,17 +11,17 @@
  */
 import { type LookupFunction, Socket, type TcpSocketConnectOpts } from 'node:net'
 import { constants } from 'node:os'
-import type { Route } from '../../cluster.ts'
+import type { TunnelRoute } from '../../cluster.ts'
 import { LOOPBACK } from './loopback.ts'
 
 type Connect = (this: Socket, ...args: unknown[]) => Socket
 
 /** The active routes, newest first, because an engine may reuse the addresses of a cluster that is gone. */
-let routes: readonly Route[] = []
+let routes: readonly TunnelRoute[] = []
 let connectDirectly: Connect | undefined
 
 /** Sends this thread's new connections to the route's addresses through the tunnel. @returns a function that undoes this */
-export const redirectSockets = (route: Route): (() => void) => {
+export const redirectSockets = (route: TunnelRoute): (() => void) => {
   if (connectDirectly === undefined) {
     connectDirectly = Socket.prototype.connect as Connect
     Socket.prototype.connect = connect
@@ -69,7 +69,7 @@ const readArguments = (given: readonly unknown[]) => {
 /** Asks the proxy to connect to a node, and then tells it which local data connection to pair with that stream. */
 const askProxy = (
   socket: Socket,
-  { proxyPort }: Route,
+  { proxyPort }: TunnelRoute,
   target: string,
   onAnswer: (answer: string) => void,
 ): void => {

@@ -5,7 +5,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { UsageError } from '../../../errors.ts'
 import { succeeds } from '../../../promises.ts'
 import type { Agent } from '../agent.ts'
-import { programCommand } from '../programs.ts'
+import { buildProgramCommand } from '../programs.ts'
 import type { NetworkMember } from '../traffic/places.ts'
 
 /** How long to wait for each successive probe to arrive, in ms. */
@@ -28,7 +28,7 @@ export const isRoutable = async (
     const arrival = new Promise<true>((resolve) => {
       socket.on('message', (_, { address }) => address === addresses.ipv4 && resolve(true))
     })
-    const send = programCommand('traffic/send-probes.pl', [socket.address().port, bridge])
+    const send = buildProgramCommand('traffic/send-probes.pl', [socket.address().port, bridge])
     for (const ms of WAITS_MS) {
       await agent.runIn(pid, send)
       if (await Promise.race([arrival, wait(ms, false)])) return true

@@ -11,20 +11,20 @@
 import { EnvironmentError } from '../../../errors.ts'
 import type { Tunnel } from '../../../plugin/cluster.ts'
 import type { Endpoint } from '../../../plugin/members.ts'
-import type { Route } from '../../cluster.ts'
+import type { TunnelRoute } from '../../cluster.ts'
 import { type Channel, openChannel } from '../channel.ts'
-import { attempt, type Engine } from '../engine.ts'
+import { callEngine, type Engine } from '../engine.ts'
 import type { Labels } from '../labels.ts'
-import { programCommand } from '../programs.ts'
+import { buildProgramCommand } from '../programs.ts'
 import type { Addresses } from '../subnet.ts'
-import { Forward } from './forward.ts'
+import { PortForward } from './forward.ts'
 import { LOOPBACK } from './loopback.ts'
 import { Multiplexer, WINDOW_BYTES } from './multiplexer.ts'
 import { startProxy, type TunnelProxy } from './proxy.ts'
 import { redirectSockets } from './redirect.ts'
 
 /** Part of the name of the relay's container. Plain `relay` could collide with a service in a compose file. */
-export const RELAY = 'schism-relay'
+export const RELAY_NAME = 'schism-relay'
 
 export interface TunnelRequest {
   /** The name of the relay's container. */
@@ -45,7 +45,7 @@ export interface TunnelRequest {
  */
 export const startTunnel = async (engine: Engine, request: TunnelRequest) => {
   const { name, image, labels, network, listAddresses } = request
-  const { NetworkSettings } = await attempt('start the relay of the tunnel', async () => {
+  const { NetworkSettings } = await callEngine('start the relay of the tunnel', async () => {
     const container = await engine.createContainer({
       name,
       Image: image,
@@ -68,11 +68,11 @@ export const startTunnel = async (engine: Engine, request: TunnelRequest) => {
   return { tunnel, addresses }
 }
 
-export const relayCommand = () => programCommand('tunnel/relay.pl', [WINDOW_BYTES])
+export const relayCommand = () => buildProgramCommand('tunnel/relay.pl', [WINDOW_BYTES])
 
 export class OpenTunnel implements Tunnel {
   private readonly multiplexer = new Multiplexer((bytes) => this.channel?.write(bytes))
-  private readonly forwards = new Map<string, Promise<Forward>>()
+  private readonly forwards = new Map<string, Promise<PortForward>>()
   private readonly ended = new AbortController()
   private channel: Channel | undefined
   private server: TunnelProxy | undefined
@@ -88,15 +88,17 @@ export class OpenTunnel implements Tunnel {
    */
   async open(startRelay: (events: Parameters<typeof openChannel>[3]) => Promise<Channel>) {
     const { multiplexer, listAddresses } = this
-    let complaint = ''
+    let errorOutput = ''
     this.channel = await startRelay({
       onOutput: (bytes) => multiplexer.read(bytes),
       onErrorOutput: (text) => {
-        complaint = `: ${text.trim()}`
+        errorOutput = `: ${text.trim()}`
       },
       onEnd: () => {
         if (!this.isClosed)
-          this.ended.abort(new EnvironmentError(`the tunnel through the engine broke${complaint}`))
+          this.ended.abort(
+            new EnvironmentError(`the tunnel through the engine broke${errorOutput}`),
+          )
         multiplexer.close()
       },
     })
@@ -120,7 +122,7 @@ export class OpenTunnel implements Tunnel {
   }
 
   /** The route that lets another process use this tunnel, through `redirectSockets`. */
-  get route(): Route {
+  get route(): TunnelRoute {
     const { proxyPort, dataPort } = this.server!
     return { proxyPort, dataPort, addresses: this.listAddresses() }
   }
@@ -129,7 +131,7 @@ export class OpenTunnel implements Tunnel {
     if (this.isClosed || !this.listAddresses().includes(target.host))
       throw new EnvironmentError(`the tunnel does not lead to ${target.host}`)
     const key = `${target.host} ${target.port}`
-    if (!this.forwards.has(key)) this.forwards.set(key, Forward.start(this.multiplexer, target))
+    if (!this.forwards.has(key)) this.forwards.set(key, PortForward.start(this.multiplexer, target))
     return (await this.forwards.get(key)!).local
   }
 

@@ -23,7 +23,7 @@ slots:	.fill	2 * SLOT, 1, 0
 	.balign	16
 clock_gettime:
 	cmp	w0, #11
-	b.hi	real                    // unsigned: processes' own clocks have negative numbers
+	b.hi	real                    // unsigned, so negative ids (CPU-time clocks) are skipped too
 	mov	x3, #0                  // x3: which record of a slot
 	mov	w2, #WALL
 	lsr	w2, w2, w0
@@ -56,13 +56,13 @@ clock_gettime:
 	movz	w2, #0x6373
 	movk	w2, #0x6968, lsl #16    // w2: "schi"
 2:	ldrb	w10, [x4]               // x10: the header as first read
-	mov	x12, x7                 // x12: the time told
+	mov	x12, x7                 // x12: the shifted time
 	ldr	w5, [x4, #8]
 	cmp	w5, w2
-	b.ne	4f                      // taken away meanwhile
+	b.ne	4f                      // the patch was removed meanwhile
 	and	x5, x10, #1
 	madd	x5, x5, x6, x4
-	add	x5, x5, x3              // x5: the record, less 16
+	add	x5, x5, x3              // x5: the address of the record, minus 16
 	ldp	x11, x17, [x5, #16]     // t0, offset
 	add	x12, x7, x17
 	ldp	x13, x14, [x5, #32]     // rate, half
@@ -81,7 +81,7 @@ clock_gettime:
 	cmp	w16, w10
 	b.ne	2b
 4:	cmp	x12, #0
-	csel	x12, xzr, x12, lt       // there is no time before the first
+	csel	x12, xzr, x12, lt       // clamp a negative time to 0
 	udiv	x16, x12, x9
 	msub	x17, x16, x9, x12
 	stp	x16, x17, [x1]
@@ -108,7 +108,7 @@ gettimeofday:
 1:	mov	w0, #0
 	cbz	x1, 9f
 	mov	x0, #0
-	mov	x8, #169                // the time zone is the kernel's affair
+	mov	x8, #169                // get the time zone with the system call
 	svc	#0
 9:	ldp	x29, x30, [sp], #48
 	ret

@@ -23,7 +23,7 @@ slots:	.fill	2 * SLOT, 1, 0
 	.balign	16
 clock_gettime:
 	cmp	$11, %edi
-	ja	real                    # unsigned: processes' own clocks have negative numbers
+	ja	real                    # unsigned, so negative ids (CPU-time clocks) are skipped too
 	xor	%edx, %edx              # edx: which record of a slot
 	mov	$WALL, %eax
 	bt	%edi, %eax
@@ -51,9 +51,9 @@ clock_gettime:
 	imul	$1000000000, (%r11), %r8
 	add	8(%r11), %r8            # r8: t
 2:	movzbl	header(%rip), %r9d      # r9: the header as first read
-	mov	%r8, %rcx               # rcx: the time told
+	mov	%r8, %rcx               # rcx: the shifted time
 	cmpl	$0x69686373, header + 8(%rip)
-	jne	4f                      # taken away meanwhile
+	jne	4f                      # the patch was removed meanwhile
 	mov	%r9d, %ecx
 	and	$1, %ecx
 	imul	$SLOT, %ecx, %ecx
@@ -67,7 +67,7 @@ clock_gettime:
 	shrd	$32, %rdx, %rax
 	add	8(%r10), %rax
 	lea	(%rax,%r8), %rcx
-	mov	24(%r10), %rsi          # once: it may become zero at any moment
+	mov	24(%r10), %rsi          # read the divisor once: it may change to zero
 	test	%rsi, %rsi
 	je	3f
 	mov	%rdi, %rax
@@ -81,7 +81,7 @@ clock_gettime:
 	jne	2b
 4:	xor	%edx, %edx
 	test	%rcx, %rcx
-	cmovs	%rdx, %rcx              # there is no time before the first
+	cmovs	%rdx, %rcx              # clamp a negative time to 0
 	mov	%rcx, %rax
 	mov	$1000000000, %ecx
 	div	%rcx
@@ -117,7 +117,7 @@ gettimeofday:
 	test	%rsi, %rsi
 	je	9f
 	xor	%edi, %edi
-	mov	$96, %eax               # the time zone is the kernel's affair
+	mov	$96, %eax               # get the time zone with the system call
 	syscall
 9:	add	$40, %rsp
 	ret
@@ -127,7 +127,7 @@ gettimeofday:
 time:
 	sub	$24, %rsp
 	mov	%rdi, 16(%rsp)
-	mov	$5, %edi                # CLOCK_REALTIME_COARSE, as the kernel's own
+	mov	$5, %edi                # CLOCK_REALTIME_COARSE, as in the kernel's time()
 	mov	%rsp, %rsi
 	call	clock_gettime
 	mov	(%rsp), %rax

@@ -4,7 +4,7 @@
  */
 import type { Shim } from '../shims.ts'
 
-export const sources = {
+export const shimSources = {
   x64: { file: 'x86-64.s', tools: 'x86_64-linux-gnu-' },
   arm64: { file: 'arm64.s', tools: 'aarch64-linux-gnu-' },
 } as const
