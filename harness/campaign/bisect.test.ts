@@ -4,12 +4,12 @@ import { bisect } from './bisect.ts'
 
 const builds = Array.from({ length: 20 }, (_, nth) => nth)
 
-/** From `first` on, builds show the finding in this share of their runs. */
+/** Bisects fake builds. From build `first` on, the fraction `share` of a build's runs reproduce the finding. */
 const search = (first: number, share: number, seed = 1, broken: readonly number[] = []) => {
   const chance = random(seed)
   return bisect({
     builds,
-    mostRuns: 100,
+    maxRuns: 100,
     report: () => {},
     measure: async (build, isEnough) => {
       const soFar = { violations: 0, runs: 0, unjudged: 0 }
@@ -32,7 +32,7 @@ test('a finding that shows in one of four runs is traced to the wrong build in a
   expect(wrong).toBeLessThanOrEqual(20)
 })
 
-test('a bad build costs one run if the finding always shows', async () => {
+test('one run identifies a bad build if the finding reproduces every time', async () => {
   const { steps } = await search(3, 1)
   expect(steps.length).toBeLessThanOrEqual(6)
   for (const { state, runs } of steps.slice(1))
@@ -44,7 +44,7 @@ test('untestable builds widen the result only if they are next to the first bad 
   expect(await search(4, 1, 1, [9, 10])).toMatchObject({ lastGood: 3, firstBad: [4] })
 })
 
-test('the result says if all builds reproduce the finding, or if the newest does not', async () => {
+test('the result is "always" if all builds reproduce the finding, and "not-reproduced" if none does', async () => {
   expect((await search(0, 1)).result).toBe('always')
   expect((await search(20, 1)).result).toBe('not-reproduced')
 })

@@ -27,7 +27,7 @@ import {
 import type { Reproduction } from '../executor/reproduction.ts'
 
 export interface Measured extends ViolationCount {
-  /** Why the last run without a verdict has none. */
+  /** Why the most recent inconclusive run got no verdict. */
   readonly reason?: Reason | undefined
 }
 
@@ -37,7 +37,7 @@ export interface BisectOptions<Build> {
   /** Runs the finding on one build, with new seeds, until `isEnough` returns true. */
   readonly measure: (build: Build, isEnough: (soFar: Reproduction) => boolean) => Promise<Measured>
   /** The finding must reproduce at least once in this many runs of the newest build. */
-  readonly mostRuns: number
+  readonly maxRuns: number
   readonly report: (step: Step<Build>) => void
 }
 
@@ -46,7 +46,7 @@ export interface Step<Build> {
   readonly state: 'bad' | 'good' | 'skipped'
   readonly runs: number
   readonly says: string
-  /** Why it was skipped. */
+  /** Why the build was skipped. */
   readonly reason?: Reason
 }
 
@@ -55,18 +55,18 @@ export type Bisection<Build> = { readonly steps: readonly Step<Build>[] } & (
   | {
       readonly result: 'found'
       readonly lastGood: Build
-      /** More than one if builds before the first bad one could not be tested. */
+      /** The first bad build, and any untestable builds just before it: any of them may have introduced the bug. */
       readonly firstBad: readonly Build[]
     }
 )
 
 /** The rate is estimated from this many violations of the newest build. More would cost more runs than they save. */
-const MEASURED = 5
+const VIOLATIONS_FOR_RATE = 5
 /** A build is skipped when its runs without a verdict outnumber the others by this many. */
-const MOST_UNJUDGED = 3
+const MAX_EXTRA_UNJUDGED = 3
 
 export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bisection<Build>> => {
-  const { builds, mostRuns, report } = options
+  const { builds, maxRuns, report } = options
   const steps: Step<Build>[] = []
   // Each step could call a bad build good, so the error rate is divided among the steps (Bonferroni correction).
   const errorRate = ERROR_RATE / (1 + Math.ceil(Math.log2(builds.length)))
@@ -75,11 +75,11 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     const build = builds[place]!
     const limit = rate
       ? { violations: 1, runs: countRunsNeeded(rate, errorRate) }
-      : { violations: MEASURED, runs: mostRuns }
+      : { violations: VIOLATIONS_FOR_RATE, runs: maxRuns }
     const { violations, runs, reason } = await options.measure(build, (soFar) =>
       isEnough(soFar, limit),
     )
-    // Only runs with a verdict make a build good.
+    // A build counts as good only after enough runs that had a verdict.
     const state = violations > 0 ? 'bad' : runs >= limit.runs ? 'good' : 'skipped'
     const absence = rate ? describeAbsence(runs, rate) : `not seen in ${runs} runs`
     const says =
@@ -88,7 +88,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
         : state === 'good'
           ? absence
           : (reason?.message ?? absence)
-    // Older builds may show the finding less often than the last one, so every bad build corrects the estimate.
+    // Update the estimated rate with every bad build, because older builds may reproduce the finding less often.
     if (violations > 0)
       rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
     const cost =
@@ -131,7 +131,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
 const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: ViolationCount): boolean =>
   violations >= limit.violations ||
   runs >= limit.runs * (1 + violations) ||
-  unjudged >= runs + MOST_UNJUDGED
+  unjudged >= runs + MAX_EXTRA_UNJUDGED
 
 /** A bisection is valid if it narrows the cause down to exactly one build. */
 export const concludeBisection = (bisection: Bisection<unknown>, message: string): Conclusion => {

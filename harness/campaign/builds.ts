@@ -23,7 +23,11 @@ export interface Build {
   readonly commit?: string
 }
 
-/** @param asked `OLD..NEW` or a list; absent: all up to `newest` @throws UsageError for an unknown version */
+/**
+ * Lists the released versions to compare.
+ * @param asked `OLD..NEW` or a list of versions; by default, all versions up to `newest`
+ * @throws UsageError for an unknown version
+ */
 export const listVersions = (
   asked: string | undefined,
   system: System,
@@ -39,7 +43,7 @@ export const listVersions = (
   return versions.map((version) => ({ name: version, version }))
 }
 
-/** The commits from OLD to NEW along first parents, both included. @throws UsageError */
+/** Lists the commits of the range `OLD..NEW`, including both ends and following first parents. @throws UsageError */
 export const listCommits = async (
   range: string,
   { system, userSystem }: RunSpec,

@@ -27,7 +27,7 @@ import { Findings } from './findings.ts'
 import { addPoint, countRuns, describeProgress, measureRate } from './record.ts'
 
 export interface CampaignOptions extends SearchOptions {
-  /** Is updated in place. */
+  /** The campaign's saved state. The campaign modifies this object as it runs. */
   readonly record: CampaignRecord
   readonly folder: string
   readonly hunt: Hunt
@@ -36,15 +36,15 @@ export interface CampaignOptions extends SearchOptions {
   readonly minimize: (violation: Violation, effort: Effort, limitMs: number) => Promise<Finding>
   /** Time limit for minimizing one violation, ms. */
   readonly shrinkMs: number
-  /** Absent if the runs take place on this machine. */
+  /** Lists the queue's workers. Absent if all runs execute on this machine. */
   readonly listWorkers?: (() => CampaignRecord['workers']) | undefined
   readonly warn: (line: string) => void
 }
 
-/** Limit on the violations that wait for a minimization to finish. Each keeps all calls of its run in memory. */
-const MOST_WAITING = 200
+/** How many violations may wait to be minimized. The limit saves memory: each violation holds all calls of its run. */
+const MAX_WAITING = 200
 const SAVE_MS = 1000
-const SAVES_A_LINE = 10
+const SAVES_PER_PROGRESS_LINE = 10
 
 export class Campaign {
   private readonly findings: Findings
@@ -79,13 +79,14 @@ export class Campaign {
     this.save(true)
     const timer = setInterval(() => {
       this.save(true)
-      if (++saves % SAVES_A_LINE === 0) printLine(this.describeSession())
+      if (++saves % SAVES_PER_PROGRESS_LINE === 0) printLine(this.describeSession())
     }, SAVE_MS)
     try {
       await this.search.run(this.chooseNewSeeds(), {
         start: (hasRunsLeft) => this.startRepetition(hasRunsLeft),
-        // Workers go on while violations wait to be minimized. Without workers, minimizing needs this machine.
-        countWaiting: () => (listWorkers ? Math.min(this.waiting, MOST_WAITING) : 0),
+        // With a queue, keep starting runs while violations wait to be minimized. Without a queue, the minimizer needs this
+        // machine's cores, so new runs wait.
+        countWaiting: () => (listWorkers ? Math.min(this.waiting, MAX_WAITING) : 0),
       })
     } finally {
       clearInterval(timer)
@@ -93,7 +94,7 @@ export class Campaign {
     }
   }
 
-  /** The session is not valid while an open finding has been neither reproduced nor closed. */
+  /** Computes the session's outcome. It is not valid if the session neither reproduced nor closed some open finding. */
   conclude(more: readonly Reason[]): CombinedConclusion {
     const unseen = this.findings.open.filter((finding) => !this.findings.isSeen(finding))
     const open = unseen.map(
@@ -102,7 +103,7 @@ export class Campaign {
     return this.search.conclude([...more, ...open], this.options.hunt.expect)
   }
 
-  /** The counts of this session, in one line. */
+  /** Summarizes this session's progress in one line. */
   describeSession(): string {
     return describeProgress(this.options.record, this.earlier)
   }
@@ -128,11 +129,11 @@ export class Campaign {
     const old = this.oldSeeds.shift()
     if (old)
       return this.findings.awaitRuns(old.finding, () => this.runSeedAgain(old.finding, old.seed))
-    // Repetitions get at most every second run.
+    // Alternate between repeating a finding and running a new seed, as long as new seeds are left.
     const isTurn = this.turns++ % 2 === 0 || !hasRunsLeft
     const finding = isTurn ? this.findings.chooseRepeat(this.impossible) : undefined
     if (finding) return this.repeat(finding)
-    // A run in progress may still lead to a finding, which then needs its repetitions.
+    // Wait for the runs in progress: they may produce a new finding that must be repeated too.
     const mustWait = !hasRunsLeft && this.trying.size > 0
     return mustWait ? new Promise((resolve) => setTimeout(resolve, 20)) : undefined
   }
@@ -157,7 +158,7 @@ export class Campaign {
         if (isShown !== undefined) return isShown
         const cause = await this.classify(result)
         if (cause) this.findings.confirm(cause, `the minimized run of ${finding.id} shows it`)
-        // Another violation may have hidden this one.
+        // A run with a different violation is inconclusive, because that violation may have masked this finding.
         return cause === finding || undefined
       }),
     )
@@ -237,7 +238,9 @@ export class Campaign {
     return work().finally(() => this.trying.delete(work))
   }
 
-  /** A full disk does not end the campaign: a later attempt saves everything. */
+  /**
+   * Saves the campaign's record. A failure, such as a full disk, does not end the campaign: the next save writes everything.
+   */
   private save(isRunning: boolean): void {
     const { record, folder, listWorkers, warn } = this.options
     Object.assign(record, {

@@ -26,7 +26,7 @@ const repeatAll = async (findings: Findings, play: (nth: number) => boolean | un
   }
 }
 
-/** A finding of an earlier session, whose run showed it in 10 of 30 repetitions. */
+/** Simulates an earlier session with one finding that reproduced in 10 of 30 repetitions. */
 const measure = async (): Promise<CampaignFinding[]> => {
   const findings = open()
   findings.add(showing('lost', 'kill'), [])
@@ -43,7 +43,7 @@ test('the same anomaly with the same kinds of faults is one finding', () => {
   expect(findings.add(showing('stale-read', 'clock-jump'), []).id).toBe('F2')
 })
 
-test('a finding that repetitions never showed is gone, but is not called fixed', async () => {
+test('a finding that never reproduced in repetitions is closed as gone, not as fixed', async () => {
   const earlier = open()
   earlier.add(showing('lost', 'kill'), [])
   const findings = open(earlier.all)
@@ -70,7 +70,7 @@ test('a later session closes a finding that no longer occurs, and reopens it whe
   expect(again.history.map(({ event }) => event)).toEqual(['found', 'fixed', 'reopened'])
 })
 
-test('a finding stays open after one violation, and also if its runs have no verdict', async () => {
+test('a finding stays open if it reproduces once, or if its runs have no verdict', async () => {
   const seen = open(await measure())
   expect(await repeatAll(seen, (nth) => nth === 14)).toBe(14)
   const broken = open(await measure())
@@ -78,7 +78,7 @@ test('a finding stays open after one violation, and also if its runs have no ver
   expect([...seen.all, ...broken.all].map(({ state }) => state)).toEqual(['open', 'open'])
 })
 
-test('a finding stays open while one of its failing seeds may still show it', async () => {
+test('a finding stays open while one of its failing seeds is still being run again', async () => {
   const findings = open(await measure())
   const [finding] = findings.all as [CampaignFinding]
   await findings.awaitRuns(finding, async () => {

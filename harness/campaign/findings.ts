@@ -23,32 +23,35 @@ import type { Violation } from '../minimize/violation.ts'
  * A finding is repeated to measure its rate until it has reproduced `violations` times, but at most `runs` times per
  * session.
  */
-const MEASURED = { violations: 10, runs: 500 }
+const RATE_SAMPLE = { violations: 10, runs: 500 }
 const KEPT_SEEDS = 5
-/** If the test would need more than `needed` runs, the finding is closed as gone, not as fixed, after `runs` clean runs. */
-const UNTESTED = { needed: 1000, runs: 30 }
+/**
+ * Some findings are so rare that proving a fix would take more than `needed` runs. Such a finding is closed as "gone", not
+ * as "fixed", after `runs` clean runs.
+ */
+const RARE_FINDING = { needed: 1000, runs: 30 }
 
 /**
- * The generic anomaly of a checker. It may share its cause with any other anomaly of that checker, so it matches all of
- * them.
+ * A checker reports this anomaly when it cannot be more specific. It matches every other anomaly of that checker, because
+ * the cause may be the same.
  */
-const UNNAMED = 'nonlinearizable'
+const GENERIC_ANOMALY = 'nonlinearizable'
 
 /** What this session knows about a finding. */
-interface Test {
-  /** Whether any run of this session has shown it. */
+interface FindingStatus {
+  /** Whether a run of this session has reproduced the finding. */
   isSeen: boolean
-  /** Clean repetitions before its first reproduction in this session. */
+  /** The number of clean repetitions before the finding first reproduced in this session. */
   misses: number
-  /** Runs that are in progress or still to come, and that could show it. */
+  /** The number of unfinished runs that may still reproduce the finding. */
   open: number
   repeats: number
 }
 
 export class Findings {
-  private readonly tests = new Map<CampaignFinding, Test>()
+  private readonly tests = new Map<CampaignFinding, FindingStatus>()
 
-  /** @param all is updated in place */
+  /** @param all the findings in the campaign's record; this class modifies the array */
   constructor(
     readonly all: CampaignFinding[],
     private readonly catalog: Pick<Catalog, 'faults'>,
@@ -69,7 +72,7 @@ export class Findings {
     return this.tests.get(finding)!.isSeen
   }
 
-  /** The open finding that explains a violation before it is minimized, if there is one. */
+  /** Looks for an open finding that matches a violation, so that the violation need not be minimized. */
   findCause({ run, anomaly }: Violation): CampaignFinding | undefined {
     return this.open.find(
       (one) =>
@@ -77,7 +80,7 @@ export class Findings {
     )
   }
 
-  /** Adds a minimized violation: as a new finding, or to the one with its cause. */
+  /** Adds a minimized violation to the finding with the same cause, or creates a new finding. */
   add({ run, verdict, plan }: Finding, givenOptions: readonly string[]): CampaignFinding {
     const anomalies = [...new Set(verdict.anomalies.map(({ type }) => type))]
     const faults = listFaults(run)
@@ -99,7 +102,7 @@ export class Findings {
     return finding
   }
 
-  /** Counts a run with a new seed that has shown the finding. */
+  /** Records that a new seed reproduced the finding. */
   count(finding: CampaignFinding, seed: number): void {
     finding.count++
     finding.seeds = [...finding.seeds, seed].slice(-KEPT_SEEDS)
@@ -122,10 +125,10 @@ export class Findings {
       const { isSeen, misses, open, repeats } = this.tests.get(finding)!
       const { needed } = planTest(finding)
       if (except.has(finding)) return false
-      // Runs without a verdict must not go on for ever.
+      // Limit the total number of repetitions, in case they never get a verdict.
       if (!isSeen) return misses + open < needed && repeats < 3 * needed
       const { violations } = finding.repeats
-      return violations + open < MEASURED.violations && repeats < MEASURED.runs
+      return violations + open < RATE_SAMPLE.violations && repeats < RATE_SAMPLE.runs
     }
     const repeatsOf = (finding: CampaignFinding): number => this.tests.get(finding)!.repeats
     return this.open.filter(isNeeded).sort((a, b) => repeatsOf(a) - repeatsOf(b))[0]
@@ -154,13 +157,13 @@ export class Findings {
     finding.says = `with other seeds, the minimized run reproduces it ${repeats.violations} times out of ${repeats.runs}`
   }
 
-  /** Keeps a finding open until these runs, such as its failing seeds, have ended. */
+  /** Calls `runs`, for example to retry the finding's failing seeds. The finding cannot be closed until they end. */
   async awaitRuns(finding: CampaignFinding, runs: () => Promise<unknown>): Promise<void> {
     await this.whileOpen(this.tests.get(finding)!, runs)
     if (!this.isSeen(finding)) this.closeIfFixed(finding)
   }
 
-  private async whileOpen<T>(test: Test, play: () => Promise<T>): Promise<T> {
+  private async whileOpen<T>(test: FindingStatus, play: () => Promise<T>): Promise<T> {
     test.open++
     return play().finally(() => test.open--)
   }
@@ -219,12 +222,12 @@ const showsSame = (
 ): boolean =>
   finding.anomalies.some((type) => anomalies.includes(type)) ||
   (finding.plan.violates.checker === checker &&
-    [...finding.anomalies, ...anomalies].includes(UNNAMED))
+    [...finding.anomalies, ...anomalies].includes(GENERIC_ANOMALY))
 
-/** The number of clean runs that closes a finding, and whether that is enough to call it fixed. */
+/** Computes how many clean runs close a finding. `isTest` is true if that many runs are statistical evidence of a fix. */
 const planTest = ({ repeats }: CampaignFinding) => {
   const needed = countRunsNeeded(repeats)
-  return needed <= UNTESTED.needed
+  return needed <= RARE_FINDING.needed
     ? { needed, isTest: true }
-    : { needed: UNTESTED.runs, isTest: false }
+    : { needed: RARE_FINDING.runs, isTest: false }
 }

@@ -15,7 +15,7 @@ const SILENCE_MS = 10_000
 export const isLive = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
   isRunning && wallTime().getTime() - Date.parse(updatedAt) < SILENCE_MS
 
-/** Everything that determines the runs, keyed by the names that users see. */
+/** Lists all settings that determine a campaign's runs, keyed by the names that users see. */
 export const describeConfiguration = (
   hunt: Hunt,
   { schism, files, commit }: Inputs,
@@ -73,7 +73,7 @@ export const openRecord = (
     throw new UsageError(
       `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
     )
-  // A rate of the simulation says nothing about containers.
+  // Refuse a different system or backend: a reproduction rate measured in the simulation does not apply to containers.
   for (const key of ['system', 'cluster'])
     if (before[key] !== configuration[key])
       throw new UsageError(
@@ -94,27 +94,30 @@ export const openRecord = (
 export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): number =>
   Object.values(outcomes).reduce((sum, count) => sum + count, 0)
 
-const MOST_POINTS = 400
+const MAX_POINTS = 400
 
-/** Updates the timeline. The last point is always the current state; older points are thinned out to at most `MOST_POINTS`. */
+/** Updates the timeline. The last point is always the current state; older points are thinned out to at most `MAX_POINTS`. */
 export const addPoint = (record: CampaignRecord): void => {
   const { timeline, tookMs, situations, findings } = record
   const s = tookMs / 1000
   const [before, last] = timeline.slice(-2)
-  if (last !== undefined && last.s - before!.s < s / MOST_POINTS) timeline.pop()
+  if (last !== undefined && last.s - before!.s < s / MAX_POINTS) timeline.pop()
   timeline.push({
     s,
     runs: countRuns(record),
     situations: situations.length,
     findings: findings.length,
   })
-  if (timeline.length > MOST_POINTS)
+  if (timeline.length > MAX_POINTS)
     record.timeline = timeline.filter((_, nth) => nth % 2 === 0 || nth === timeline.length - 1)
 }
 
 const RATE_S = 600
 
-/** Runs with new seeds per hour, over the last `RATE_S` seconds of this session, which began at `sinceMs` on the timeline. */
+/**
+ * Measures the throughput in new seeds per hour, over the last `RATE_S` seconds.
+ * @param sinceMs when this session began on the campaign's timeline
+ */
 export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): number => {
   const now = timeline.at(-1)!
   const fromS = Math.max(sinceMs / 1000, now.s - RATE_S)
@@ -122,7 +125,7 @@ export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): numb
   return now.s > then.s ? Math.round((3600 * (now.runs - then.runs)) / (now.s - then.s)) : 0
 }
 
-/** @param before the counts when the session began */
+/** Formats a campaign's progress in one line. @param before the counts when the session began */
 export const describeProgress = (
   record: CampaignRecord,
   before: Pick<CampaignRecord, 'outcomes' | 'repeats'>,

@@ -8,7 +8,7 @@ import { describeResult, type RunResult } from '../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../judge/conclusions.ts'
 import type { Case } from './case.ts'
 
-/** The fields of a case that follow from its conclusion. */
+/** Derives a case's result and exit code from its outcome and reasons. */
 export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
   outcome,
   reasons,
@@ -16,7 +16,10 @@ export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
   code: exitCodeOf([{ outcome, reasons }]),
 })
 
-/** Concludes a case from its run. A finding in a correct build passes if its run is valid, because the bug is then fixed. */
+/**
+ * Computes the outcome of a case from its run. If the case replays a finding of a real bug, a valid run passes: the bug is
+ * fixed.
+ */
 export const concludeCase = (
   { run, finding }: Case,
   { verdict }: RunResult,
@@ -26,7 +29,7 @@ export const concludeCase = (
   return isGone ? { ...summary, expected: 'no longer reproduces' } : summary
 }
 
-/** @param folder if given, the path of the run is recorded relative to it */
+/** Creates the record of a finished case. @param folder if given, the run's path is stored relative to this folder */
 export const recordCase = (
   one: Case,
   result: RunResult,

@@ -12,12 +12,12 @@ import { chooseCluster, type ResolvedSystem } from '../user-systems/resolve.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {
-  /** Unique in the matrix. */
+  /** The case's name, which is unique in the matrix. */
   readonly name: string
-  /** `runs.0`, or the folder of a finding. */
+  /** Where the case is defined: a configuration entry such as `runs.0`, or the folder of a finding. */
   readonly place: string
   readonly run: RunRecord
-  /** Its faults, template or plan, for reports. */
+  /** The case's faults, template or plan file, as shown in reports. */
   readonly faults: string
   /** The stored finding that this case replays, if any. */
   readonly finding?: FindingPlan
@@ -52,7 +52,7 @@ export const chooseCaseCluster = (
   return chooseCluster(system, own ?? general, () => prefersSimulation || !hasEngine)
 }
 
-/** Runs `work` and prefixes its UsageErrors with the place. */
+/** Runs `work`. If it throws a UsageError, prepends `place` (such as a configuration entry) to the message. */
 export const withErrorPrefix = async <T>(place: string, work: () => T | Promise<T>): Promise<T> => {
   try {
     return await work()

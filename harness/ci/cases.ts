@@ -27,7 +27,7 @@ import { type Case, type CaseContext, chooseCaseCluster, withErrorPrefix } from 
 import type { Entry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
-/** Creates all cases. @throws UsageError naming the place of an impossible case */
+/** Creates all cases of a configuration. @throws UsageError naming the entry or finding of an impossible case */
 export const makeCases = async (context: CaseContext): Promise<readonly Case[]> => {
   const { source, config } = context
   const own: ResolvedSystem[] = []
@@ -75,7 +75,7 @@ const resolveEntrySystem = async (
   return system
 }
 
-/** Paths in the configuration are relative to its folder. */
+/** Resolves the file paths in a user's system, which are relative to the configuration file. */
 const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): UserSystem => {
   if (typeof given === 'string') return looksLikeFile(given) ? resolvePath(given) : given
   if (!('program' in given)) return mapPaths(given, resolvePath)
@@ -104,8 +104,8 @@ const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: Entry
 }
 
 /**
- * Several entries may test the same system with different plug-ins. Prefers an entry that has every plug-in that the finding
- * uses.
+ * Finds the configured system on which to replay a finding. If several entries test that system, prefers an entry with all
+ * the plug-ins that the finding uses.
  */
 const findEntrySystem = (
   { system, workload, checkers = [], schedule }: FindingPlan,
@@ -119,7 +119,7 @@ const findEntrySystem = (
   return named.findLast(hasAll) ?? named.at(-1)
 }
 
-/** A finding of a user's system runs on the system of that name in the configuration. */
+/** Creates the case that replays a finding. A user-defined system is looked up by name in the configuration. */
 const makeFindingCase = async (
   folder: string,
   own: readonly ResolvedSystem[],
@@ -158,7 +158,10 @@ const makeFindingCase = async (
   }
 }
 
-/** Findings are untrusted input, so only the configuration may name a file to load. */
+/**
+ * Returns the name of a finding's built-in system. Throws if the finding names a file instead, because findings are
+ * untrusted.
+ */
 const requireName = ({ system, userSystem }: SystemSpec): string => {
   if (userSystem === undefined && !looksLikeFile(system)) return system
   throw new UsageError(
@@ -179,7 +182,7 @@ const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Ca
   )
 }
 
-/** Appends the place, and if necessary a number, to names that occur more than once. */
+/** Makes duplicate case names unique, by appending where the case is defined and, if necessary, a number. */
 const withUniqueNames = (cases: readonly Case[]): readonly Case[] => {
   const taken = new Set<string>()
   const times = tally(cases.map(({ name }) => name))

@@ -31,7 +31,7 @@ const casesIn = async (config: object) =>
   })
 
 describe('a configuration', () => {
-  test('is the product of the lists of each entry, with unique names', async () => {
+  test('yields one uniquely named case for each combination of an entry's values', async () => {
     const cases = await casesIn({
       seed: 5,
       runs: [
@@ -79,7 +79,7 @@ describe('a configuration', () => {
     })
   })
 
-  test('runs findings first: those of seeded bugs must reproduce, fixed ones must not', async () => {
+  test('runs findings first, and expects seeded bugs to reproduce but not fixed bugs', async () => {
     const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = { runs: [{ system: 'raft' }], findings: '.' }
     const cases = await makeCases({
@@ -131,7 +131,7 @@ describe('a configuration', () => {
   })
 })
 
-describe('errors are one line', () => {
+describe('an invalid configuration', () => {
   const run = { system: 'raft' }
   const ofRaft = join(import.meta.dirname, '../../corpus/findings/raft/RA3/plan.json')
   test.each([
@@ -189,7 +189,7 @@ describe('errors are one line', () => {
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],
-  ])('%j', async (config, message) => {
+  ])('%j is rejected with a one-line error', async (config, message) => {
     const error: unknown = await casesIn(config).catch((thrown: unknown) => thrown)
     const { message: said, name } = error as Error
     expect(name).toBe('UsageError')
@@ -203,7 +203,7 @@ describe('errors are one line', () => {
 describe('a configuration file', () => {
   const config = { runs: [{ system: 'raft' }] }
 
-  test('is JSON, JavaScript or TypeScript', async () => {
+  test('may be written in JSON, JavaScript or TypeScript', async () => {
     const json = await loadConfig(file('a.json', JSON.stringify(config)))
     const ts = await loadConfig(
       file(
@@ -223,7 +223,7 @@ describe('a configuration file', () => {
     ['broken.ts', 'export default {\n  runs: [ oh no ]\n}', /broken\.ts:2:\d+: /],
     ['empty.ts', 'export const x = 1', /empty\.ts: expected a configuration as its default export/],
     ['throws.ts', 'throw new Error("on purpose")', /throws\.ts: .*on purpose/],
-  ])('is rejected with a reason: %s', async (name, text, message) => {
+  ])('is rejected with a reason if it is missing or malformed: %s', async (name, text, message) => {
     const path = text === undefined ? join(folder, name) : file(name, text)
     await expect(loadConfig(path)).rejects.toThrow(message)
   })

@@ -31,7 +31,7 @@ type OneOrMore<T extends z.ZodType> = z.ZodType<
 const oneOrMore = <T extends z.ZodType>(one: T): OneOrMore<T> =>
   z.union([one.transform((value) => [value]), z.array(one).min(1)]) as unknown as OneOrMore<T>
 
-/** Accepts what the command line accepts; numbers and flags also without quotes. */
+/** Builds a schema from the parser of a command-line option. The value may be a string, a number or a boolean. */
 export const parsedAs = <Value>(
   parse: (text: string) => { value: unknown } | { problem: string },
 ) =>
@@ -86,7 +86,9 @@ const systemKinds = [
   hostsSystem.extend({ hosts: oneOrMore(z.string()), ...promise }),
 ] as const
 
-/** A user's system may state its promise, which is a parameter of its runs. */
+/**
+ * The `system` field of an entry. A user's system may include a `promise`, which is split off because it is a run parameter.
+ */
 export const entrySystem = z.union([z.string(), ...systemKinds]).transform((system) => {
   if (typeof system === 'string') return { given: system, promise: undefined }
   const { promise, ...given } = system
@@ -111,7 +113,7 @@ export type Written<
           ? string | number
           : number
 
-/** All parameters of a run but the seed. A list creates a run for each value. */
+/** Schemas for all run parameters except the seed. Each accepts a list, which creates one run per value. */
 const parameterFields = Object.fromEntries(
   parameterNames
     .filter((name) => name !== 'seed')

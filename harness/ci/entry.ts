@@ -9,7 +9,7 @@ import type { ResolvedSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, describeFaults } from './case.ts'
 import type { Entry } from './config.ts'
 
-/** @throws UsageError for an impossible case */
+/** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
 export const makeEntryCases = async (
   entry: Entry,
   place: string,
@@ -77,7 +77,7 @@ const nameCase = (request: RunRequest, entry: Entry, run: RunRecord): string => 
     planFile ?? template ?? (faults.join(',') || 'no faults'),
     entry.nodes === undefined ? '' : `${nodes} nodes`,
     ...listed,
-    // The run has references instead of secrets.
+    // For a secret, show the run's `{env:NAME}` reference and not the value.
     ...Object.entries(entry.options ?? {}).map(
       ([name, value]) =>
         `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,

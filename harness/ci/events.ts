@@ -49,7 +49,7 @@ export class Events {
   failure: Reason | undefined
   private readonly path: string
 
-  /** @param print also receives each line */
+  /** @param print receives each JSON line that is written to the event file */
   constructor(
     folder: string,
     private readonly tookMs: () => number,
@@ -85,14 +85,14 @@ const describeEvent = (event: CiEvent): string | undefined => {
         ? `${event.cases} cases`
         : `${event.cases} of ${event.matrix} cases`
     case 'case-begin':
-      // A simulated run ends before a user could read its name.
+      // Do not announce simulated runs: they end before a user could read the line.
       return event.cluster === 'sim' ? undefined : `starts     ${event.name}`
     case 'retry':
       return `retry      ${event.name}: ${event.reason}`
     case 'again':
       return `repeated   ${event.name}: ${event.outcome}`
     case 'case-end':
-      // There may be thousands, so the final report summarizes them.
+      // Print nothing for skipped cases. There may be thousands, and the final report summarizes them.
       return event.case.result === 'not-run' ? undefined : formatCaseLine(event.case)
     case 'end':
       return undefined

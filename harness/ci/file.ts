@@ -9,7 +9,7 @@ import { readConfig } from './config.ts'
 /** Default file names. */
 const names = ['ts', 'mts', 'js', 'mjs', 'json'].map((ending) => `schism.config.${ending}`)
 
-/** @throws UsageError naming the file and the problem */
+/** Loads the given configuration file, or the default one. @throws UsageError naming the file and the problem */
 export const loadConfig = async (asked: string | undefined) => {
   const path = asked ?? names.find((name) => existsSync(name))
   if (path === undefined)
@@ -27,18 +27,18 @@ export const loadConfig = async (asked: string | undefined) => {
     path,
     config: readConfig(path, found),
     /** Converts a path relative to the configuration file to one relative to the working directory. */
-    resolvePath: (one: string): string => shown(resolve(folder, one)),
+    resolvePath: (one: string): string => shortenPath(resolve(folder, one)),
   }
 }
 
-/** Loaded on demand, because the TypeScript loader starts slowly. */
+/** Imports a file's default export. The TypeScript loader is itself imported on demand, because it starts slowly. */
 const loadDefaultExport = async (path: string): Promise<unknown> => {
   const { importFile } = await import('../judge/user-file.ts')
   return (await importFile(path)).default
 }
 
 /** Shortens paths below the working directory to `./…`. */
-const shown = (path: string): string => {
+const shortenPath = (path: string): string => {
   const from = relativePath(process.cwd(), path)
   if (from === '') return '.'
   return from.startsWith('..') || isAbsolute(from) ? path : `./${from}`

@@ -27,14 +27,14 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
     signal: new AbortController().signal,
   })
 
-test('a matrix in which no case ran is unknown, even if cases may be left out', async () => {
+test('a matrix in which no case ran is unknown, even if unfinished cases are configured to pass', async () => {
   const record = await play(['a', 'b'], 2, { budget: '1s', unfinished: 'pass' })
   expect(record.cases.map(({ result, code }) => [result, code])).toEqual([
     ['not-run', 2],
     ['not-run', 2],
   ])
   expect(record.code).toBe(2)
-  // 620 s each.
+  // Each of the two cases is estimated at 620 s.
   expect(Math.round(record.neededMs! / 10_000)).toBe(124)
   expect(formatMarkdownSummary(record)).toContain('all cases need a budget of about 21m')
 })

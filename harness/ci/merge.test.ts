@@ -60,7 +60,7 @@ describe('merged shards', () => {
     })
   })
 
-  test('of several matrices report the missing shards of each', () => {
+  test('from several matrices are checked for missing shards per matrix', () => {
     const whole = [1, 2].map((index) => stored(`a${index}`, shard(index, 2)))
     const half = stored('b1', shard(1, 2, { config: 'nightly.json' }))
     expect(mergeRecords([...whole, half], folder).problems).toMatchObject([
@@ -68,7 +68,7 @@ describe('merged shards', () => {
     ])
   })
 
-  test('number duplicate cases', () => {
+  test('keep duplicate cases, and append a number to the name', () => {
     const { cases } = mergeRecords([stored('a', shard(1, 1)), stored('b', shard(1, 1))], folder)
     expect(cases.map(({ name }) => name)).toEqual(['case 1', 'case 1 (2)'])
   })

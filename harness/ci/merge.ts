@@ -17,7 +17,7 @@ import { relativePath } from '../../results/platform.ts'
 import { UsageError } from '../errors.ts'
 import { conclusionFields } from './case-record.ts'
 
-/** A record with its folder. */
+/** The record of one CI run or shard, and the folder that contains it. */
 export interface StoredCi {
   readonly folder: string
   readonly record: CiRecord
@@ -39,7 +39,7 @@ export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord
   const records = all.map(({ record }) => record)
   const [first] = records
   if (first === undefined) throw new UsageError('nothing to merge')
-  const cases = withoutDuplicates(all.flatMap((stored) => collectCases(stored, folder)))
+  const cases = numberDuplicates(all.flatMap((stored) => collectCases(stored, folder)))
   const configs = [...new Set(records.map(({ config }) => config))]
   const byConfig = configs.map((config) => records.filter((record) => record.config === config))
   const problems = [...records.flatMap((record) => record.problems), ...byConfig.flatMap(findGaps)]
@@ -74,8 +74,8 @@ const collectCases = ({ folder: from, record }: StoredCi, folder: string): reado
     ...(one.run !== undefined && { run: relativePath(folder, resolve(from, one.run)) }),
   }))
 
-/** Numbers duplicate cases, which occur if a shard ran twice. All of them count. */
-const withoutDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] => {
+/** Appends a number to duplicate case names, which occur if a shard ran twice. No case is dropped. */
+const numberDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] => {
   const times = new Map<string, number>()
   return cases.map((one) => {
     const nth = (times.get(one.name) ?? 0) + 1

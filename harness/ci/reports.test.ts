@@ -45,7 +45,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   ).toBe(1)
 })
 
-test('the summary of a step respects the size limit', () => {
+test('the GitHub step summary stays within its size limit', () => {
   const page = join(folder, 'step.md')
   const cases = Array.from({ length: 40 }, () => makeCase(sampleOutcomes.violation))
   const sizeBehind = (written: number): number => {

@@ -39,7 +39,10 @@ export const runCase = async (
   return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
 }
 
-/** The virtual machine is deterministic, so other seeds are tried there only if its inputs have changed. */
+/**
+ * Returns how many seeds to try for a finding. The virtual machine is deterministic, so it gets only one seed unless its
+ * inputs have changed.
+ */
 const countSeeds = ({ run, finding }: Case, own: RunResult): number => {
   if (backends[run.cluster].isInMemory) return SEEDS.inMemory
   const changed = listChangedInputs(finding?.machine?.inputs, own.run?.machine?.inputs)

@@ -72,7 +72,7 @@ test.each([
 })
 
 describe('a violation', () => {
-  test('stands even if repetitions are valid, and they are counted', async () => {
+  test('is still reported if its repetitions are valid, and the repetitions are counted', async () => {
     const { records, jobs } = await run(
       [caseOf('a')],
       [resultOf('violation'), resultOf('valid'), resultOf('violation'), resultOf('vacuous')],
@@ -102,7 +102,7 @@ describe('a finding of a fixed bug', () => {
   const finding = { options: {}, violates: { anomaly: 'stale-read' } } as FindingPlan
   const simulated = [caseOf('a', { cluster: 'sim' }, { finding })]
 
-  test('no longer reproduces if its run is valid', async () => {
+  test('is reported as "no longer reproduces" if its run is valid', async () => {
     const { records } = await run(simulated, () => resultOf('valid'))
     expect(records).toMatchObject([{ code: 0, expected: 'no longer reproduces' }])
   })

@@ -52,7 +52,10 @@ const inBatches = async (
   }
 }
 
-/** Groups consecutive cases with the same kind of cluster: simulations would take CPU time from containers. */
+/**
+ * Groups consecutive cases by backend. The groups run one at a time, because simulations would take CPU time from
+ * containers.
+ */
 const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[])[] => {
   const batches: Attempts[][] = []
   for (const one of all) {

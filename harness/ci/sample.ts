@@ -15,8 +15,8 @@ export interface SampleOptions {
 }
 
 /**
- * Findings come first, then the sample. Among the cases that probably fit into the budget, simulations run before
- * containers: the two never run in parallel, so frequent switches would leave cores idle.
+ * Orders cases for a time budget: findings first, then a varied sample of the matrix. Among the cases that probably fit,
+ * simulations run before containers. The two never run in parallel, so frequent switches would leave cores idle.
  */
 export const sampleCases = (
   cases: readonly Case[],

@@ -33,7 +33,7 @@ const best = ([cost, ...rest]: readonly number[], of: number, loads = Array(of).
     : Math.min(...loads.map((load, at) => best(rest, of, loads.with(at, load + cost))))
 
 describe('shards', () => {
-  test('have every case once, in the order of the matrix', () => {
+  test('together contain every case exactly once, in the order of the matrix', () => {
     fc.assert(
       fc.property(anyCases, fc.integer({ min: 1, max: 8 }), (cases, of) => {
         const parts = Array.from({ length: of }, (_, nth) =>
@@ -71,7 +71,7 @@ describe('shards', () => {
       )
   })
 
-  test('are written PART/PARTS', () => {
+  test('are given as PART/PARTS, and malformed values are rejected', () => {
     expect(parseShard('2/3')).toEqual({ index: 2, of: 3 })
     for (const text of ['0/3', '4/3', '1', '1/0', 'a/b', '-1/3'])
       expect(() => parseShard(text)).toThrow(`--shard ${text}: expected PART/PARTS, such as 1/3`)

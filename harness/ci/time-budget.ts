@@ -11,12 +11,12 @@ import type { Case } from './case.ts'
 export class TimeBudget {
   private readonly begun = monotonicMs()
   /** Actual and estimated duration of finished cases, by kind of cluster. */
-  private readonly seen = new Map<ClusterName, { took: number; thought: number }>()
+  private readonly seen = new Map<ClusterName, { took: number; estimated: number }>()
   private readonly over = new AbortController()
-  private playedMs: number | undefined
+  private requiredCasesMs: number | undefined
   private readonly timer: NodeJS.Timeout | undefined
 
-  /** @param budgetMs absent: unlimited */
+  /** @param budgetMs the time limit; by default there is none */
   constructor(readonly budgetMs?: number) {
     if (budgetMs === undefined) return
     this.timer = setTimeout(() => this.over.abort(new Interrupted()), budgetMs)
@@ -39,7 +39,7 @@ export class TimeBudget {
 
   /** The estimated budget that would also cover the cases that were left out. */
   neededMs(left: readonly Case[], concurrency: (cluster: ClusterName) => number): number {
-    const played = this.playedMs ?? this.tookMs()
+    const played = this.requiredCasesMs ?? this.tookMs()
     return left.reduce(
       (sum, one) => sum + this.expectedMs(one) / concurrency(one.run.cluster),
       played,
@@ -50,18 +50,18 @@ export class TimeBudget {
    * Marks the end of all required cases. Later work, such as repeating violations, does not count towards `neededMs`.
    */
   endRequiredCases(): void {
-    this.playedMs = this.tookMs()
+    this.requiredCasesMs = this.tookMs()
   }
 
   private expectedMs(one: Case): number {
-    const { took, thought } = this.seen.get(one.run.cluster) ?? { took: 0, thought: 0 }
-    return estimateMs(one.run) * (thought === 0 ? 1 : took / thought)
+    const { took, estimated } = this.seen.get(one.run.cluster) ?? { took: 0, estimated: 0 }
+    return estimateMs(one.run) * (estimated === 0 ? 1 : took / estimated)
   }
 
   /** Improves estimates with the duration of a finished case, ms. */
   recordDuration(one: Case, tookMs: number): void {
-    const { took, thought } = this.seen.get(one.run.cluster) ?? { took: 0, thought: 0 }
-    this.seen.set(one.run.cluster, { took: took + tookMs, thought: thought + estimateMs(one.run) })
+    const { took, estimated } = this.seen.get(one.run.cluster) ?? { took: 0, estimated: 0 }
+    this.seen.set(one.run.cluster, { took: took + tookMs, estimated: estimated + estimateMs(one.run) })
   }
 
   close(): void {

@@ -72,7 +72,7 @@ export const bisectCommand = defineCommand({
         printLine,
         signal,
       })
-      return bisect({ builds, measure, mostRuns: args.runs, report })
+      return bisect({ builds, measure, maxRuns: args.runs, report })
     }).catch((error: unknown) => {
       if (!signal.aborted) throw error
     })

@@ -48,7 +48,7 @@ test('a campaign counts one bug as one finding, and the next session closes it w
   expect((await schism('campaign', 'chain', '--campaign', 'raft')).exitCode).toBe(254)
 })
 
-/** A Maelstrom program that makes ids. Without the name of its node, they are not unique. */
+/** Returns the source of a Maelstrom program that generates ids. The ids are unique only if `id` includes the node's name. */
 const makeProgram = (id: string): string => `let next = 0
 require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
   const { src, dest, body } = JSON.parse(line)
@@ -77,7 +77,6 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
   const options = ['-w', 'unique-ids', '--nodes', '2', '--time-limit', '1', '--rate', '50']
   expect((await schism('test', '--program', 'node ids.cjs', ...options)).exitCode).toBe(1)
   const { exitCode, stdout } = await schism(
-    ...[
       'bisect',
       'latest',
       '--commits',
@@ -85,7 +84,6 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
       '--build',
       'node --check ids.cjs',
       '--json',
-    ],
   )
   const document = JSON.parse(stdout)
   expect(jsonOutputSchemas.bisect!.parse(document)).toEqual(document)
@@ -95,7 +93,7 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
   expect((await git('status', '--short', '-uno')).stdout).toBe('')
 })
 
-test('the deployments for Kubernetes and GitHub fit their schemas', () => {
+test('the example campaign deployments for Kubernetes and GitHub match their schemas', () => {
   const manifests = parseAllDocuments(readExample('campaigns/kubernetes.yml')).map((one) =>
     one.toJS(),
   )

@@ -1,4 +1,4 @@
-/** Reports of etcd's robustness tests, from their folder to the verdict. */
+/** Tests `schism check` on the report folders that etcd's robustness tests write. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ const root = mkdtempSync(join(tmpdir(), 'schism-etcd-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const schism = commandIn({ cwd: root })
 
-/** As Go writes it: indented objects one after another, with the IDs of leases as numbers. */
+/** Writes a report folder in the format of etcd's Go code: a sequence of indented JSON objects, with lease IDs as numbers. */
 const write = ({ operations, watches }: EtcdRecords): string => {
   const folder = mkdtempSync(join(root, 'report-'))
   const files = {
@@ -39,7 +39,7 @@ const changed = (change: (records: EtcdRecords) => unknown, seed = 1): EtcdRecor
   return records
 }
 
-/** A response of the first watch that reports an acknowledged put of an existing key, and its index. */
+/** Finds a watch response that reports an acknowledged put to an existing key. Returns the response and its index. */
 const findUpdate = ({ operations, watches: [{ Responses }] }: EtcdRecords) => {
   const isAcknowledged = ({ Value }: Json): boolean =>
     operations.some(
@@ -126,7 +126,7 @@ test.each(mistakes)('%s is a violation', (_, type, change) => {
   expect(typesOf(check(changed(change)))).toEqual([type])
 })
 
-test('limits make the verdict unknown until the violation is found, and never afterwards', () => {
+test('a check that hits its limit is unknown, unless it has already found the violation', () => {
   const { history } = readHistoryFolder(write(changed(dropEvent)))
   const verdicts = Array.from({ length: 6 }, (_, polls) => {
     let left = polls
@@ -135,14 +135,14 @@ test('limits make the verdict unknown until the violation is found, and never af
   expect(verdicts.join()).toMatch(/^(unknown,)+(false,){2,}false$/)
 })
 
-test('a request with a field of a newer etcd is unknown', () => {
+test('the verdict is unknown if a request has a field from a newer etcd version', () => {
   const verdict = check(
     changed(({ operations }) => Object.assign(operations[0].Input.Range, { CountOnly: true })),
   )
   expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('CountOnly') })
 })
 
-test('a store that was not empty at the start is unknown', () => {
+test('the verdict is unknown if the store was not empty at the start', () => {
   const records = recordEtcd(1, 80)
   const verdict = check({ ...records, operations: records.operations.slice(40) })
   expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('empty') })
@@ -172,7 +172,7 @@ test('a watch event may report a long value by its hash', () => {
   expect([0xb0bc0c82, 1].map((hash) => check(report(hash)).valid)).toEqual([true, false])
 })
 
-test('schism check takes the folder of a report, and refuses one of its files or a broken one', async () => {
+test('schism check accepts a report folder, but rejects a single report file or a damaged report', async () => {
   const [good, bad, broken] = [
     write(recordEtcd(1, 80)),
     write(changed(dropEvent)),

@@ -22,7 +22,7 @@ const operation = (f: string, value: unknown, result = value): string =>
 const END =
   '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
 
-/** Follows a file that gets its second piece after a while. */
+/** Runs `check --follow` on a file that starts with `first`, and appends `second` after a delay. */
 const followPieces = async (first: string, second: string, ...options: string[]) => {
   const file = join(cwd, 'history')
   writeFileSync(file, first)
@@ -63,10 +63,10 @@ test('an incomplete last line is ignored, and Ctrl-C prints the result so far', 
   expect(exitCode).toBe(130)
 })
 
-test('a stopped run has the violation in its history, and exits with 1', async () => {
+test('a run ended by --stop-on-violation has the violation in its history, and exits with 1', async () => {
   cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'store.mjs'))
   const { exitCode, stdout } = await schism(
-    ...['test', '--program', 'node store.mjs lose-writes', '--workload', 'lin-kv', '--nodes', '1'],
+    'test', '--program', 'node store.mjs lose-writes', '--workload', 'lin-kv', '--nodes', '1',
     ...'--seed 1 --rate 50 --time-limit 150 --stop-on-violation --json'.split(' '),
   )
   const { folder, results } = JSON.parse(stdout)
@@ -90,7 +90,7 @@ test.each([
   ['check --follow a.jsonl --sort-by-time', 'a later line may come first'],
   ['test raft --cluster vm --stop-on-violation', 'does not work with --cluster vm'],
   ['test raft --cluster sim --keep-cluster', 'only works with containers'],
-])('%s is refused in one line', async (command, message) => {
+])('%s is rejected with a one-line error', async (command, message) => {
   const { exitCode, stderr } = await schism(...command.split(' '))
   expect([exitCode, stderr.split('\n')]).toEqual([254, [expect.stringContaining(message)]])
 })

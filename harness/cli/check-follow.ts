@@ -48,7 +48,7 @@ export const followHistory = async (
   const result = await follow({ input, limits, reportMode, signal, onCheck })
   if (typeof result !== 'string') return result
   const pool = new JudgePool(limits, reportMode, 1)
-  // Read-only, because the run writes its own verdict, which also includes infrastructure failures.
+  // Do not store the verdict: the run writes its own, which also includes infrastructure failures.
   const checkWhole = () => pool.judge({ ...input, isReadOnly: true })
   try {
     if (result === 'ended') return await checkWhole()
@@ -77,7 +77,7 @@ const sayWhatIsKnown = async (known: JudgeResult, code: Reason['code']): Promise
   return { verdict, report: { ...report, text } }
 }
 
-/** @throws UsageError */
+/** Returns the single history to follow. @throws UsageError if there are several, or if it cannot be followed */
 const chooseInput = (inputs: readonly JudgeInput[]): JudgeInput => {
   const input = inputs[0]!
   const { path, sortByTime } = input

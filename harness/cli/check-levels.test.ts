@@ -33,7 +33,7 @@ describe('transactions', () => {
     event(1, 'ok', 'txn', '[[:append 2 1] [:r 1 []]]'),
   ])
 
-  test('with appends are recognized by their micro-operations', async () => {
+  test('are recognized as list-append from their micro-operations', async () => {
     const { results, exitCode } = await judged(skew)
     expect(exitCode).toBe(1)
     expect(results[0].checkers['list-append'].stats.not).toBe('repeatable-read')

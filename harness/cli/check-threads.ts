@@ -3,9 +3,9 @@ import { statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import type { Slots } from '../executor/slots.ts'
 
-/** One thread usually checks this much within the delay. */
+/** Inputs up to this total size start on one thread, which usually finishes them within `DELAY_MS`. */
 const SMALL_BYTES = 2 ** 20
-/** Measured in CPU time, because more threads do not help on a busy machine. */
+/** How long the other threads wait. This is CPU time, because more threads do not help on a busy machine. */
 const DELAY_MS = 2000
 const POLL_MS = 200
 

@@ -75,7 +75,7 @@ describe('a model with settings', () => {
     expect(await valid(told, '--failed-cas', 'drop')).toBe(true)
   })
 
-  test('treats a failed dequeue as an observation by the same rule', async () => {
+  test('applies the rule for a failed compare-and-set to a failed dequeue too', async () => {
     const queue = file('queue.edn', [
       event(0, 'invoke', 'enqueue', '1'),
       event(0, 'ok', 'enqueue', '1'),
@@ -117,7 +117,7 @@ describe('a model with settings', () => {
     expect(stderr).toMatch(/--initial: initial state \[1\]: expected a whole number/)
   })
 
-  test('notes that a violation depends on the meaning of failures', async () => {
+  test('adds a note if a violation depends on how failed operations are interpreted', async () => {
     const own = file('refused-again.jsonl', [
       '{"type":"invoke","process":0,"f":"write","value":5}',
       '{"type":"ok","process":0,"f":"write","value":5}',
@@ -172,14 +172,14 @@ describe('standard input', () => {
     expect(stdout.split('\n')).toHaveLength(4)
   })
 
-  test('without a history is refused', async () => {
+  test('is rejected if it is empty', async () => {
     const { exitCode, stderr } = await piped('', 'check', '-')
     expect(stderr).toMatch(/standard input: the file is empty/)
     expect(exitCode).toBe(254)
   })
 })
 
-describe('an inferred model', () => {
+describe('the default model', () => {
   const notes = async (...args: string[]) => (await judged(...args)).results[0].notes
 
   test('is inferred from the operations, with a note', async () => {
@@ -246,7 +246,7 @@ describe('an option of a checker', () => {
   ])
   const bank = ['--model', 'bank', overdrawn]
 
-  test('changes the check', async () => {
+  test('can change the verdict', async () => {
     expect((await judged(...bank)).exitCode).toBe(1)
     expect((await judged('--option', 'negative=allowed', ...bank)).exitCode).toBe(0)
   })
@@ -265,7 +265,7 @@ describe('an option of a checker', () => {
   })
 })
 
-test('sets with removals use the model, because the checker of the same name does not support them', async () => {
+test('a set history with removals is checked by the set model, because the set checker cannot handle removals', async () => {
   const removed = file('removed.edn', [
     event(0, 'invoke', 'add', '1'),
     event(0, 'ok', 'add', '1'),
@@ -292,7 +292,7 @@ describe('a witness', () => {
   })
 })
 
-describe('invalid options: 254 and one line, for any number of files', () => {
+describe('schism check on several files', () => {
   test.each([
     [
       'an unknown level',
@@ -326,7 +326,7 @@ describe('invalid options: 254 and one line, for any number of files', () => {
       /unknown model "regster"; did you mean "register"\?/,
     ],
     ['an unknown format', ['--format', 'ednn'], /format/],
-  ])('%s', async (_, args, message) => {
+  ])('exits with 254 and one error line for %s', async (_, args, message) => {
     const { exitCode, stderr, stdout } = await schism('check', refused, stale, ...args)
     expect(stderr).toMatch(message)
     expect(stderr.trim()).not.toContain('\n')
@@ -356,7 +356,7 @@ describe('many files', () => {
     ])
   })
 
-  test('are not affected by one that exceeds its memory limit', async () => {
+  test('are still checked if one file exceeds the memory limit', async () => {
     const lines = Array.from({ length: 150_000 }, (_, at) =>
       event(at, 'invoke', 'write', `[${at} "${'x'.repeat(200)}${at}"]`),
     )
@@ -373,7 +373,7 @@ describe('many files', () => {
   })
 })
 
-test('a run also has an availability check and notes on its logs', async () => {
+test('checking a run folder also checks availability and adds notes about the logs', async () => {
   const store = join(folder, 'runs')
   const options = ['--cluster', 'sim', '--time-limit', '3', '--seed', '1', '--store', store]
   await schism('test', 'raft', '--workload', 'register', ...options)

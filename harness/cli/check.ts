@@ -30,7 +30,7 @@ import {
 
 const positional = { input: { ...historyArgument, repeats: 'words' } } as const
 
-/** Not `words`, which would take the file names after an option as further values. */
+/** A repeatable option with one value each time. `repeats: 'words'` would also consume the file names that follow. */
 const several = { type: 'text', repeats: 'option' } as const
 
 const options = {
@@ -132,7 +132,7 @@ async function checkHistories(
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
   const check = async (input: JudgeInput, nth: number): Promise<JudgeResult> => {
-    // The first inputs have the whole budget, and later ones what is left of it.
+    // Inputs that start at once get the whole time budget. Later inputs get the remaining time.
     const leftMs = nth < threads ? (args.budget ?? Infinity) : Math.ceil(end - monotonicMs())
     if (leftMs > 0) return pool.judge(input, Math.min(limits.timeoutMs, leftMs))
     const message = 'not checked before the time limit (--budget)'
@@ -170,7 +170,7 @@ const printVerdicts = async (
   return results
 }
 
-/** Loads the files once, so that a mistake in them is reported before any history is read. @throws UsageError */
+/** Loads the user's workload and plug-in files, to report their errors before any history is read. @throws UsageError */
 const readOwnFiles = async (args: CheckArguments): Promise<JudgeInput['ownFiles']> => {
   const { workload, 'plug-in': plugIns } = args
   if (workload === undefined && plugIns.length === 0) return undefined

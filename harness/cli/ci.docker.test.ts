@@ -21,7 +21,7 @@ const root = join(import.meta.dirname, '..', '..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-ci-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** The first run's id, once its history has some operations. */
+/** Waits until the first run has recorded some operations, and returns its id. */
 const begun = async (store: string): Promise<string> => {
   for (;;) {
     const [id] = existsSync(store) ? readdirSync(store).filter((name) => name !== 'latest') : []

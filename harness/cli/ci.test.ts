@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type CaseRecord, type CiRecord, ciRecord } from '../../results/ci/record.ts'
 import { commandIn } from '../testing/command.ts'
 
-/** These tests run whole matrices, on a machine that may be busy. */
+/** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
@@ -74,7 +74,7 @@ describe('a matrix with one case of each outcome', () => {
     cases = recordIn('all').cases
   })
 
-  test('ends with 1, because a violation outranks everything, and records every case', () => {
+  test('exits with 1, because a violation outranks everything, and records every case', () => {
     expect(ended.exitCode).toBe(1)
     expect(recordIn('all')).toMatchObject({ version: 1, code: 1, matrix: 8, problems: [] })
     expect(cases.map(({ result, reasons, code }) => [result, reasons?.[0]?.code, code])).toEqual([
@@ -105,7 +105,7 @@ describe('a matrix with one case of each outcome', () => {
     expect(long!.says).toBe('not run: the budget of 540 s was too short')
   })
 
-  test('keeps all files of a run with a violation, and few of a valid one', () => {
+  test('keeps all files of a run with a violation, but only the small files of a valid run', () => {
     const filesOf = ({ run }: CaseRecord) => readdirSync(join(folder, 'all', run!)).toSorted()
     const small = ['executed.json', 'run.json', 'summary.txt', 'verdict.json']
     expect(filesOf(cases[0]!)).toEqual(small)
@@ -139,11 +139,11 @@ describe('a matrix with one case of each outcome', () => {
 
 describe('the exit code of a matrix', () => {
   test.each([
-    ['nothing but a valid run', runs.valid, 0],
-    ['an unknown', runs.unknown, 2],
+    ['a single valid run', runs.valid, 0],
+    ['a run with an unknown verdict', runs.unknown, 2],
     ['containers without an engine', { system: 'etcd', timeLimit: 1 }, 253],
     ['a run whose process dies', runs.lost, 253],
-  ])('%s', async (name, run, code) => {
+  ])('is correct for %s', async (name, run, code) => {
     const config = configOf(`${code}.json`, { retries: 0, runs: [run] })
     const { exitCode, stdout } = await start(['ci', config, '--output', `${code}`, '--quiet'])
     expect([name, exitCode]).toEqual([name, code])
@@ -205,7 +205,7 @@ test('Ctrl-C keeps the results so far, writes the reports and returns 130', {
   expect(existsSync(join(folder, 'interrupted', 'junit.xml'))).toBe(true)
 })
 
-test('single runs and hunts write JUnit too, and check its path first', async () => {
+test('test and hunt also write a JUnit file, and reject an unwritable path before they start', async () => {
   const fileOf = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const sim = ['test', 'raft', '--cluster', 'sim', '--quiet']
   const found = await start([...sim, '--plan', plan, '--junit', 'test.xml'])

@@ -1,4 +1,4 @@
-/** The real command on bad input and on known histories: one clear line, the right exit code. */
+/** Runs the CLI on invalid input and on known histories, and checks its messages and exit codes. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -53,9 +53,9 @@ const moon = file('moon.json', killing('primary', { when: { on: 'full-moon' } })
 
 const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3/plan.json')
 
-describe('bad arguments: 254 and one line', () => {
+describe('schism exits with 254 and a one-line error when given', () => {
   test.each([
-    ['nothing', [], /schism/],
+    ['no arguments', [], /schism/],
     ['an unknown command', ['tset'], /unknown command "tset"; did you mean "test"\?/],
     ['an unknown bug', ['replay', 'valkey-torn-lgo'], /did you mean "valkey-torn-log"\?/],
     ['an option without its value', ['test', 'raft', '--store'], /--store: expected a value/],
@@ -156,7 +156,7 @@ describe('bad arguments: 254 and one line', () => {
   })
 })
 
-describe('bad histories: 254, file and line', () => {
+describe('a malformed history', () => {
   test.each([
     [
       'missing invocation',
@@ -180,7 +180,7 @@ describe('bad histories: 254, file and line', () => {
     ],
     ['an empty file', '', /empty/],
     ['garbage', 'garbage\nmore\n', /:1: /],
-  ])('%s', async (name, text, message) => {
+  ])('exits with 254 and an error that locates the problem: %s', async (name, text, message) => {
     const path = file(`${name.replaceAll(' ', '-')}.jsonl`, text)
     const { exitCode, stderr } = await schism('check', path)
     expect(stderr).toContain(path)
@@ -245,14 +245,14 @@ describe('check', () => {
   })
 })
 
-describe('without an engine', () => {
-  test('test reports where it looked for an engine and how to fix it: 253', async () => {
+describe('without a container engine', () => {
+  test('schism test exits with 253, and says where it looked for an engine and what to do', async () => {
     const { exitCode, stderr } = await schism('test', 'etcd', '--quiet')
     expect(stderr).toMatch(/no Docker engine answers at .*nowhere.*unset DOCKER_HOST/)
     expect(exitCode).toBe(253)
   })
 
-  test('list still works, and marks what this machine cannot run', async () => {
+  test('schism list still works, and marks what this machine cannot run', async () => {
     const { exitCode, stdout } = await schism('list', '--json')
     const list = JSON.parse(stdout)
     expect(Object.keys(list)).toEqual(
@@ -262,7 +262,7 @@ describe('without an engine', () => {
     expect(exitCode).toBe(0)
   })
 
-  test('doctor exits with 253', async () => {
+  test('schism doctor exits with 253', async () => {
     expect((await schism('doctor')).exitCode).toBe(253)
   })
 })

@@ -30,10 +30,10 @@ export const optionGroups = {
   output: 'Output:',
 } as const
 
-/** An option of a command is declared like one of a plug-in, with a few additions. */
+/** Declares a command-line option: the same fields as a plug-in's option, plus a few for the CLI. */
 export type CommandOption = OptionDeclaration & {
   readonly alias?: string
-  /** Default: `own`. */
+  /** The heading under which `--help` lists the option. Default: `own`. */
   readonly group?: keyof typeof optionGroups
   /** The option may be given several times. With `words`, it also consumes the arguments that follow it. */
   readonly repeats?: 'option' | 'words'
@@ -85,10 +85,10 @@ export interface CommandDefinition<
 > {
   readonly positional?: P
   readonly options?: O
-  /** The parameters of a run that it accepts, each with a description of its default if that is not the usual one. */
+  /** The run parameters that the command accepts. A string replaces the default that `--help` shows for the parameter. */
   readonly parameters?: { readonly [Name in ParameterName]?: string | undefined }
   readonly examples: readonly (readonly [command: string, what: string])[]
-  /** Message at the first Ctrl-C, if the command has no faults to heal. */
+  /** The message to print at the first Ctrl-C. Commands that inject no faults set it to replace the usual message. */
   readonly interrupted?: string
   /** Runs the command. The worst of its conclusions is the exit code. */
   run(args: Arguments<P & O>, signal: AbortSignal): Promise<readonly Conclusion[]>
@@ -99,7 +99,7 @@ export const defineCommand = <const P extends CommandOptions, const O extends Co
   command: CommandDefinition<P, O>,
 ): CommandDefinition => command as unknown as CommandDefinition
 
-/** The first argument of a completion request, as in the scripts of yargs. */
+/** The flag that yargs' shell scripts pass to ask for completions. */
 export const COMPLETE = '--get-yargs-completions'
 
 /** Replaces `-` (standard input or output) while yargs parses, because yargs would drop it. */
@@ -136,7 +136,7 @@ export const listOptions = (command: CommandDefinition): CommandOptions => {
 const toYargsOption = (option: CommandOption): Options => {
   const { type, summary, alias, repeats, isRequired, mayBeBare } = option
   if (type === 'flag') return { describe: summary, type: 'boolean', ...defined({ alias }) }
-  // yargs hides defaults together with the types, so they are part of the description.
+  // Append the default to the description, because hiding the types in yargs' help also hides the defaults.
   const usually = describeDefault(option)
   return {
     describe: usually === undefined ? summary : `${summary} [default: ${usually}]`,
@@ -167,14 +167,16 @@ export const toYargsModule = (
       const names = options.flatMap(([name, one]) => ((one.group ?? 'own') === group ? [name] : []))
       yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
     }
-    // yargs would break long example commands into several lines, which cannot be copied.
+    // Print the examples in the epilogue. yargs would wrap long example commands, and then they could not be copied.
     const lines = command.examples.map(([line, what]) => `  npx schism ${line}\n      ${what}`)
     return yargs.epilogue(['Examples:', ...lines].join('\n'))
   },
   handler: async (given) => done(await command.run(parseArguments(command, given), signal)),
 })
 
-/** @throws UsageError naming the option, the value and what was expected */
+/**
+ * Parses raw option values into a command's arguments. @throws UsageError naming the option, the value and what was expected
+ */
 export const parseArguments = (command: Command, given: Readonly<Record<string, unknown>>) => {
   const declared = { ...command.positional, ...command.options, ...commonOptions }
   const values = Object.entries<CommandOption>(declared).map(([name, option]) => {

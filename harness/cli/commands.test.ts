@@ -79,7 +79,7 @@ describe('--json prints a document that matches its schema', () => {
     ['doctor', ['doctor']],
     ['completion', ['completion', 'bash']],
     ['init', ['init', 'stdio']],
-  ])('%s %j', async (command, args) => {
+  ])('for schism %s %j', async (command, args) => {
     const { stdout, stderr } = await schism(...args, '--json')
     expect(stderr).toBe('')
     fits(command, stdout)
@@ -119,7 +119,7 @@ describe('--json prints a document that matches its schema', () => {
     expect((await serving).exitCode).toBe(0)
   })
 
-  test('and every command except node has a schema', () => {
+  test('for every command except node', () => {
     // The output of a node is its messages.
     expect([...Object.keys(jsonOutputSchemas), 'node'].toSorted()).toEqual(
       Object.keys(commands).toSorted(),
@@ -151,7 +151,7 @@ describe('the examples of --help', () => {
     }
   })
 
-  test.each(cheap)('of %s are run', async (name) => {
+  test.each(cheap)('of %s run without a usage error', async (name) => {
     const command = await commands[name]!()
     const ended = command.examples.map(async ([example]) => {
       const line = `"$0" "$1" ${example}`
@@ -161,7 +161,7 @@ describe('the examples of --help', () => {
       expect([0, 1, 2], `${example}: ${stderr}`).toContain(exitCode)
   })
 
-  test('of ci and merge are run', async () => {
+  test('of ci and merge run without a usage error', async () => {
     const tiny = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 1, seeds: 3 }
     const text = JSON.stringify({ runs: [tiny], unfinished: 'pass' })
     writeFileSync(join(folder, 'schism.config.ts'), `export default ${text}`)
@@ -196,7 +196,7 @@ describe('the examples of --help', () => {
   })
 })
 
-describe('output besides results', () => {
+describe('the CLI', () => {
   test('FORCE_COLOR overrides NO_COLOR, and --no-color overrides FORCE_COLOR', async () => {
     const coloured = async (env: Record<string, string>, ...args: readonly string[]) => {
       const given = { ...options, env: { ...options.env, NO_COLOR: '', ...env } }
@@ -255,7 +255,7 @@ describe('output besides results', () => {
     [['shwo', 'latest'], /unknown command "shwo"; did you mean "show"\?/],
     [['runs', '--lmit', '5'], /unknown option --lmit; did you mean "limit"\?/],
     [['runs', '--colr', 'red'], /unknown option --colr; did you mean "color"\?/],
-  ])('%j is refused in one clear line', async (args, says) => {
+  ])('%j is rejected with a one-line error', async (args, says) => {
     const known = await commandsFor(args[0])
     const cli = createParser(args, { known, signal: new AbortController().signal, done: () => {} })
     const refused = await (async () => cli.parseAsync())().catch((error: Error) => error)

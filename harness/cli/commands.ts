@@ -7,7 +7,7 @@ interface Entry extends CommandSummary {
   load(): Promise<CommandDefinition>
 }
 
-/** In the groups and the order of `schism --help`, which loads none of them. */
+/** All commands, grouped and ordered as in `schism --help`. Printing the help does not load their code. */
 export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   'Test a system': {
     test: {

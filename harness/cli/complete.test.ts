@@ -16,10 +16,10 @@ for (const id of ids) {
 }
 const store = join(folder, 'runs')
 
-/** What is offered at the end of a line; the last word may be empty. */
+/** Returns the completions for the last word of a command line. That word may be empty. */
 const offered = (line: string) => completeWords(line.split(' '))
 
-describe('completion of the last word', () => {
+describe('shell completion', () => {
   test.each([
     ['schism te', ['test']],
     ['schism test redis-s', ['redis-sentinel']],
@@ -34,23 +34,23 @@ describe('completion of the last word', () => {
     [`schism show --store ${store} 20260102`, [ids[1]]],
     [`schism diff --store ${store} latest 202601`, [ids[1], ids[0]]],
     [`schism show --store ${join(folder, 'nowhere')} 2026`, []],
-  ])('%s', async (line, words) => {
+  ])('for "%s" offers %j', async (line, words) => {
     expect(await offered(line)).toEqual(words)
   })
 
-  test('commands and options are offered before any letter is typed', async () => {
+  test('offers commands and options before any letter is typed', async () => {
     expect(await offered('schism ')).toEqual(expect.arrayContaining(['test', 'show', 'runs']))
     expect(await offered('schism clean --')).toEqual(expect.arrayContaining(['--all', '--json']))
   })
 })
 
-test('names match the catalog, although no plug-in is loaded', async () => {
+test('offers the same names as the catalog, without loading any plug-in', async () => {
   const catalog = await loadCatalog()
   for (const kind of ['systems', 'workloads', 'faults', 'templates', 'checkers', 'models'] as const)
     expect(listPlugInNames(kind).toSorted(), kind).toEqual([...catalog[kind].keys()].toSorted())
 })
 
-test('the bash script works', async () => {
+test('works in bash with the generated script', async () => {
   const schism = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
   const script = `
     schism() { ${process.execPath} ${schism} "$@"; }
@@ -58,7 +58,7 @@ test('the bash script works', async () => {
     COMP_WORDS=(schism test raft --workload re) COMP_CWORD=4
     _schism_yargs_completions
     printf '%s\\n' "\${COMPREPLY[@]}"`
-  // A login shell of another kind must not matter.
+  // Set $SHELL to zsh, to check that the bash script does not depend on the login shell.
   const env = { ...process.env, SHELL: '/bin/zsh' }
   const said = execFileSync('bash', ['-c', script], { encoding: 'utf8', env })
   expect(said.trim().split('\n')).toEqual(['read-write', 'register', 'removable-set'])
@@ -67,6 +67,6 @@ test('the bash script works', async () => {
 test.each([
   ['zsh', /compdef _schism_yargs_completions schism/],
   ['fish', /complete -f -c schism -a '\(SHELL=fish schism .*commandline -opc/],
-])('%s has a script of its own', async (shell, says) => {
+])('generates a script for %s', async (shell, says) => {
   expect(await scriptFor(shell)).toMatch(says)
 })

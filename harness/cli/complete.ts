@@ -15,11 +15,11 @@ export const completeWords = async ([, ...words]: readonly string[]): Promise<
   readonly string[]
 > => {
   const known = await commandsFor(words.find((word) => !word.startsWith('-')))
-  const names = namesFor(words, known)
+  const names = listMatchingNames(words, known)
   if (names !== undefined) return names
   const asked = [COMPLETE, 'schism', ...words]
   const cli = createParser(asked, { known, signal: new AbortController().signal, done: () => {} })
-    // An incomplete command line is usually invalid.
+    // Turn validation off, because an incomplete command line is usually invalid.
     .strict(false)
     .demandCommand(0)
     .fail(() => {})
@@ -33,11 +33,11 @@ export const completeWords = async ([, ...words]: readonly string[]): Promise<
 }
 
 /** Number of runs to offer, newest first. */
-const RUNS = 100
+const MAX_RUNS = 100
 
 type Kind = Parameters<typeof listPlugInNames>[0] | 'runs'
 
-/** Kinds of names by option or argument. */
+/** For each option or argument, the kinds of names that complete it. */
 const kinds: Readonly<Record<string, readonly Kind[]>> = {
   system: ['systems'],
   workload: ['workloads'],
@@ -48,16 +48,16 @@ const kinds: Readonly<Record<string, readonly Kind[]>> = {
   other: ['runs'],
 }
 
-/** Matching names; undefined if yargs should complete this word. */
-const namesFor = (
+/** Lists the plug-in or run names that complete the last word. Returns undefined if yargs should complete it. */
+const listMatchingNames = (
   words: readonly string[],
   known: readonly Command[],
 ): readonly string[] | undefined => {
   const [current = '', before = ''] = [...words].reverse()
   const [command] = known
   if (known.length !== 1 || command === undefined || current.startsWith('-')) return undefined
-  const option = before.startsWith('-') ? optionOf(before, command) : undefined
-  const name = option ?? positionalOf(words, command)
+  const option = before.startsWith('-') ? findOptionName(before, command) : undefined
+  const name = option ?? findPositionalName(words, command)
   const takes = kinds[name ?? '']
   if (takes === undefined) return undefined
   const all = takes.flatMap((kind) => (kind === 'runs' ? runs(words) : listPlugInNames(kind)))
@@ -67,7 +67,7 @@ const namesFor = (
 }
 
 /** The full name of an option that takes a value. */
-const optionOf = (word: string, command: Command): string | undefined => {
+const findOptionName = (word: string, command: Command): string | undefined => {
   const given = word.replace(/^-+/, '')
   const found = Object.entries(listOptions(command)).find(
     ([name, { alias = [] }]) => name === given || [alias].flat().includes(given),
@@ -76,10 +76,10 @@ const optionOf = (word: string, command: Command): string | undefined => {
 }
 
 /** The name of the last positional argument. */
-const positionalOf = (words: readonly string[], command: Command): string | undefined => {
+const findPositionalName = (words: readonly string[], command: Command): string | undefined => {
   const places = words.filter((word, at) => {
     const before = words[at - 1] ?? ''
-    return !word.startsWith('-') && !(before.startsWith('-') && optionOf(before, command))
+    return !word.startsWith('-') && !(before.startsWith('-') && findOptionName(before, command))
   })
   return Object.keys(command.positional ?? {})[places.length - 2]
 }
@@ -88,7 +88,7 @@ const runs = (words: readonly string[]): readonly string[] => {
   const store = words[words.indexOf('--store') + 1]
   try {
     const all = listRuns(resolve(words.includes('--store') ? (store ?? '') : DEFAULT_STORE))
-    return ['latest', ...all.slice(0, RUNS).map(({ id }) => id)]
+    return ['latest', ...all.slice(0, MAX_RUNS).map(({ id }) => id)]
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
     return []

@@ -32,7 +32,7 @@ describe('convert', () => {
       [stale, '--to', 'edn', '--output', 'no/where.edn'],
       /no\/where\.edn: cannot be written/,
     ],
-  ])('reports %s', async (_, args, message) => {
+  ])('prints an error when given %s', async (_, args, message) => {
     const { exitCode, stderr } = await schism('convert', ...args)
     expect(stderr.trim().split('\n').at(-1)).toMatch(message)
     expect(exitCode).toBe(254)

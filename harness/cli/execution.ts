@@ -15,7 +15,7 @@ export const executionOptions = { ...jobsOption, ...queueOption, ...checkOptions
 export const createProgress = ({ quiet, json }: Arguments): Progress =>
   new Progress(quiet || json ? 'quiet' : 'loud')
 
-/** @param store the folder of all runs */
+/** Builds what a command needs to execute runs and show their progress. @param store the folder of all runs */
 export const createContext = (
   args: Arguments<typeof executionOptions>,
   store: string,

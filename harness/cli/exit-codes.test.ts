@@ -13,7 +13,7 @@ import { commandIn } from '../testing/command.ts'
 import { queueEnv, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 /** A scenario for a run. harness/testing/lin-kv-node.mjs describes the modes. */
-interface Way {
+interface Scenario {
   readonly mode: string
   readonly parameters?: Readonly<Record<string, string>>
   readonly store?: string
@@ -24,7 +24,7 @@ interface Way {
   readonly bisect: number
 }
 
-const ways: Readonly<Record<string, Way>> = {
+const scenarios: Readonly<Record<string, Scenario>> = {
   valid: { mode: 'correct', code: 0, bisect: 2 },
   violation: { mode: 'lose-writes', code: 1, bisect: 0 },
   'all unknown': { mode: 'refuse-writes', parameters: { faults: 'none' }, code: 2, bisect: 2 },
@@ -66,7 +66,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'schism-exit-codes-'))
 let queue: TestQueue
 let count = 0
 
-const listParameters = ({ parameters }: Way) =>
+const listParameters = ({ parameters }: Scenario) =>
   Object.entries({
     nodes: '1',
     concurrency: '2',
@@ -77,24 +77,24 @@ const listParameters = ({ parameters }: Way) =>
     ...parameters,
   })
 
-const describeRun = (way: Way): readonly string[] => [
-  ...system.words(way.mode),
-  ...listParameters(way).flatMap(([name, value]) => [`--${name}`, value]),
+const describeRun = (scenario: Scenario): readonly string[] => [
+  ...system.words(scenario.mode),
+  ...listParameters(scenario).flatMap(([name, value]) => [`--${name}`, value]),
   '--seed=1',
 ]
 
-const writeConfig = (way: Way): string => {
-  const parameters = listParameters(way).map(([name, value]) => [
+const writeConfig = (scenario: Scenario): string => {
+  const parameters = listParameters(scenario).map(([name, value]) => [
     name.replace(/-(.)/, (_, letter) => letter.toUpperCase()),
     value,
   ])
-  const entry = { ...system.entry(way.mode), ...Object.fromEntries(parameters) }
+  const entry = { ...system.entry(scenario.mode), ...Object.fromEntries(parameters) }
   writeFileSync(join(cwd, 'config.json'), JSON.stringify({ retries: 1, again: 1, runs: [entry] }))
   return 'config.json'
 }
 
-/** Ctrl-C needs a process of its own. */
-const execute = async ({ isInterrupted }: Way, args: readonly string[]) => {
+/** Runs a command in this process, or in a child process if the scenario sends Ctrl-C. */
+const execute = async ({ isInterrupted }: Scenario, args: readonly string[]) => {
   if (!isInterrupted) return commandIn({ cwd, env: queueEnv })(...args)
   const { child, awaitText } = startSchism(args, { cwd })
   await awaitText(/\S/)
@@ -103,33 +103,36 @@ const execute = async ({ isInterrupted }: Way, args: readonly string[]) => {
   return child
 }
 
-const recorded = new Map<Way, string>()
+const recorded = new Map<Scenario, string>()
 
 /** @returns the folder of a run with this scenario */
-const record = async (way: Way): Promise<string> => {
-  if (!recorded.has(way)) {
+const record = async (scenario: Scenario): Promise<string> => {
+  if (!recorded.has(scenario)) {
     const store = `recorded-${count++}`
-    await execute(way, ['test', ...describeRun(way), '--store', store])
-    recorded.set(way, join(store, 'latest'))
+    await execute(scenario, ['test', ...describeRun(scenario), '--store', store])
+    recorded.set(scenario, join(store, 'latest'))
   }
-  return recorded.get(way)!
+  return recorded.get(scenario)!
 }
 
 /** The run to bisect. It reads its mode from the checked-out commit. */
-const finding: Way = { ...ways.violation!, mode: '@mode' }
+const finding: Scenario = { ...scenarios.violation!, mode: '@mode' }
 
-/** A search shows progress only when runs end, so one that is to be interrupted gets many short ones. */
-const describeSearch = (way: Way): readonly string[] =>
-  way.isInterrupted
-    ? describeRun({ ...way, parameters: {} })
-    : [...describeRun(way), '--runs=2', '--shrink=1s']
+/**
+ * Builds the arguments for a hunt or campaign. To be interrupted, it gets many short runs, because it prints progress only
+ * when a run ends.
+ */
+const describeSearch = (scenario: Scenario): readonly string[] =>
+  scenario.isInterrupted
+    ? describeRun({ ...scenario, parameters: {} })
+    : [...describeRun(scenario), '--runs=2', '--shrink=1s']
 
-const commands: Readonly<Record<string, (way: Way) => Promise<readonly string[]>>> = {
-  test: async (way) => ['test', ...describeRun(way)],
-  hunt: async (way) => ['hunt', ...describeSearch(way)],
-  campaign: async (way) => ['campaign', ...describeSearch(way)],
-  ci: async (way) => ['ci', writeConfig(way)],
-  replay: async (way) => ['replay', await record(way)],
+const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly string[]>>> = {
+  test: async (scenario) => ['test', ...describeRun(scenario)],
+  hunt: async (scenario) => ['hunt', ...describeSearch(scenario)],
+  campaign: async (scenario) => ['campaign', ...describeSearch(scenario)],
+  ci: async (scenario) => ['ci', writeConfig(scenario)],
+  replay: async (scenario) => ['replay', await record(scenario)],
   bisect: async ({ mode, isInterrupted }) => {
     const runs = `--runs=${isInterrupted ? 10_000 : 3}`
     return ['bisect', await record(finding), `--commits=old..${mode}`, runs]
@@ -154,7 +157,7 @@ beforeAll(async () => {
   writeFileSync(join(cwd, 'idle.json'), JSON.stringify({ episodes }))
   await git('init')
   await commitMode('correct', 'old')
-  for (const mode of new Set(Object.values(ways).map((way) => way.mode))) {
+  for (const mode of new Set(Object.values(scenarios).map((scenario) => scenario.mode))) {
     await git('checkout', '--detach', 'old')
     await commitMode(mode)
   }
@@ -169,20 +172,20 @@ afterAll(async () => {
 }, 180_000)
 
 /** Each command runs each scenario once, alternately locally and through the queue. `npm run nightly` runs both. */
-const listWays = (where: string, command: string) => {
+const listScenarios = (where: string, command: string) => {
   const shift = Object.keys(commands).indexOf(command) + Number(where === 'locally')
-  return Object.entries(ways).filter((_, nth) => isNightly || (nth + shift) % 2 === 0)
+  return Object.entries(scenarios).filter((_, nth) => isNightly || (nth + shift) % 2 === 0)
 }
 
 describe.each(['locally', 'through a queue'])('%s', (where) => {
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(listWays(where, name))('%s', { tags: ['matrix'] }, async (_, way) => {
-      const { exitCode, stdout, stderr } = await execute(way, [
-        ...(await makeArguments(way)),
-        ...[name === 'ci' ? '--output' : '--store', way.store ?? `store-${count++}`],
+    test.each(listScenarios(where, name))('exits with the documented code in the scenario "%s"', { tags: ['matrix'] }, async (_, scenario) => {
+      const { exitCode, stdout, stderr } = await execute(scenario, [
+        ...(await makeArguments(scenario)),
+        name === 'ci' ? '--output' : '--store', scenario.store ?? `store-${count++}`,
         ...(where === 'locally' ? ['--jobs', '1'] : ['--queue', queue.address]),
       ])
-      expect(exitCode, `${stdout}\n${stderr}`).toBe(name === 'bisect' ? way.bisect : way.code)
+      expect(exitCode, `${stdout}\n${stderr}`).toBe(name === 'bisect' ? scenario.bisect : scenario.code)
     })
   })
 })

@@ -44,7 +44,7 @@ const write = (name: string, text: string): string => {
   return join(folder, name)
 }
 
-/** Processor time for one input, ms. The usual one takes about 1 ms. */
+/** The CPU time limit for one input, ms. A typical input takes about 1 ms. */
 const MAX_MS = 3000
 
 const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) => unknown) => {
@@ -61,7 +61,7 @@ const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) 
     expect(process.cpuUsage(before).user / 1000).toBeLessThan(MAX_MS)
   })
   await fc.assert(property, { numRuns: propertyRuns(count), endOnFailure: true })
-  // Otherwise the mutations would be too weak or too coarse to find anything.
+  // Require both accepted and refused inputs. If one kind is rare, the mutations are too mild or too destructive.
   expect(Math.min(accepted, refused)).toBeGreaterThan(propertyRuns(count) / 100)
 }
 
@@ -97,7 +97,7 @@ test('mutated command lines are accepted or refused, without a crash or a hang',
   })
 })
 
-// yargs is slow, so most values skip it.
+// This test passes values straight to the option parsers, because yargs is slow.
 test('mutated option values are accepted or refused, without a crash or a hang', async () => {
   const system = await resolveSystem('etcd', { catalog, folder })
   const samples = {

@@ -17,12 +17,12 @@ export const findHistory = async (
 ): Promise<string> => {
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
-  // Loaded only now, because it needs the schemas of all stored files.
+  // Import this module on demand, because it loads the schemas of all stored files.
   const { findRunFolder } = await import('../replay/find-run.ts')
   return findRunFolder(storeOf(args), text)
 }
 
-/** `CAMPAIGN/F1` is a finding, and `STORE/latest` is a run even where the file system has no links. */
+/** Whether an argument is a file path. `CAMPAIGN/F1` and `STORE/latest` contain a slash, but name a finding and a run. */
 const looksLikePath = (text: string): boolean =>
   basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
 

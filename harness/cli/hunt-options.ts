@@ -15,7 +15,7 @@ import { parseSystemRequest, type systemArgument, systemOptions } from './system
 
 const DRAWN = 'random for each run'
 
-/** A hunt accepts every parameter of a run. These have other defaults than in a test. */
+/** The run parameters of a hunt, with the help text for each default that differs from `schism test`. */
 export const huntParameters = {
   ...Object.fromEntries(parameterNames.map((name) => [name, undefined])),
   workload: DRAWN,
@@ -49,7 +49,7 @@ export const huntOptions = {
 
 type HuntArguments = Arguments<typeof systemArgument & typeof huntOptions>
 
-/** @throws UsageError */
+/** Converts the arguments of `hunt` or `campaign` to a request. @throws UsageError */
 export const parseHuntRequest = (args: HuntArguments): HuntRequest => ({
   ...parseSystemRequest(args),
   runs: args.runs,

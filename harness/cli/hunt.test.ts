@@ -16,7 +16,7 @@ const historyOf = (of: string): string => readFileSync(join(of, 'history.jsonl')
 
 const optionsOf = (file: string): object => JSON.parse(readFileSync(file, 'utf8')).options
 
-/** The finding's plan with something changed, in a file of its own. */
+/** Writes a copy of the finding's plan with some fields changed, and returns its path. */
 const changed = (name: string, changes: object): string => {
   const path = join(folder, `${name}.json`)
   const plan = JSON.parse(readFileSync(planFile, 'utf8'))
@@ -73,7 +73,7 @@ describe('a hunt', () => {
     expect(exitCode).toBe(2)
   })
 
-  test('ends with 2 if an expected violation is missing, and with 0 if nothing is found', async () => {
+  test('exits with 2 if an expected violation is missing, and with 0 if nothing is found', async () => {
     const short = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
     const quiet = await schism(...short)
     expect([quiet.exitCode, quiet.stderr]).toEqual([0, ''])
@@ -116,7 +116,7 @@ describe('a finding', () => {
   test('from another schism version still runs, with a warning for each difference', async () => {
     const options = { bug: 'RA3', colour: 'blue' }
     const { exitCode, stderr } = await replay(
-      ...['--plan', changed('old', { schism: '0.0.1', options })],
+      '--plan', changed('old', { schism: '0.0.1', options }),
     )
     // With other options, the run may not show the violation.
     expect([0, 1, 2]).toContain(exitCode)
@@ -126,7 +126,7 @@ describe('a finding', () => {
   })
 })
 
-describe('invalid input: one line', () => {
+describe('a one-line error is printed', () => {
   const line = async (args: readonly string[], code: number, says: RegExp): Promise<void> => {
     const { exitCode, stderr } = await schism(...args)
     expect(stderr).toMatch(says)
@@ -146,9 +146,9 @@ describe('invalid input: one line', () => {
     [['test', 'raft', '--seed', 'x'], /--seed x: expected an integer/],
     [['test', 'raft', '--runs', '0'], /--runs 0: expected an integer from 1/],
     [['test', 'etcd', '--cluster', 'sim'], /cannot simulate etcd, only the reference systems/],
-  ])('%j', (args, says) => line(args, 254, says))
+  ])('for the invalid arguments %j', (args, says) => line(args, 254, says))
 
-  test('a damaged finding, or one for another system, is refused', async () => {
+  test('for a damaged finding, or a finding of another system', async () => {
     await line(
       ['test', 'chain', '--plan', planFile],
       254,
@@ -161,7 +161,7 @@ describe('invalid input: one line', () => {
   })
 
   test.each([[['test', 'raft', '--cluster', 'docker', '--quiet']], [['hunt', 'etcd']]])(
-    'containers without an engine: %j',
+    'if %j needs containers and there is no engine',
     (args) => line(args, 253, /[Dd]ocker|engine/),
   )
 })

@@ -32,7 +32,7 @@ interface Entry {
   readonly versions?: readonly string[]
   /** The versions without an image for the engine's processor. */
   readonly unavailableVersions?: readonly string[]
-  /** The reason why this machine cannot run it. */
+  /** Why this machine cannot run the plug-in; absent if it can. */
   readonly unavailable?: string
   readonly options?: OptionDeclarations
   readonly parameters?: OptionDeclarations
@@ -48,7 +48,11 @@ async function list(args: Arguments): Promise<readonly Conclusion[]> {
   return [VALID]
 }
 
-/** Describes the catalog. `reason` says why containers cannot run here; `processor` is the engine's. */
+/**
+ * Lists the catalog's plug-ins for `schism list`.
+ * @param reason why containers cannot run on this machine, if they cannot
+ * @param processor the CPU architecture of the container engine
+ */
 export const describeCatalog = (
   catalog: Catalog,
   reason: string | undefined,

@@ -27,6 +27,6 @@ test.each([
     '-w txn-list-append --consistency-models cursor-stability',
     /=read-committed --option=also=cursor-stability /,
   ],
-])('test --bin x %s', (words, expected) => {
+])('the Maelstrom options "%s" are translated to match %s', (words, expected) => {
   expect(replace(`test --bin x ${words}`)).toMatch(expected)
 })

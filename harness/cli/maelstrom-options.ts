@@ -37,7 +37,7 @@ const replaceModels: Replacement = (value) => {
   return [`--promise=${promise}`, ...(others.length > 0 ? option('also')(others.join()) : [])]
 }
 
-/** What `--NAME VALUE` becomes. */
+/** For each Maelstrom option, a function from its value to the equivalent schism arguments. */
 const replacements: Readonly<Record<string, Replacement>> = {
   bin: renamed('program'),
   'node-count': renamed('nodes'),
@@ -74,7 +74,10 @@ const usedBy: Readonly<Record<string, readonly string[]>> = {
   'max-writes-per-key': [...TRANSACTIONS, 'kafka'],
 }
 
-/** schism always keeps the logs, and the other flags have no effect in Maelstrom either. */
+/**
+ * Maelstrom flags that schism accepts and ignores. schism always keeps logs, and the other flags do nothing in Maelstrom
+ * either.
+ */
 const IGNORED_FLAGS = [
   '--log-stderr',
   '--log-net-send',
@@ -85,20 +88,23 @@ const IGNORED_FLAGS = [
   '--leave-db-running',
 ]
 
-/** Options of both tools, and those that name nodes. They are read here because defaults depend on them. */
+/**
+ * Options that both tools have, and options that name nodes. This file reads them because Maelstrom's defaults depend on
+ * them.
+ */
 const SHARED = ['program', 'workload', 'concurrency', 'nodes', 'node', 'nodes-file']
 const SHORT: Readonly<Record<string, string>> = { '-w': '--workload', '-n': '--node' }
-const USUAL_NAMES = ['n1', 'n2', 'n3', 'n4', 'n5']
+const DEFAULT_NODE_NAMES = ['n1', 'n2', 'n3', 'n4', 'n5']
 
-interface Words {
+interface SplitArguments {
   /** The values of the options that this file knows, by name. */
   readonly given: Map<string, string[]>
   readonly others: string[]
   readonly programArguments: string[]
 }
 
-const splitWords = (words: readonly string[]): Words => {
-  const found: Words = { given: new Map(), others: [], programArguments: [] }
+const splitWords = (words: readonly string[]): SplitArguments => {
+  const found: SplitArguments = { given: new Map(), others: [], programArguments: [] }
   const hasBareArguments = words[0] === 'test' && words.includes('--bin')
   let mayBeValue = true
   for (let at = 0; at < words.length; at++) {
@@ -130,8 +136,11 @@ const readNodesFile = (file: string): string => {
   }
 }
 
-/** Maelstrom's `--nodes` takes names, and schism's a number. A number overrides the names. */
-const findNodes = ({ given }: Words): { count: string | undefined; names: readonly string[] } => {
+/**
+ * Finds the node count and the node names. `--nodes` takes names in Maelstrom and a number in schism; a number takes
+ * precedence.
+ */
+const findNodes = ({ given }: SplitArguments): { count: string | undefined; names: readonly string[] } => {
   const nodes = given.get('nodes') ?? []
   const isNumber = (text: string): boolean => /^[-\d.]*$/.test(text)
   const count = given.get('node-count')?.at(-1) ?? nodes.findLast(isNumber)
@@ -141,11 +150,11 @@ const findNodes = ({ given }: Words): { count: string | undefined; names: readon
   return { count, names: lists.flatMap((list) => list.split(/[,\s]+/)).filter(Boolean) }
 }
 
-const hasOption = ({ others }: Words, ...names: readonly string[]): boolean =>
+const hasOption = ({ others }: SplitArguments, ...names: readonly string[]): boolean =>
   others.some((word) => names.includes(word.split('=')[0]!))
 
 /** Maelstrom's defaults for the options that were not given, where they differ from schism's. */
-const listDefaults = (words: Words, workload: string): readonly string[] => {
+const listDefaults = (words: SplitArguments, workload: string): readonly string[] => {
   const { given, others } = words
   const latencyMs = Number(given.get('latency')?.at(-1)) || 0
   const timeoutS = workload === 'lin-kv' ? Math.max(1, latencyMs / 100) : 5
@@ -180,14 +189,14 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   if (!plain.includes('--bin') && !plain.includes('--program')) return argv
   const words = splitWords(plain)
   const { given, others, programArguments } = words
-  // No defaults with a plan, which may have its own parameters, or in a hunt, which chooses them at random.
+  // Apply Maelstrom's defaults only to a plain test. A plan may have its own parameters, and a hunt chooses them at random.
   const hasDefaults = given.has('bin') && others[0] === 'test' && !hasOption(words, '--plan')
   const isNewRun = ['test', 'hunt', 'campaign'].includes(others[0] ?? '')
   const workload =
     given.get('workload')?.at(-1) ?? (given.has('bin') && isNewRun ? 'lin-kv' : undefined)
   const { count, names: listed } = findNodes(words)
-  const names = hasDefaults && count === undefined && listed.length === 0 ? USUAL_NAMES : listed
-  const nodes = Number(count ?? (names.length || USUAL_NAMES.length))
+  const names = hasDefaults && count === undefined && listed.length === 0 ? DEFAULT_NODE_NAMES : listed
+  const nodes = Number(count ?? (names.length || DEFAULT_NODE_NAMES.length))
   const concurrency = (given.get('concurrency')?.at(-1) ?? (hasDefaults ? '1n' : undefined))
     // An invalid node count is reported elsewhere.
     ?.replace(/^(\d+)n$/, (_, times) => String(Number(times) * (nodes >= 1 ? nodes : 1)))

@@ -16,7 +16,7 @@ export const reportOptions = {
   tap: { type: 'flag', summary: 'print the results as TAP', group: 'output' },
 } as const satisfies CommandOptions
 
-/** @throws UsageError if there is more than one */
+/** Chooses the output format from `--json`, `--events` and `--tap`. @throws UsageError if more than one is given */
 export const parseOutputFormat = (
   flags: Partial<Record<Exclude<OutputFormat, 'text'>, boolean | undefined>>,
 ): OutputFormat => {

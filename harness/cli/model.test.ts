@@ -32,7 +32,7 @@ test('an option has one description in all commands, or is listed with its meani
   expect(differing.toSorted()).toEqual(Object.keys(described).toSorted())
 })
 
-describe('the run that a command names', () => {
+describe('the run argument of a command', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-model-'))
   const schism = commandIn({ cwd })
   const names = { id: '', folder: '', file: '', report: '', latest: 'latest', finding: 'finding' }
@@ -70,7 +70,7 @@ describe('the run that a command names', () => {
     ['show', 'x'.repeat(300)],
     ['merge', 'finding/plan.json'],
     ['replay', 'finding', '--workload', 'set'],
-  ])('is refused as a usage error: %s %s', async (...args) => {
+  ])('causes a usage error if the path is invalid: %s %s', async (...args) => {
     expect((await schism(...args)).exitCode).toBe(254)
   })
 

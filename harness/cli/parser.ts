@@ -48,7 +48,7 @@ export const createParser = (argv: readonly string[], { known, signal, done }: P
   return cli
 }
 
-/** Easily confused: runs take `--promise`, and `schism check` takes `--consistency`. */
+/** Maps an option to the one that the user probably meant: runs take `--promise`, and `schism check` takes `--consistency`. */
 const RELATED_OPTIONS = new Map([
   ['promise', 'consistency'],
   ['consistency', 'promise'],

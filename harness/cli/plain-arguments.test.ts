@@ -60,7 +60,7 @@ const linesOf = (command: Command) => {
     .map((parts) => ({ command, argv: [name, ...parts.flat()] }))
 }
 
-test('a command line that is read without yargs means the same as with it', async () => {
+test('the fast parser returns the same arguments as yargs for every command line that it accepts', async () => {
   let compared = 0
   for (const { command, argv } of fc.sample(fc.oneof(...all.map(linesOf)), 600)) {
     const plain = await (async () => parsePlainArguments(command, argv))().catch(messageOf)

@@ -16,7 +16,10 @@ type Given = Readonly<Record<string, readonly (string | boolean)[] | undefined>>
 /** Arguments that yargs treats specially: it strips quotes, takes `true` as the value of a flag, and splits `-ab`. */
 const UNUSUAL = /^(|--|true|false|help)$|^-[^-].|^-\d|^-.*=($|["'-])|^["']/s
 
-/** Undefined if yargs must read the command line. @throws UsageError for an invalid value, as with yargs */
+/**
+ * Parses a simple command line without loading yargs. Returns undefined if yargs is needed.
+ * @throws UsageError for an invalid value
+ */
 export const parsePlainArguments = (command: Command, [name, ...words]: readonly string[]) => {
   const [own, ...slots] = command.command.split(' ')
   if (name !== own || words.some((word) => UNUSUAL.test(word))) return undefined
@@ -53,7 +56,10 @@ const readWords = (
   }
 }
 
-/** @param slots such as `<run>`, `[system]` and `<input..>` @returns undefined for too few or too many words */
+/**
+ * Assigns words to positional arguments. Returns undefined if there are too few or too many words.
+ * @param slots such as `<run>`, `[system]` and `<input..>`
+ */
 const placePositionals = (
   slots: readonly string[],
   words: readonly string[],
@@ -71,7 +77,7 @@ const placePositionals = (
 const fits = (option: CommandOption, values: Given[string]): boolean => {
   if (values === undefined) return !option.isRequired
   if (option.repeats === 'words' || option.mayBeBare) return false
-  // yargs merges or counts some repeated values.
+  // Leave unexpected repeats to yargs, which merges or counts some of them.
   if (values.length > 1 && option.repeats === undefined) return false
   return hasChoices(option, values)
 }

@@ -23,7 +23,7 @@ import { parseSystem, systemOptions } from './system-options.ts'
 
 export const recordedArgument = { run: runArgument }
 
-/** A run from someone else is untrusted, so it executes only code that the user names again with these options. */
+/** Options that name the user's own system again. A stored run may be untrusted, so its code runs only if the user names it. */
 const ownSystemOptions = {
   system: {
     type: 'text',

@@ -62,7 +62,7 @@ const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {
   return { ...result, folder: result.folder! }
 }
 
-/** Stops the run and opens a shell in the machine. Its runs are not kept. */
+/** Replays a run up to the stop point, and opens a shell in the virtual machine. The replay is not stored. */
 export const openVmShell = async (
   args: MachineArguments,
   replay: Replay,
@@ -93,8 +93,9 @@ interface Visit extends Replay {
 }
 
 /**
- * @param known a folder with the history of this run
- * @returns undefined if `known` is the recorded run and is out of date, because the machine's inputs have changed
+ * Replays the run up to the stop point, and opens the shell there.
+ * @param known a folder with a history of this run, in which to look up the stop point
+ * @returns undefined if that history is out of date, because the machine's inputs have changed
  */
 const stopRun = async (visit: Visit, known: string): Promise<Conclusion | undefined> => {
   const { recorded, executor, stop, command, gdbPort, progress, signal } = visit

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '..', '..')
 const store = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
-test('both runs of a plan have verdicts, and the dirty read occurs without faults', async () => {
+test('a simulated finding replays twice in containers, and reproduces its dirty read without faults', async () => {
   const finding = join(root, 'corpus/findings/raft/RA4')
   const asked = ['replay', finding, '--cluster', 'docker', '--runs', '2', '--json']
   const { stdout, stderr } = await execa(

@@ -80,7 +80,7 @@ export const replayCommand = defineCommand({
   },
 })
 
-/** @returns the one option that chooses what to do, if any @throws UsageError */
+/** Returns the mode option that the user gave, such as `--stop-at` or `--branch`. @throws UsageError if options conflict */
 const checkMode = (args: Arguments<typeof options>) => {
   const modes = ['stop-at', 'branch', 'runs', 'seeds'] as const
   const [mode, other] = modes.filter((name) => args[name] !== undefined)

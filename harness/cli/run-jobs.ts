@@ -35,7 +35,7 @@ export const runAndReport = async (
   return summary
 }
 
-/** With `--expect`, one run that shows the violation makes all of them pass. */
+/** Records one run as a JUnit case. With `--expect`, all runs pass if any of them shows the expected violation. */
 const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclusion) => {
   const run = result.run ?? first
   const faults = run.faults.join(',') || 'none'

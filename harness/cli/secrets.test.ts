@@ -57,7 +57,7 @@ const run = async (env: Record<string, string>, ...args: readonly string[]) => {
 
 const program = `node node.mjs correct postgres://app:${SECRET}@db`
 
-test('a run stores the name of a variable, and can be replayed only where it is set', async () => {
+test('a run stores only the name of a secret variable, and replays only where the variable is set', async () => {
   const env = { DB_PASSWORD: SECRET }
   const words = '-w lin-kv --nodes 1 --time-limit 1 --junit results/junit.xml'.split(' ')
   const first = await run(env, 'test', '--program', program, ...words)
@@ -73,7 +73,7 @@ test('a run stores the name of a variable, and can be replayed only where it is 
   })
 })
 
-test('ci has no secret in its files, whether it comes from a variable or from the configuration', async () => {
+test('ci writes no secret to its files, whether the secret comes from a variable or from the configuration', async () => {
   const compose = { compose: 'compose.yml', services: 'a' }
   write('schism.config.json', {
     retries: 0,
@@ -130,7 +130,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
   }
 })
 
-test('the JUnit file of a hunt names the variable of a password, also of one that is too short to mask', async () => {
+test('the JUnit file of a hunt shows a variable name in place of a password, even one too short to mask', async () => {
   const hunt = 'hunt ./store.mjs --cluster sim --time-limit 1 --faults none'
   const more = '-o password=pw1 --runs 1 --jobs 1 --junit results/hunt.xml'
   await run({}, ...`${hunt} ${more}`.split(' '))
@@ -139,7 +139,7 @@ test('the JUnit file of a hunt names the variable of a password, also of one tha
   expect(junit).not.toContain('pw1')
 })
 
-test('a worker takes no runs that need a variable which it lacks', () => {
+test('a worker refuses runs that need an environment variable it does not have', () => {
   const userSystem = { program: 'node {env:IN_COMMAND} {env:MISTYPED}', workload: 'echo' }
   const options = { password: '{env:IN_OPTION}' }
   const runs = [{ system: 'a', userSystem, options, variables: { IN_FILE: null, PLAIN: 'yes' } }]
@@ -152,14 +152,14 @@ test('a worker takes no runs that need a variable which it lacks', () => {
   expect(findDifference(inputs)).toContain('variable IN_OPTION is not set there')
 })
 
-// Each has a password of its own, because this process knows those of earlier commands.
+// Each case uses a different password, because this process remembers and masks the passwords of earlier commands.
 test.each([
   'test --hosts postgres://app:a,marked-1@db:5432 --client postgres',
   'test --hosts db:1 --client etcd:marked-2',
   'test postgres://app:marked-3@db',
   'test raft --cluster sim --queue rediz://marked-4@db',
   `check ${ESCAPE}.jsonl`,
-])('the error for %j contains no password and no escape', async (line) => {
+])('the error for %j contains no password and no escape sequence', async (line) => {
   const { exitCode, output } = await run({}, ...line.split(' '))
   expect(exitCode).toBe(254)
   expect(output).not.toContain('marked-')

@@ -88,7 +88,7 @@ async function serveRuns(
   return [VALID]
 }
 
-/** Bull Board is large and rarely used, so the user installs it. */
+/** Loads the queue dashboard. The user must install Bull Board separately, because it is large and rarely used. */
 const loadDashboard = () =>
   import('../serve/dashboard.ts').catch((error: NodeJS.ErrnoException) => {
     if (!error.code?.endsWith('MODULE_NOT_FOUND')) throw error

@@ -93,7 +93,7 @@ export const queueOption = {
   },
 } as const satisfies CommandOptions
 
-/** Undefined without `--queue`; empty if neither it nor `SCHISM_QUEUE` has an address. */
+/** Returns the queue's address: undefined without `--queue`, and empty if neither `--queue` nor `SCHISM_QUEUE` gives one. */
 export const queueAddressOf = ({ queue }: Values<typeof queueOption>): string | undefined =>
   queue === '' ? (process.env.SCHISM_QUEUE ?? '') : queue
 

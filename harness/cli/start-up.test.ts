@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-start-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Runs the command. V8's coverage names every script that a thread has run, whether it was imported or required. */
+/** Runs a command and lists the modules that it loaded. V8's coverage data names every script, whether imported or required. */
 const listLoaded = (...args: readonly string[]) => {
   const coverage = mkdtempSync(join(folder, 'coverage-'))
   execFileSync(process.execPath, [join(root, 'bin/schism.mjs'), ...args], {
@@ -37,7 +37,7 @@ const writeHistory = (name: string): string => {
   return name
 }
 
-/** Piscina's optional package is there on some platforms only. */
+/** Drops Piscina's optional dependency, which is installed only on some platforms. */
 const withoutOptional = (packages: readonly string[]) =>
   packages.filter((name) => name !== '@napi-rs')
 
@@ -47,7 +47,7 @@ test('--help loads no command', () => {
   expect(own.length).toBeLessThan(25)
 })
 
-test('check loads no schemas, no yargs and few files, and judges on a worker thread', () => {
+test('check loads no schemas, no yargs and few files, and runs the checkers on a worker thread', () => {
   const { threads, packages, own } = listLoaded('check', writeHistory('a.jsonl'))
   expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'piscina', 'shlex'])
   expect(own.length).toBeLessThan(90)

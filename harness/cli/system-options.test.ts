@@ -18,11 +18,11 @@ writeFileSync(join(folder, 'bad.yml'), 'services:\n  redis:\n    image: "redis\n
 writeFileSync(join(folder, 'broken.ts'), 'export default {\n')
 
 const of = (compose: string, service: string, client: string): string[] => [
-  ...['test', '--compose', compose, '--service', service],
-  ...['--client', client],
+  'test', '--compose', compose, '--service', service,
+  '--client', client,
 ]
 
-describe('invalid systems are refused', () => {
+describe('a user-defined system is rejected with a one-line error for', () => {
   test.each<[string, string[], RegExp]>([
     [
       'an unknown service',
@@ -54,7 +54,7 @@ describe('invalid systems are refused', () => {
   })
 })
 
-describe('options that do not fit together', () => {
+describe('conflicting or incomplete system options', () => {
   test.each([
     ['--client redis', /--client: only works with --compose or --hosts$/],
     ['etcd --compose a.yml', /cannot be combined with the system etcd$/],
@@ -62,7 +62,7 @@ describe('options that do not fit together', () => {
     ['--compose a.yml --service a', /--compose a\.yml: expected --client NAME$/],
     ['--compose a.yml --service a --client redis --port 0', /--port 0: expected/],
     ['--compose a.yml --service a --client redis --name A/B', /--name A\/B: expected/],
-  ])('%s', async (words, message) => {
+  ])('are rejected: %s', async (words, message) => {
     expect(await schism('test', ...words.split(' '))).toMatchObject({
       exitCode: 254,
       stderr: expect.stringMatching(message),

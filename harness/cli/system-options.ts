@@ -129,7 +129,7 @@ export const parseSystemRequest = (
   plugIns: args['plug-in'],
 })
 
-/** @throws UsageError if there is no system, or more than one */
+/** Returns the system that the arguments choose. @throws UsageError if they choose none, or more than one */
 export const parseSystem = (args: SystemArguments): UserSystem => {
   const { system, name } = args
   const valuesOf = (option: SystemOption) => [args[option] ?? []].flat()

@@ -7,7 +7,7 @@ import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { planOption, plugInOptions, storeOf, storeOption } from './shared-options.ts'
 import { parseSystemRequest, systemArgument, systemOptions } from './system-options.ts'
 
-/** These are not run parameters, so `run.json` does not store them. */
+/** Options for ending a run at its first violation. They are not run parameters, so `run.json` does not store them. */
 const stopOptions = {
   'stop-on-violation': {
     type: 'flag',

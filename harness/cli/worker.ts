@@ -67,7 +67,7 @@ async function work(
   const allowsCode = args['allow-code'] ?? false
   const clusters = parseClusters(splitLists(args.cluster), allowsCode)
   const signer = readSigner()
-  // Tested programs and compose files get this environment.
+  // Remove the queue's secret from the environment, because tested programs and compose files inherit it.
   delete process.env[SECRET_VARIABLE]
   const timeoutMs = args['run-timeout']
   const budgetMs = args.budget
@@ -76,7 +76,7 @@ async function work(
   const printLine = (line: string): void => progress.printLine(line)
   const { machine, missing } = await inspectMachine(clusters, args.jobs)
   for (const line of missing) printLine(line)
-  // An earlier worker on this machine may have been killed together with its runs.
+  // Clean up first: an earlier worker on this machine may have been killed in the middle of its runs.
   await removeLeftovers('docker' in machine.capacity ? 'docker' : 'sim').catch((error: unknown) =>
     printLine(`warning: ${messageOf(error)}`),
   )

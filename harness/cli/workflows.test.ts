@@ -11,7 +11,7 @@ import { parse, parseAllDocuments } from 'yaml'
 import { loadConfig } from '../ci/file.ts'
 import { ciCommand } from './ci.ts'
 
-/** These tests run whole matrices, on a machine that may be busy. */
+/** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
@@ -52,12 +52,12 @@ const workflows: readonly Record<string, unknown>[] = blocksOf('yaml').map((text
 const gitHub = workflows.filter((workflow) => 'jobs' in workflow)
 const gitLab = workflows.filter((workflow) => !('jobs' in workflow))
 
-describe('workflows of GitHub', () => {
+describe('the example GitHub workflows', () => {
   const steps = gitHub.flatMap(({ jobs }) =>
     Object.values(jobs as Record<string, Job>).flatMap((job) => job.steps),
   )
 
-  test('are a gate and a hunt with read-only access to the repository', () => {
+  test('are named schism and nightly, and have read-only access to the repository', () => {
     expect(gitHub.map(({ name }) => name)).toEqual(['schism', 'nightly'])
     for (const { permissions } of gitHub) expect(permissions).toEqual({ contents: 'read' })
   })
@@ -75,7 +75,7 @@ describe('workflows of GitHub', () => {
   })
 })
 
-describe('the action', () => {
+describe('the GitHub action', () => {
   const step = action.runs.steps.find(({ id }) => id === 'run')!
 
   /** Runs the action's script with the environment that these inputs produce. */
@@ -109,7 +109,7 @@ describe('the action', () => {
     for (const name of options) expect(Object.keys(ciCommand.options!)).toContain(name)
   })
 
-  test('ends with the exit code of the command, also as an output', async () => {
+  test('exits with the exit code of schism, and also sets it as an output', async () => {
     const run1 = { system: 'raft', workload: 'register', timeLimit: 2, rate: 50, seeds: 2 }
     const config = 'my config; exit 7.json'
     writeFileSync(join(folder, config), JSON.stringify({ runs: [run1] }))
@@ -128,10 +128,10 @@ describe('the action', () => {
   })
 })
 
-describe('GitLab', () => {
+describe('the GitLab template', () => {
   const jobs = parse(textOf('ci/gitlab.yml'))
 
-  test('has a job for the extended example, with its reports and artifacts', () => {
+  test('defines the job that the example extends, with reports and artifacts', () => {
     const [example] = gitLab
     const extended = Object.values(example!).flatMap(
       (job) => (job as { extends?: string }).extends ?? [],
@@ -144,7 +144,7 @@ describe('GitLab', () => {
     expect(jobs['.schism'].artifacts.reports.junit).toBe('results/runs/ci/junit.xml')
   })
 
-  test('uses existing options', () => {
+  test('uses only options that schism has', () => {
     const options = [
       ...`${textOf('ci/gitlab.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g),
     ]

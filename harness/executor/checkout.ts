@@ -6,7 +6,7 @@ import { makeTempFolder, removeFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
 import type { Commit } from './executor.ts'
 
-/** @throws UsageError with git's own message */
+/** Runs git and returns its output. @throws UsageError with git's error message */
 export const git = async (...args: readonly string[]): Promise<string> => {
   // Loaded on demand, because most commands never run git.
   const { execa } = await import('execa')
@@ -15,7 +15,7 @@ export const git = async (...args: readonly string[]): Promise<string> => {
   throw new UsageError(`--commits: ${(stderr || shortMessage)!.split('\n')[0]}`)
 }
 
-/** All commits share one clone, so that a build can reuse the output of the previous build. */
+/** A temporary clone for building commits. All commits share it, so that a build can reuse the previous build's output. */
 export class Checkout {
   private folder: string | undefined
 
@@ -34,7 +34,7 @@ export class Checkout {
     const cwd = join(this.folder, here)
     if (!existsSync(cwd)) throw new EnvironmentError(`it has no folder ${here}`, 'build-failed')
     if (build !== undefined) await runBuild(build, cwd, signal)
-    // A system's TypeScript file imports schism and its database driver from `node_modules`.
+    // Link `node_modules` into the clone, because a system's file imports schism and its database driver from there.
     else if (existsSync('node_modules') && !existsSync(join(cwd, 'node_modules')))
       linkFolder(resolve('node_modules'), join(cwd, 'node_modules'))
     return cwd

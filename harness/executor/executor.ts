@@ -25,7 +25,7 @@ export interface Commit {
   readonly build?: string
 }
 
-/** Displays a run live. */
+/** Callbacks that show the progress of one run while it executes. */
 export interface Watcher {
   readonly progress?: RunProgress
   /** Pauses the virtual machine for inspection, or shows the progress of its snapshot. */
@@ -35,7 +35,7 @@ export interface Watcher {
 /** Receives the start, events and end of every run of an executor. */
 export interface RunObserver {
   onStart(job: Job): void
-  /** Gets faults and observations, but no operations of clients. A run in memory sends none. */
+  /** Receives fault events and observations, but not client operations. A simulated run sends no events. */
   onEvent(job: Job, event: HistoryEvent): void
   onEnd(job: Job, result: RunResult): void
 }
@@ -58,26 +58,26 @@ export interface Job {
   readonly commit?: Commit
   /** In the virtual machine: switches to a different timing perturbation from this moment on. */
   readonly branch?: NonNullable<RunControlRequests['branch']>
-  /** Only for the local executor. */
+  /** What to do when a violation is found during the run. Only the local executor supports this. */
   readonly onViolation?: ViolationPolicy
 }
 
 export interface RunResult {
   readonly verdict: VerdictRecord
-  /** Absent if the run did not start or was lost, and for a run in memory that has no violation. */
+  /** The run's record. Absent if the run never started or was lost, and for a simulated run without a violation. */
   readonly run?: RunRecord
-  /** Absent if no files were kept. */
+  /** The run's folder in the store. Absent if no files were kept. */
   readonly folder?: string
-  /** Absent for a run in memory. */
+  /** The text report. Absent for a simulated run that stayed in memory. */
   readonly report?: ReportText
   readonly activity?: Activity
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */
   readonly kept?: readonly KeptNode[]
-  /** For a run in memory, s. */
+  /** The simulated duration in seconds. Present only for a run that stayed in memory. */
   readonly simulatedS?: number
-  /** The duration without the wait for a free core or a worker, ms. */
+  /** How long the run took, ms, not counting the wait for a free core or a worker. */
   readonly tookMs: number
 }
 
@@ -100,7 +100,7 @@ export interface ExecutorOptions {
   readonly limits: CheckLimits
 }
 
-/** The job for one run of a search. Simulations can be repeated, so they leave no files. */
+/** Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it. */
 export const searchJob = (spec: RunSpec): Job => ({
   spec,
   keep: backends[spec.cluster].isInMemory ? 'never' : 'unless-valid',

@@ -41,7 +41,7 @@ export class JobRunner {
   private readonly systems = new Map<string, Promise<ResolvedSystem>>()
   private clusters: ReusedClusters | undefined
 
-  /** Never rejects. */
+  /** Executes one job. Never rejects: a failure becomes a reason in the verdict. */
   async run(job: Job, context: JobContext): Promise<RunResult> {
     if (context.signal.aborted) return failedResult(job, INTERRUPTION)
     const begun = monotonicMs()

@@ -27,7 +27,7 @@ export interface LocalOptions extends ExecutorOptions {
   readonly jobs?: number | undefined
   /** A run that takes longer counts as lost, ms; absent: the backend's generous default. */
   readonly deadlineMs?: number | undefined
-  /** With an observer, every run takes place in a child process, which can be killed. */
+  /** Receives the events of every run. If set, all runs execute in child processes, so that they can be killed. */
   readonly observer?: RunObserver | undefined
 }
 
@@ -51,17 +51,19 @@ export class LocalExecutor implements Executor {
     return this.concurrency(cluster)
   }
 
-  /** A watcher needs the terminal, so its run takes place in this process. */
+  /**
+   * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal.
+   */
   run(job: Job, signal: AbortSignal, watcher?: Watcher): Promise<RunResult> {
     const { cluster } = job.spec
     const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
     if (!this.slots.has(cluster)) this.slots.set(cluster, new Slots(this.concurrency(cluster)))
-    // Each running job listens to the signal.
+    // Lift the listener limit, because every running job listens to this signal.
     setMaxListeners(0, signal)
     return this.slots.get(cluster)!.use(1, async () => {
       if (signal.aborted) return failedResult(job, INTERRUPTION)
       const { observer } = this.options
-      // The commands of faults on hosts may ask for a password on the terminal.
+      // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
       const needsTerminal = watcher !== undefined || cluster === 'hosts'
       if (needsTerminal && job.commit === undefined && observer === undefined)
         return this.here.run(job, { ...watcher, ...options, signal })
@@ -86,7 +88,7 @@ export class LocalExecutor implements Executor {
     this.runners.clear()
   }
 
-  /** Each commit gets new processes, because a process loads a user's TypeScript file only once. */
+  /** Checks out and builds a commit. Restarts the child processes, because each process caches the user's TypeScript files. */
   private checkOut(commit: Commit, signal: AbortSignal): Promise<string> {
     const { hash, build } = commit
     if (this.current?.hash !== hash) {
@@ -127,7 +129,7 @@ export const removeLeftovers = async (cluster: ClusterName): Promise<unknown> =>
   return (await import('../cluster/docker/docker.ts')).dockerCluster.clean({ all: false })
 }
 
-/** Gives an executor to `use`, and closes it afterwards. */
+/** Creates a local executor, calls `use` with it, and then closes it. */
 export const withLocalExecutor = async <T>(
   options: LocalOptions,
   use: (executor: LocalExecutor) => Promise<T>,

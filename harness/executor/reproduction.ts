@@ -20,7 +20,7 @@ export const reproduces = (
   return outcome === 'valid' ? false : undefined
 }
 
-/** `runs` counts only conclusive runs. */
+/** How often an anomaly reproduced. `runs` counts only conclusive runs. */
 export interface Reproduction extends ViolationCount {
   /** The number of inconclusive runs. */
   readonly unjudged: number
@@ -28,11 +28,11 @@ export interface Reproduction extends ViolationCount {
 
 export interface ReproductionOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
-  /** Consumed lazily; may be endless. All jobs must use the same backend. */
+  /** The jobs to execute, which must all use the same backend. The iterable may be infinite. */
   readonly jobs: Iterable<Job>
   /** The type of the anomaly; absent: any. */
   readonly anomaly?: string | undefined
-  /** Called before each run. Runs that are already in progress still finish and count. */
+  /** Decides before each run whether to stop. Runs that are already in progress still finish and count. */
   readonly isEnough?: (soFar: Reproduction) => boolean
   readonly onResult?: (result: RunResult, job: Job) => void
   readonly signal: AbortSignal
@@ -68,7 +68,7 @@ export const measureReproduction = async (options: ReproductionOptions): Promise
   return soFar
 }
 
-/** The same job with consecutive seeds, from its own on, or from `offset` seeds later. */
+/** Yields `count` copies of a job with consecutive seeds, starting at the job's seed plus `offset`. */
 export const withSeeds = function* (job: Job, count: number, offset = 0): Generator<Job> {
   for (let nth = offset; nth < offset + count; nth++)
     yield { ...job, spec: { ...job.spec, seed: (job.spec.seed + nth) % (MAX_SEED + 1) } }

@@ -13,26 +13,26 @@ import { abortRunsWithError, hasAbortedRun } from '../uncaught.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
 
-/** `interrupt` ends the current run; `close` also ends the process. */
+/** A message from the parent: a job, `interrupt` to end the current run, or `close` to end the process too. */
 export type ToRunner =
   | ({ readonly job: Job; readonly isObserved: boolean } & ExecutorOptions)
   | 'interrupt'
   | 'close'
 
-/** `isLast`: the process ends, because its state is unknown after an uncaught error. */
+/** A message to the parent. `isLast` means that this process will exit after an uncaught error. */
 export type FromRunner =
   | { readonly line: string }
   | { readonly event: HistoryEvent }
   | { readonly result: RunResult; readonly isLast?: true }
 
-// Standard error is the parent's.
+// This process writes to the parent's standard error, so its output must be filtered too.
 guardOutput()
 
 const runner = new JobRunner()
 const inTurn = oneAtATime()
 let current: { readonly job: Job; readonly interrupt: AbortController } | undefined
 
-/** Never rejects: the parent may be gone. */
+/** Sends a message to the parent. Never rejects, even if the parent has died. */
 const send = (message: FromRunner): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
@@ -44,7 +44,7 @@ const progress: RunProgress = {
   stop: () => {},
 }
 
-/** Ends the process with its children: neither a driver's socket nor a program of the run may keep it alive. */
+/** Kills this process and its children. Otherwise an open socket or a tested program could keep the process alive. */
 const end = killOwnTree
 
 const interrupt = (): void => current?.interrupt.abort(new Interrupted())
@@ -78,5 +78,5 @@ process.on('uncaughtException', (error) => {
   if (current === undefined) return end()
   void send({ result: failedResult(current.job, classifyError(error)), isLast: true }).then(end)
 })
-// The parent's terminal may be gone.
+// Ignore write errors, because the parent's terminal may have closed.
 process.stderr.on('error', () => {})

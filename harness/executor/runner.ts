@@ -27,7 +27,7 @@ export interface RunnerOptions {
 export class Runner {
   /** Whether the process can take another job. */
   isUsable = true
-  /** Whether it ended in the middle of a run, and so may have left containers. */
+  /** Whether the process died during a run, and so may have left containers behind. */
   hasCrashed = false
   private readonly child: ChildProcess
   private readonly ended: Promise<string>
@@ -103,7 +103,7 @@ export class Runner {
     clearTimeout(timer)
   }
 
-  /** @returns the result, or how the process ended */
+  /** Sends a job to the child. Returns its result, or a description of how the process died. */
   private sendJob(message: ToRunner): Promise<RunResult | string> {
     return new Promise((resolve) => {
       const onClose = (): void => void this.ended.then(resolve)
@@ -119,12 +119,12 @@ export class Runner {
   private noteCrash(): void {
     this.isUsable = false
     this.hasCrashed = true
-    // Programs of the run may have outlived the process.
+    // Kill the whole process tree, because tested programs may have outlived the child.
     killTree(this.child)
   }
 
   private send(message: ToRunner): void {
-    // If the process is gone, its end settles the job.
+    // Ignore send errors: if the child has died, its exit handler settles the job.
     this.child.send(message, () => {})
   }
 }

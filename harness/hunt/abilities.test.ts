@@ -14,7 +14,7 @@ const catalog = {
   ]),
 } as unknown as Catalog
 
-test('a hunt names the faults that it leaves out', () => {
+test('a hunt reports the faults that it skips because the engine cannot inject them', () => {
   expect(describeSkippedFaults(support, catalog, undefined)).toEqual([
     'leaving out disk-full; not possible here',
   ])

@@ -1,4 +1,4 @@
-/** Finds out which faults a hunt of a real system can draw. */
+/** Determines which faults a hunt can inject into a real system. */
 import type { ClusterName } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
 import type { ClusterRequest, SupportCheck } from '../cluster/cluster.ts'
@@ -34,8 +34,8 @@ export const findAbilities = async (
 }
 
 /**
- * One line for each missing ability, with the faults that a hunt leaves out for it.
- * @throws EnvironmentError if the user has named one of those, or if no run can start
+ * Lists the faults that a hunt skips, with one line for each ability that the container engine lacks.
+ * @throws EnvironmentError if the user has named a skipped fault, or if no run can start
  */
 export const describeSkippedFaults = (
   support: readonly SupportCheck[],
@@ -57,7 +57,7 @@ export const describeSkippedFaults = (
 
 /** Whether every node has a data folder, which disk faults need. */
 const hasData = (system: System): boolean => {
-  // An address reserved for documentation: nothing starts here.
+  // Use a placeholder address (RFC 5737), because no node is started here.
   const toPeer = (member: Member) => ({ ...member, address: '192.0.2.1' })
   const own = system.members(system.sizes.default).map(toPeer)
   const peers = [...own, ...(system.helpers ?? []).map(toPeer)]

@@ -9,19 +9,19 @@ import { minorityOf, retarget } from '../schedule/targets.ts'
 import { roundSeconds } from '../schedule/times.ts'
 
 export interface AimRequest {
-  /** The chosen faults by name. A storm uses some of them; a template has its own. */
+  /** The faults that the schedule may use, by name. A template ignores this and uses its own faults. */
   readonly faults: ReadonlyMap<string, Fault>
   readonly topology: Topology
   /** All episodes end before this time, s. */
   readonly timeLimitS: number
   /** Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs. */
   readonly areFaultsEven: boolean
-  /** Length of a storm's faults and of the pauses between them, s; absent: that of simulated runs. */
+  /** The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_S`. */
   readonly stormS?: { readonly from: number; readonly to: number }
   readonly random: Random
 }
 
-/** Length of a storm's faults and of the pauses between them in simulations, s, with a log-uniform distribution. */
+/** The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are log-uniform. */
 export const STORM_S = { from: 0.03, to: 2.5 }
 
 interface Span {
@@ -33,12 +33,12 @@ const STALL = 'disk-stall'
 const POWER_FAILURE = 'lose-unsynced'
 
 /** Builds a schedule from episodes that target chosen nodes. */
-class Aim {
+class ScheduleBuilder {
   readonly episodes: PlannedEpisode[] = []
   /** Faults that stop nodes. */
-  readonly blows: readonly string[]
+  readonly stopFaults: readonly string[]
   /** Faults that leave a node running, in groups: link faults, disk faults, and clock or resource faults. */
-  private readonly troubles: readonly (readonly string[])[]
+  private readonly degradingFaults: readonly (readonly string[])[]
 
   constructor(
     private readonly request: AimRequest,
@@ -49,21 +49,21 @@ class Aim {
       [...faults].flatMap(([name, { acts = 'node' }]) =>
         wanted.includes(name === STALL ? 'disk' : acts) ? [name] : [],
       )
-    this.blows = namesOf('node')
+    this.stopFaults = namesOf('node')
     const groups = [namesOf('links'), namesOf('disk'), namesOf('clock', 'resources')]
-    this.troubles = groups.filter(({ length }) => length > 0)
+    this.degradingFaults = groups.filter(({ length }) => length > 0)
   }
 
   /**
    * Adds a fault that leaves the node running, and returns the node faults that may follow it. After a disk fault it prefers
    * a power failure, which loses much data only while the disk is slow.
    */
-  addTrouble(from: number, lengthS: number, victims: Json): readonly string[] {
-    if (this.troubles.length === 0) return this.blows
-    const group = this.chance.pick(this.troubles)
+  addDegradingFault(from: number, lengthS: number, victims: Json): readonly string[] {
+    if (this.degradingFaults.length === 0) return this.stopFaults
+    const group = this.chance.pick(this.degradingFaults)
     this.add(group, from, lengthS, victims, true)
-    const takesData = group.includes(STALL) && this.blows.includes(POWER_FAILURE)
-    return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.blows
+    const takesData = group.includes(STALL) && this.stopFaults.includes(POWER_FAILURE)
+    return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.stopFaults
   }
 
   /** Draws a log-uniform duration, s. The range is given for simulations, and is scaled for other backends. */
@@ -96,7 +96,7 @@ class Aim {
     const weightOf = (name: string): number => (isEven ? 1 : (faults.get(name)!.weight ?? 1))
     const fault = this.chance.pick(some.flatMap((name) => Array<string>(weightOf(name)).fill(name)))
     const { plan, refuses, needs } = faults.get(fault)!
-    // A fault's first plans are its most typical ones.
+    // Choose among the fault's first few plans, which are the most typical.
     const nth = this.chance.int(0, 5)
     const drawn = plan(topology, this.chance.fork(`${fault}/${this.episodes.length}`), nth)
     // File damage is permanent: if it moved from node to node, it would reach a majority.
@@ -110,12 +110,15 @@ class Aim {
   }
 }
 
-/** Timing of a simulated strike, s: the link, disk or clock fault, each node stop, and the gaps between them. */
-const TROUBLE_S = { from: 0.2, to: 2 }
-const BLOW_S = { from: 0.03, to: 0.6 }
+/**
+ * Durations for `drawStrikes` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
+ * them.
+ */
+const DEGRADED_S = { from: 0.2, to: 2 }
+const STOP_S = { from: 0.03, to: 0.6 }
 const GAP_S = { from: 0.03, to: 1 }
 
-const MOST_BLOWS = 3
+const MAX_STOPS = 3
 
 /**
  * Strikes one node after another. The node gets a link, disk or clock fault, and during it or soon after, one to three
@@ -126,31 +129,34 @@ const MOST_BLOWS = 3
 export const drawStrikes = (request: AimRequest): Schedule => {
   const { topology, timeLimitS, random } = request
   const chance = random.fork('strikes')
-  const aim = new Aim(request, chance)
+  const builder = new ScheduleBuilder(request, chance)
   const drawNode = (): Json => [chance.pick(topology.members).name]
   const drawVictim = (): Json =>
     topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode()
-  for (let at = aim.drawS(GAP_S); at < timeLimitS; at += aim.drawS(GAP_S)) {
+  for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
     const victim = drawVictim()
-    const troubleS = aim.drawS(TROUBLE_S)
-    const blows = aim.addTrouble(at, troubleS, victim)
-    let next = at + aim.drawS(GAP_S)
-    for (let blow = chance.int(1, MOST_BLOWS); blow > 0; blow--) {
-      const blowS = aim.drawS(BLOW_S)
-      aim.add(blows, next, blowS, chance.int(1, 3) === 1 ? drawNode() : victim)
-      next += blowS + aim.drawS(GAP_S)
+    const degradedS = builder.drawS(DEGRADED_S)
+    const stopFaults = builder.addDegradingFault(at, degradedS, victim)
+    let next = at + builder.drawS(GAP_S)
+    for (let blow = chance.int(1, MAX_STOPS); blow > 0; blow--) {
+      const stopS = builder.drawS(STOP_S)
+      builder.add(stopFaults, next, stopS, chance.int(1, 3) === 1 ? drawNode() : victim)
+      next += stopS + builder.drawS(GAP_S)
     }
-    at = Math.max(at + troubleS, next)
+    at = Math.max(at + degradedS, next)
   }
-  return aim.schedule
+  return builder.schedule
 }
 
-/** Timing of a simulated relay, s: how long each minority is unavailable, and how close to its return another node stops. */
-const AWAY_S = { from: 0.1, to: 2 }
+/**
+ * Durations for `drawRelays` in the simulation, s: how long a minority is unavailable, and how near its return another node
+ * stops.
+ */
+const UNAVAILABLE_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3
 
 /** Plans for faults that make nodes unavailable without destroying their data. */
-const AWAY: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
+const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
   partition: (targets) => ({ shape: 'isolate', targets }),
   pause: (targets) => ({ targets }),
   kill: (targets) => ({ targets }),
@@ -166,34 +172,34 @@ const AWAY: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
 export const drawRelays = (request: AimRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('relays')
-  const aim = new Aim(request, chance)
-  const ways = Object.keys(AWAY).filter((name) => faults.has(name))
+  const builder = new ScheduleBuilder(request, chance)
+  const ways = Object.keys(UNAVAILABLE_PLANS).filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
-  for (let at = aim.drawS(GAP_S); at < timeLimitS; ) {
+  for (let at = builder.drawS(GAP_S); at < timeLimitS; ) {
     const present = chance.shuffle(names.filter((name) => !away.includes(name)))
     away = present.splice(0, chance.int(1, Math.max(1, minorityOf(names.length))))
-    const awayS = aim.drawS(AWAY_S)
+    const awayS = builder.drawS(UNAVAILABLE_S)
     if (ways.length > 0 && away.length > 0) {
       const way = chance.pick(ways)
-      aim.addPlanned(way, at, awayS, AWAY[way]!(away))
+      builder.addPlanned(way, at, awayS, UNAVAILABLE_PLANS[way]!(away))
     }
     const isPrimary = topology.hasPrimaries && chance.int(0, 1) === 0
     const crossing = isPrimary ? 'primary' : [present[0] ?? away[0] ?? names[0]!]
     const change = at + awayS
-    // A link or disk fault means that writes may be unreplicated or unsynced when the node stops.
-    const isTroubled = chance.int(0, 1) === 0
-    const blows = isTroubled ? aim.addTrouble(at, awayS + AROUND_S, crossing) : aim.blows
+    // Half of the time, add a link or disk fault, so that the node has unreplicated or unsynced writes when it stops.
+    const isDegraded = chance.int(0, 1) === 0
+    const stopFaults = isDegraded ? builder.addDegradingFault(at, awayS + AROUND_S, crossing) : builder.stopFaults
     const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1))
-    if (chance.int(1, 3) > 1) aim.add(blows, around, aim.drawS(BLOW_S), crossing)
-    at += awayS + (chance.int(0, 1) === 0 ? 0 : aim.drawS(GAP_S))
+    if (chance.int(1, 3) > 1) builder.add(stopFaults, around, builder.drawS(STOP_S), crossing)
+    at += awayS + (chance.int(0, 1) === 0 ? 0 : builder.drawS(GAP_S))
   }
-  return aim.schedule
+  return builder.schedule
 }
 
-/** How long a node's links stay down, and then up, in a simulated flicker; s. */
+/** How long `drawFlickers` keeps a node's links down, and then up, in the simulation; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
-const MOST_FLICKERS = 4
+const MAX_FLICKERS = 4
 
 /**
  * Tests retransmission and the handling of gaps. A node's links fail a few times, too briefly for a timeout, so some of its
@@ -203,32 +209,32 @@ const MOST_FLICKERS = 4
 export const drawFlickers = (request: AimRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('flickers')
-  const aim = new Aim(request, chance)
+  const builder = new ScheduleBuilder(request, chance)
   const addFlicker = (at: number, lengthS: number, targets: Json): void => {
     if (faults.has('loss') && chance.int(0, 1) === 0)
-      aim.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
+      builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
     else if (faults.has('partition'))
-      aim.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
+      builder.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
   }
-  for (let at = aim.drawS(GAP_S); at < timeLimitS; at += aim.drawS(GAP_S)) {
+  for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
     const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1
     const victim = isPrimary ? 'primary' : [chance.pick(topology.members).name]
     if (!isPrimary && chance.int(0, 1) === 0) {
-      const downS = aim.drawS(BLOW_S)
-      aim.add(aim.blows, at, downS, 'all')
+      const downS = builder.drawS(STOP_S)
+      builder.add(builder.stopFaults, at, downS, 'all')
       at += downS
     }
-    for (let left = chance.int(1, MOST_FLICKERS); left > 0; left--) {
-      const lengthS = aim.drawS(FLICKER_S)
+    for (let left = chance.int(1, MAX_FLICKERS); left > 0; left--) {
+      const lengthS = builder.drawS(FLICKER_S)
       addFlicker(at, lengthS, victim)
-      at += lengthS + aim.drawS(FLICKER_S) * (left > 1 ? 1 : chance.float() / 4)
+      at += lengthS + builder.drawS(FLICKER_S) * (left > 1 ? 1 : chance.float() / 4)
     }
     if (chance.int(0, 1) === 0) continue
-    const blowS = aim.drawS(BLOW_S)
-    aim.add(aim.blows, at, blowS, victim)
-    at += blowS
+    const stopS = builder.drawS(STOP_S)
+    builder.add(builder.stopFaults, at, stopS, victim)
+    at += stopS
   }
-  return aim.schedule
+  return builder.schedule
 }
 
 /** Chooses the nodes to treat as replicas: all nodes, or those of one role that has at least three. */

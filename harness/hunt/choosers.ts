@@ -12,15 +12,18 @@ const countFrom = (first: number): (() => number) => {
   return () => next++ % (MAX_SEED + 1)
 }
 
-/** Each run depends on its seed alone, so the same seeds give the same runs again. */
+/** Plans one run per consecutive seed. Each run depends only on its seed, so the hunt is repeatable. */
 export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
   const nextSeed = countFrom(firstSeed)
   return { next: () => drawRun(hunt, nextSeed(), catalog), learn: () => {} }
 }
 
-/** Earlier runs guide later ones: simulated runs reuse their configuration, and slower runs mutate their schedule. */
+/**
+ * Plans runs with feedback. After a run reaches new coverage, a simulated hunt reuses its configuration, and a slower hunt
+ * mutates its schedule.
+ */
 export const chooseGuided = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
-  // A guide would avoid the similar runs that a program needs (`program-schedules.ts`).
+  // Use no feedback for a fixed schedule, or for Maelstrom programs, which need many similar runs (`program-schedules.ts`).
   if (hasOwnSchedule(hunt) || hunt.cluster === 'programs')
     return chooseBySeed(hunt, firstSeed, catalog)
   const nextSeed = countFrom(firstSeed)

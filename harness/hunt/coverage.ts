@@ -12,7 +12,7 @@ export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<Activity, 'situations' | 'calls'> {
   readonly outcome: Outcome
-  /** Absent if the run was not in memory. */
+  /** The simulated duration in seconds. Absent for a run in real time or in the virtual machine. */
   readonly simulatedS?: number
   /** The violation, or why there is no verdict. */
   readonly says?: string
@@ -20,7 +20,7 @@ export interface RunSummary
 
 export class Coverage {
   readonly runs: RunSummary[] = []
-  /** Combinations of active faults and message types, each once. */
+  /** The distinct situations seen so far. A situation is a message type together with the faults that were active. */
   readonly situations = new Set<string>()
   /** The number of the last run that reached a new situation. */
   lastNew = 0
@@ -103,7 +103,7 @@ const sumCounts = (some: readonly Counts[]): readonly (readonly [string, number]
 const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
-/** `coverage` in the JSON document. */
+/** Builds the `coverage` field of a hunt's `--json` output. */
 export const coverageDocument = ({ runs, situations, lastNew }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {

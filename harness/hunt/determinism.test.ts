@@ -8,7 +8,10 @@ import { digestsOf } from '../testing/digests.ts'
 const SEEDS = sampleSize(50)
 const file = join(import.meta.dirname, '../testing/digests.ts')
 
-/** The digests of some seeds, computed in another process, where each run follows different runs than it does here. */
+/**
+ * Computes the digests of some seeds in another process. The order of runs differs there, which exposes state leaking
+ * between runs.
+ */
 const elsewhere = async (...seeds: readonly [from: number, to: number, step: number]) => {
   const { stdout } = await execa('node', ['--import', 'tsx', file, ...seeds.map(String)])
   return JSON.parse(stdout) as Readonly<Record<number, string>>

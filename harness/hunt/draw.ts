@@ -35,7 +35,10 @@ export interface Hunt
   extends SystemSpec,
     Partial<Omit<RunParameters, 'seed' | 'cluster'>>,
     Pick<RunSpec, 'cluster' | 'options'> {
-  /** The length of the fault phase, s. A quiet time is added to it, unless `quietTimeS` is set: then it includes that time. */
+  /**
+   * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit includes
+   * that period.
+   */
   readonly timeLimitS: number
   /** A file with the schedule of all runs. */
   readonly planFile?: string
@@ -43,7 +46,7 @@ export interface Hunt
   readonly abilities?: readonly string[]
 }
 
-const MOST_FAULTS = 4
+const MAX_FAULTS = 4
 
 const SMALLER = 3
 /** Operations per second of smaller runs. */
@@ -52,7 +55,10 @@ const LOW_RATE = 30
 /** Operation timeout, ms. An operation that takes longer is indeterminate. */
 const OPERATION_TIMEOUT_MS = 2000
 
-/** Length of a storm's faults in containers, s: real systems elect leaders after seconds. */
+/**
+ * The range of fault lengths for storms in containers, s. Faults are longer because real systems take seconds to elect a
+ * leader.
+ */
 const CONTAINER_STORM_S = { from: 0.5, to: 6 }
 
 /**
@@ -87,7 +93,7 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const { nodes, workload } = configuration
   const isMachine = hunt.cluster === 'vm'
   const chance = random(seed).fork('hunt')
-  const ofOptions = isMachine ? random(Math.ceil(seed / RUNS_A_SNAPSHOT)) : chance
+  const ofOptions = isMachine ? random(Math.ceil(seed / RUNS_PER_SNAPSHOT)) : chance
   const options = drawOptions(hunt, workload, ofOptions.fork('options'), catalog)
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
@@ -110,7 +116,11 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   )
 }
 
-/** @param faults the faults drawn for this run; overlapping schedules use all possible faults unless the user names some */
+/**
+ * Generates the fault schedule of one run.
+ * @param faults the faults chosen for this run. Schedules with overlapping faults ignore them unless the user has named
+ * faults
+ */
 const drawFaults = (
   hunt: Hunt,
   { nodes, faults, seed }: Pick<Configuration, 'nodes' | 'faults'> & { readonly seed: number },
@@ -144,7 +154,7 @@ const drawFaults = (
   })
   return {
     schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
-    // Overlapping faults may prevent each other from taking effect.
+    // Tolerate faults that have no effect, because overlapping faults may cancel each other.
     lenientFaults: kind !== 'turns' || isReal,
   }
 }
@@ -167,9 +177,12 @@ const drawForProgram = (
 }
 
 /** Different options may need a new snapshot, so this many consecutive runs in the virtual machine share their options. */
-const RUNS_A_SNAPSHOT = 16
+const RUNS_PER_SNAPSHOT = 16
 
-/** The virtual machine prepares the cluster for all faults of the hunt, so that its runs can share a snapshot. */
+/**
+ * Lists the abilities that any fault of the hunt needs. The virtual machine prepares all of them, so that runs can share a
+ * snapshot.
+ */
 const listAllNeeds = (hunt: Hunt, catalog: Catalog): string[] =>
   (
     hunt.faults ??
@@ -231,13 +244,13 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
       ? supported
       : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
-  // Larger clusters start more slowly, and a compose file knows its own size.
+  // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
   const usual = hunt.cluster === 'sim' ? system.sizes.allowed : [system.sizes.default]
   const sizes = hunt.nodes === undefined ? usual : [hunt.nodes]
   const configuration = fc.record({
     nodes: fc.constantFrom(...sizes.filter((size) => size > 1 || sizes.length === 1)),
     concurrency: fc.integer({ min: 3, max: 12 }),
-    // Runs with many operations take ten times as long, and rarely find more.
+    // High rates are rare, because such runs take ten times as long and seldom find more bugs.
     rate: fc.constantFrom(20, 20, 50, 50, 50, 100, 100, 100, 100, 300),
     // Concurrent requests to one node find different bugs than concurrent requests to different nodes.
     placement: fc.constantFrom('spread', 'spread', 'pairs', 'together'),
@@ -245,11 +258,12 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
     faults:
       faults.length === 0
         ? fc.constant<string[]>([])
-        : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MOST_FAULTS }),
+        : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
   })
   const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0]!
   if (hunt.cluster !== 'programs') return drawn
-  // A split brain shows only with clients on both sides, and a program has too few runs to leave that to chance.
+  // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few runs to
+  // rely on luck.
   return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) }
 }
 
@@ -311,6 +325,6 @@ const quietTime = (
   const found = requirePlugIn('system', catalog.systems, system)
   const { client } = requirePlugIn('workload', catalog.workloads, workload)
   const claim = found.claims(readOwnOptions(found, options))[client]
-  // A client whose last attempt failed waits for its timeout before it tries again.
+  // Add one operation timeout, because a client may still be waiting on a request from before the heal.
   return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000
 }

@@ -12,16 +12,19 @@ export type Focus = Required<Pick<Hunt, 'workload' | 'nodes' | 'faults'>>
 
 /** Nearly all early runs reach new situations, so novelty counts only after this many runs. */
 const FIRST_RUNS = 50
-/** One in this many runs is focused. */
+/** One in this many runs reuses the workload, nodes and faults of an earlier run. */
 const ONE_IN = 5
 
 export class FocusChooser {
   private readonly promising: Focus[] = []
-  /** Pairs of one fault and one message type. Whole combinations of faults are new too often to guide anything. */
+  /**
+   * The (fault, message type) pairs seen so far. Whole combinations of faults are not tracked, because nearly every run has
+   * a new one.
+   */
   private readonly seen = new Set<string>()
   private runs = 0
 
-  /** The focus for the run of this seed; undefined for a random run. */
+  /** Returns the parameters that this seed's run inherits from an earlier run, or undefined if the run is fully random. */
   choose(seed: number): Focus | undefined {
     if (seed % ONE_IN !== 0 || this.promising.length === 0) return undefined
     return random(seed).fork('focus').pick(this.promising)

@@ -34,14 +34,14 @@ test('a hunt in the VM runs every workload before it repeats one, the default fi
 })
 
 test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]) => name))(
-  'every seed gives a run that is possible for %s',
+  'every seed gives a valid run plan for %s',
   (system) => {
     const guide = new Guide({ ...target, system, abilities: Object.keys(abilities) }, catalog)
     for (let seed = 1; seed <= 100; seed++) expect(guide.planNext(seed).seed).toBe(seed)
   },
 )
 
-test('half of the runs vary the faults of a run that showed something new', () => {
+test('half of the runs mutate the schedule of an earlier run that reached new coverage', () => {
   const guide = new Guide(target, catalog)
   const [dull, telling] = [guide.planNext(1), guide.planNext(2)]
   guide.learn(telling, ['kill: fail', 'kill: leader change'])
@@ -56,7 +56,7 @@ test('half of the runs vary the faults of a run that showed something new', () =
   expect(new Set(others.map((run) => run.workload)).size).toBeGreaterThan(3)
 })
 
-test('all runs have the chosen version, and only a fault that the user names changes it', () => {
+test('all runs use the chosen system version, and change it only if the user asks for that fault', () => {
   const chosen = { ...target, abilities: ['processes', 'versions'], systemVersion: '3.5' }
   const guide = new Guide(chosen, catalog)
   guide.learn(guide.planNext(1), ['kill: fail'])

@@ -16,7 +16,7 @@ import { drawRun, type Hunt } from './draw.ts'
 import { withoutConflicts } from './schedules.ts'
 
 export class Guide {
-  /** Runs in which something new happened. */
+  /** The runs that reached new coverage. Later runs mutate their schedules. */
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()
   private planned = 0
@@ -37,7 +37,10 @@ export class Guide {
     )
   }
 
-  /** The virtual machine does too few runs to leave the workload to chance, so workloads take turns, the default first. */
+  /**
+   * In the virtual machine, cycles through the workloads, starting with the default. There are too few runs to choose at
+   * random.
+   */
   private chooseWorkload(): Hunt {
     const { hunt, catalog } = this
     if (hunt.cluster !== 'vm' || hunt.workload !== undefined) return hunt
@@ -55,8 +58,8 @@ export class Guide {
   }
 }
 
-/** Attempts to vary a schedule: the cluster may not allow a combination. */
-const MOST_DRAWS = 5
+/** How many mutations of a schedule to try, because the cluster may reject some of them. */
+const MAX_ATTEMPTS = 5
 
 /** The same run with slightly different faults; undefined if no variant is possible. */
 const varyFaults = (
@@ -67,7 +70,7 @@ const varyFaults = (
 ): RunRecord | undefined => {
   const { workload, nodes, schedule } = parent
   const other = drawRun({ ...hunt, workload, nodes }, seed, catalog)
-  for (let draw = 1; draw <= MOST_DRAWS; draw++) {
+  for (let draw = 1; draw <= MAX_ATTEMPTS; draw++) {
     const chance = random(seed).fork(`variant ${draw}`)
     const mixed = mixEpisodes(schedule.episodes, other.schedule.episodes, chance)
     const episodes = withoutConflicts(mixed, catalog.faults)
@@ -84,7 +87,7 @@ const varyFaults = (
 const SHIFT_S = 1
 
 /** A schedule with at most this many episodes gains one; in a longer schedule, one is replaced. */
-const FEW = 2
+const FEW_EPISODES = 2
 
 /** Moves the episodes, and adds or replaces one. */
 const mixEpisodes = (
@@ -93,13 +96,13 @@ const mixEpisodes = (
   chance: Random,
 ): readonly PlannedEpisode[] => {
   const added = chance.shuffle(others.filter(isTimed)).slice(0, 1)
-  // Triggers may refer to other episodes by index.
+  // With triggers, only append episodes, because a trigger may refer to another episode by its index.
   if (!own.every(isTimed)) return [...own, ...added]
   const moved = own.map((episode) => {
     const shift = SHIFT_S * (2 * chance.float() - 1)
     return { ...episode, at: roundSeconds(Math.max(0, episode.at! + shift)) }
   })
-  if (moved.length > FEW) moved.splice(chance.int(0, moved.length - 1), 1)
+  if (moved.length > FEW_EPISODES) moved.splice(chance.int(0, moved.length - 1), 1)
   return [...added, ...moved]
 }
 

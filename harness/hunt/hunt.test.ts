@@ -26,7 +26,7 @@ const textOf = async (target: Hunt, seed: number): Promise<string> => {
 }
 
 /** The number of runs that the minimizer gets. */
-const MOST_PLAYED = 400
+const MAX_CANDIDATES = 400
 
 /** The first run with a violation. */
 const firstViolation = async (target: Hunt, most: number) => {
@@ -44,7 +44,7 @@ describe('a run of a hunt', () => {
     expect(await textOf(raft, 2)).not.toBe(first)
   })
 
-  test('of the correct build is valid during faults', async () => {
+  test('is valid for the correct build, despite faults', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       const trial = await simulateRun(drawRun(raft, seed, catalog), catalog)
       expect(trial.verdict.reasons).toEqual([])
@@ -55,7 +55,7 @@ describe('a run of a hunt', () => {
     }
   })
 
-  test('of a system that never recovers after the heal violates progress', async () => {
+  test('reports a progress violation if the system never recovers after the heal', async () => {
     const ready = async ({ uptimeMs }: Cluster): Promise<void> => {
       if (uptimeMs() > 2000) throw new Error('nobody leads')
     }
@@ -68,7 +68,7 @@ describe('a run of a hunt', () => {
     expect(proof!.anomaly.summary).toContain('nobody leads')
   })
 
-  test('of a system whose nodes send more and more messages ends with a message-storm violation', async () => {
+  test('reports a message storm if the nodes send more and more messages', async () => {
     const correct = catalog.systems.get('raft')!
     const program: System['program'] = (peer, peers, options) => (world) => {
       const node = correct.program!(peer, peers, options)(world)
@@ -95,7 +95,7 @@ describe('shrinking', () => {
     const found = (await firstViolation(stale, 40)).findViolation()!
     const { smallest } = await minimizeWith(simulationStrategy, found, {
       catalog,
-      mostRuns: MOST_PLAYED,
+      maxRuns: MAX_CANDIDATES,
       show: async (run) => (await simulateRun(run)).findViolation(found.anomaly.type),
     })
     const { schedule } = smallest.run

@@ -21,7 +21,7 @@ export interface HuntResult {
   readonly violation: Violation | undefined
 }
 
-/** @throws UsageError if a run cannot be planned */
+/** Executes runs until the first violation or the end of the budget. @throws UsageError if a run cannot be planned */
 export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   const { chooser, until, maxRuns, expect, onProgress } = options
   const search = new Search(options)

@@ -9,7 +9,7 @@ setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 
 /** The allowed heap growth per run, bytes. Leaking a whole run with its history would exceed it. */
-const MOST_A_RUN = 20_000
+const MAX_BYTES_PER_RUN = 20_000
 const RUNS = 80
 
 test('the heap does not grow with the number of runs', { tags: ['slow'] }, async () => {
@@ -23,12 +23,12 @@ test('the heap does not grow with the number of runs', { tags: ['slow'] }, async
       await simulateSeed(huntFactory(system, 1)({}), seed)
     }
     collect()
-    // The compiler goes on optimizing for hundreds of runs, and its machine code holds no data of a run.
+    // Exclude the code spaces: the JIT keeps adding machine code for hundreds of runs, and that is not a leak.
     const data = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('code'))
     return data.reduce((sum, { space_used_size }) => sum + space_used_size, 0)
   }
   // Warm-up: the first runs fill caches that stay.
   const before = await heapAfter(1, RUNS)
   const after = await heapAfter(RUNS + 1, 2 * RUNS)
-  expect((after - before) / RUNS).toBeLessThan(MOST_A_RUN)
+  expect((after - before) / RUNS).toBeLessThan(MAX_BYTES_PER_RUN)
 })

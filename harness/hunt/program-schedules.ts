@@ -18,10 +18,13 @@ const scale = ({ from, to }: Span, timeLimitS: number): Span => {
   return { from: factor * from, to: factor * to }
 }
 
-/** How long the faults of a program last, s. */
+/** Returns the range of fault lengths for a Maelstrom program, s. */
 export const findProgramFaultS = (timeLimitS: number): Span => scale(FAULT_S, timeLimitS)
 
-/** Returns undefined if this run should get one of the general schedules (`schedules.ts`). */
+/**
+ * Generates a schedule for a Maelstrom program. Returns undefined if this run should use a general schedule
+ * (`schedules.ts`).
+ */
 export const drawProgramSchedule = (request: ScheduleRequest): Schedule | undefined => {
   const { topology, random } = request
   const [best] = [...request.faults]

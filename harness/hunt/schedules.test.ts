@@ -20,7 +20,7 @@ const draw = (kind: 'strikes' | 'relays', names: readonly string[], seed: number
   return episodes
 }
 
-test('strikes often kill a node while its links lose packets', () => {
+test('"strikes" schedules often kill a node while its links lose packets', () => {
   let strikes = 0
   for (let seed = 1; seed <= 50; seed++) {
     const episodes = draw('strikes', ['loss', 'kill'], seed)
@@ -40,7 +40,7 @@ test('strikes often kill a node while its links lose packets', () => {
   expect(strikes).toBeGreaterThan(50)
 })
 
-test('relays often stop a node that is in both quorums just as the quorum changes', () => {
+test('"relays" schedules often stop a node that is in both quorums just as the quorum changes', () => {
   let crossings = 0
   for (let seed = 1; seed <= 50; seed++) {
     const episodes = draw('relays', ['partition', 'lose-unsynced'], seed)

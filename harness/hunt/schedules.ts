@@ -39,9 +39,10 @@ export interface DrawRequest extends AimRequest {
 export const drawSchedule = (request: DrawRequest): Schedule => {
   const { kind, templates } = request
   if (kind === 'turns') return generateSchedule(request)
-  const disorder = withoutRefused(drawDisorder(request), request).episodes
-  // The effect of a second fault of this kind could not be distinguished from the background fault, so it could not be verified.
-  const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in DISORDER)
+  const disorder = withoutRefused(drawBackgroundFault(request), request).episodes
+  // If there is a background fault, add no similar faults. Their effects could not be told apart, so they could not be
+  // verified.
+  const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in BACKGROUND_FAULTS)
   const faults = new Map([...request.faults].filter(([name]) => isVerifiable(name)))
   const { episodes } =
     typeof kind === 'string'
@@ -59,7 +60,7 @@ const withoutRefused = (episodes: readonly PlannedEpisode[], request: DrawReques
 }
 
 /** Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the others. */
-const DISORDER: Readonly<Record<string, (random: Random) => Json>> = {
+const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
   slow: (random) => {
     const ms = random.pick([5, 10, 20])
     return { links: { of: 'all' }, ms, jitterMs: ms, distribution: 'pareto' }
@@ -79,12 +80,12 @@ const DISORDER: Readonly<Record<string, (random: Random) => Json>> = {
  * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk is
  * slow. Many bugs appear only if a delay coincides with another fault.
  */
-const drawDisorder = ({ faults, timeLimitS, random }: DrawRequest): readonly PlannedEpisode[] => {
+const drawBackgroundFault = ({ faults, timeLimitS, random }: DrawRequest): readonly PlannedEpisode[] => {
   const chance = random.fork('disorder')
-  const names = Object.keys(DISORDER).filter((name) => faults.has(name))
+  const names = Object.keys(BACKGROUND_FAULTS).filter((name) => faults.has(name))
   if (names.length === 0 || chance.int(0, 1) === 0) return []
   const fault = chance.pick(names)
-  return [{ at: 0, for: timeLimitS, fault, plan: DISORDER[fault]!(chance) }]
+  return [{ at: 0, for: timeLimitS, fault, plan: BACKGROUND_FAULTS[fault]!(chance) }]
 }
 
 /** Number of different faults in a storm. */
@@ -108,7 +109,10 @@ const drawFaults = (
   return some
 }
 
-/** Faults with the same subject (links, disks, clocks, nodes) follow each other; all others overlap freely. */
+/**
+ * Generates a storm: many short, overlapping faults. Faults on the same resource (links, disks, clocks, nodes) never
+ * overlap.
+ */
 const drawStorm = (request: DrawRequest): Schedule => {
   const { topology, timeLimitS, random, stormS: { from, to } = STORM_S } = request
   const faults = drawFaults(request, random.fork('kinds'))
@@ -159,7 +163,7 @@ const drawFromTemplate = (
   return { episodes: [...endingInTime(episodes, timeLimitS)] }
 }
 
-/** A number is drawn from a third to three times its default, scaled to the run's length. A flag is on or off. */
+/** Picks a random value for a template parameter. A number ranges from a third to three times its default, times `scale`. */
 const drawParameter = (parameter: Option, scale: number, random: Random): OptionValue => {
   if (parameter.type === 'flag') return random.int(0, 1) === 1
   if (parameter.type !== 'integer' && parameter.type !== 'number') return parameter.default
@@ -169,7 +173,9 @@ const drawParameter = (parameter: Option, scale: number, random: Random): Option
   return Math.min(parameter.max, Math.max(parameter.min, rounded))
 }
 
-/** The episodes before the first one that cannot end in time. Later ones may depend on it. */
+/**
+ * Cuts the list at the first episode that cannot end in time. Later episodes are dropped too, because they may depend on it.
+ */
 const endingInTime = (
   episodes: readonly PlannedEpisode[],
   timeLimitS: number,

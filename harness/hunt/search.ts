@@ -42,18 +42,18 @@ export interface SearchOptions {
 export interface OtherWork {
   /** Starts one task; undefined if there is none, or if a new run should go first. */
   start(hasRunsLeft: boolean): Promise<void> | undefined
-  /** The number of tasks that are blocked, and so occupy no core. */
+  /** The number of tasks that are waiting, and so do not use a core. */
   countWaiting(): number
 }
 
 /** The search stops after this many errors in a row, because the next run would probably fail too. */
-const MOST_ERRORS = 3
+const MAX_ERRORS = 3
 
 /** Each run draws only some of the named faults. After this many runs, every one of them must have taken effect. */
 const RUNS_FOR_ALL_FAULTS = 50
 
 export class Search {
-  /** The outcomes of all runs, the other work's included. */
+  /** Counts the outcomes of all runs, including repetitions of findings. */
   readonly tally = new OutcomeTally()
   private readonly begunMs = monotonicMs()
   private readonly effectiveFaults = new Set<string>()
@@ -71,7 +71,7 @@ export class Search {
     return this.options.budgetMs - this.tookMs
   }
 
-  /** @throws what the chooser and the other work throw */
+  /** Executes the chooser's runs until the budget is used up. Errors from `chooser` and `other` propagate. */
   async run(chooser: Chooser, other?: OtherWork): Promise<void> {
     const { executor, cluster, maxRuns, signal } = this.options
     await runConcurrently(
@@ -102,14 +102,14 @@ export class Search {
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
-    if (this.errors === MOST_ERRORS) {
-      printLine(`${MOST_ERRORS} runs in a row have failed; stopping`)
+    if (this.errors === MAX_ERRORS) {
+      printLine(`${MAX_ERRORS} runs in a row have failed; stopping`)
       this.stop()
     }
     return result
   }
 
-  /** @param more further reasons why the search is not valid */
+  /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
     return this.tally.conclude([...interruption, ...more, ...this.findIdleFaults()], expect)
@@ -138,6 +138,6 @@ const describeOutcome = (result: RunResult): string => {
   return `${outcome}${why} after ${Math.round(result.tookMs / 1000)} s`
 }
 
-/** Such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
+/** Formats outcome counts, such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
 export const describeOutcomes = (counts: Omit<OutcomeTally['counts'], 'interrupted'>): string =>
   `${counts.valid} valid, ${pluralize(counts.violation, 'violation')}, ${counts.unknown} unknown, ${pluralize(counts.error, 'error')}`

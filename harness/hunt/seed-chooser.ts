@@ -19,7 +19,7 @@ export type Knowledge = Pick<CampaignRecord, 'nextSeed' | 'traits' | 'situations
 /** The number of seeds that are compared for each run. */
 const CANDIDATES = 8
 /** One in this many runs takes the next seed without comparing, so that no kind of run is starved. */
-const UNCHOSEN = 8
+const UNGUIDED_EVERY = 8
 /** The reward for a new violation; a new situation earns 1. The nth run with the same violation earns 1/n of it. */
 const VIOLATION_GAIN = 10
 
@@ -41,7 +41,7 @@ export class SeedChooser {
   /** Chooses the next seed, and counts its traits as tried. */
   choose(): { readonly seed: number; readonly traits: readonly string[] } {
     const { knowledge } = this
-    const length = ++this.chosen % UNCHOSEN === 0 ? 1 : CANDIDATES
+    const length = ++this.chosen % UNGUIDED_EVERY === 0 ? 1 : CANDIDATES
     const best = Array.from({ length }, () => {
       const seed = knowledge.nextSeed++
       const traits = this.listTraitsOf(seed)
@@ -54,11 +54,14 @@ export class SeedChooser {
     return best
   }
 
-  /** @param count how many runs have shown this run's violation so far; 0 if it has none */
+  /**
+   * Rewards a run's traits for the new situations and the violation that it found.
+   * @param count how many runs have shown this run's violation so far; 0 if it has none
+   */
   learn(traits: readonly string[], situations: readonly string[], count: number): void {
     const { knowledge } = this
     const before = this.situations.size
-    // Whole combinations of faults are new too often to guide anything.
+    // Count each fault separately, because nearly every run has a new combination of faults.
     for (const situation of situations) {
       const faults = parseActiveFaults(situation)
       for (const fault of faults.length === 0 ? ['no fault'] : faults)
@@ -82,7 +85,7 @@ export const listTraits = (run: RunRecord): readonly string[] => {
   const { workload, nodes, placement, rate, options, schedule } = run
   const { episodes } = schedule
   const setting = [
-    ...[`workload ${workload}`, `${nodes} nodes`, `placement ${placement}`, `rate ${rate}`],
+    `workload ${workload}`, `${nodes} nodes`, `placement ${placement}`, `rate ${rate}`,
     ...Object.entries(options).map(([name, value]) => `${name}=${value}`),
   ]
   const faults = episodes.flatMap((one, place) => [

@@ -38,7 +38,7 @@ import type { Violation } from './violation.ts'
 
 export interface EvolveOptions {
   readonly system: System
-  /** The setup calls (`findSetUp`). */
+  /** The calls that initialize the workload, such as opening bank accounts (`findSetUp`). */
   readonly setUp: readonly PlannedCall[]
   /** Executes runs until one shows the anomaly; undefined if the time is up. */
   readonly findViolation: (runs: Iterable<RunRecord>) => Promise<Violation | undefined>
@@ -46,7 +46,7 @@ export interface EvolveOptions {
 
 const POPULATION = 8
 
-/** Returns the smallest run found: at once if one is small enough, otherwise when the time is up. */
+/** Mutates a failing run until it is small enough or time runs out. Returns the smallest run that still shows the anomaly. */
 export const evolve = async (found: Violation, options: EvolveOptions): Promise<Violation> => {
   const chance = random(found.run.seed).fork('evolve')
   const population = [found]
@@ -71,11 +71,11 @@ interface Variation extends Pick<EvolveOptions, 'system'> {
 
 type Change = (run: RunRecord, variation: Variation) => RunRecord
 
-/** The run with times instead of triggers, and with its calls instead of the workload's. */
+/** Turns a run into a script: fixed times replace triggers, and the recorded calls replace the workload. */
 const fixTimes = ({ run, executed, calls }: Violation, chance: Random): RunRecord =>
   withCalls(pickOrKeep(run, replaceTriggers(run, executed), chance), calls)
 
-/** Variants of the same size, each with a new seed. Never ends. */
+/** Yields random mutations of a run forever. Each has the same size and a new seed. */
 export const drawNeighbours = function* (
   parent: Violation,
   system: System,
@@ -102,13 +102,13 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
     ...Array.from({ length: chance.int(isCut ? 0 : 1, 2) }, () => chance.pick(CHANGES)),
   ]
   const run = changes.reduce((changed, change) => change(changed, variation), same)
-  // With the same seed, everything before the first change happens as before, including the lucky part. Only a new seed shows
-  // whether a run needs less luck.
+  // Sometimes keep the seed, so that the run stays identical up to the first change, lucky timing included. Otherwise use a
+  // new seed, which favours runs that need less luck.
   const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, MAX_SEED)
   return { ...withSetUp(run, options.setUp), seed }
 }
 
-/** Removes neighbouring calls, or random ones; often spares those of the proof. */
+/** Removes a range of calls or a random subset. Usually keeps the calls of the proof. */
 const dropCalls: Change = (run, { parent, chance }) => {
   const { calls } = parent
   const spared = new Set(chance.int(1, 4) > 1 ? findProofCalls(parent) : [])
@@ -185,7 +185,7 @@ const CHANGES: readonly Change[] = [
   })),
   changeCall(({ at }, _, chance) => ({ at: shifted(at, drawShift(chance)) })),
   changeCall((_, { concurrency }, chance) => ({ thread: chance.int(0, concurrency - 1) })),
-  // Many races are between a call and the beginning or the end of a fault.
+  // Move a call close to the start or end of a fault, where many races happen.
   changeCall(({ at }, { schedule }, chance) => {
     const edges = schedule.episodes.flatMap((one) => [one.at!, one.at! + one.for])
     return { at: shifted(chance.pick([at, ...edges]), drawShift(chance) / 10) }

@@ -35,7 +35,7 @@ export interface Finding
   extends Required<Pick<RunResult, 'run' | 'verdict' | 'folder' | 'report'>> {
   readonly plan: FindingPlan
   readonly record: HuntRecord
-  /** Its copy in the folder of findings. */
+  /** The path of the copy in the findings folder, if there is one. */
   readonly savedTo?: string
 }
 

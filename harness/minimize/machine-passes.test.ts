@@ -15,10 +15,13 @@ const planned = planRun(
   catalog,
 )
 
-/** Minimizes 200 writes, `gapS` apart, of which those of 40 and 41 are the proof. @returns the values that are left */
+/**
+ * Minimizes a run of 200 writes, `gapS` seconds apart. The writes of 40 and 41 form the proof. Returns the values that
+ * remain.
+ */
 const minimize = async (
   gapS: number,
-  mostRuns: number,
+  maxRuns: number,
   shows: (values: readonly unknown[], seed: number) => boolean,
 ) => {
   const valuesOf = (run: RunRecord) => run.schedule.calls!.map(({ value }) => value)
@@ -43,7 +46,7 @@ const minimize = async (
     toViolation(withCalls(planned, writes)),
     {
       catalog,
-      mostRuns,
+      maxRuns,
       show: (one) => {
         const values = valuesOf(one)
         return values.includes(40) && values.includes(41) && shows(values, one.seed)
@@ -91,6 +94,6 @@ test('makes a replica lag on purpose if a stale read came from a busy run', asyn
     return isStale ? toViolation(run, [write, read]) : undefined
   }
   const found = toViolation({ ...withCalls(planned, calls), machine }, [40, 41])
-  const { smallest } = await minimizeWith(machineStrategy, found, { catalog, mostRuns: 1000, show })
+  const { smallest } = await minimizeWith(machineStrategy, found, { catalog, maxRuns: 1000, show })
   expect(smallest.run.schedule.calls!.map(({ f }) => f)).toEqual(['write', 'read'])
 })

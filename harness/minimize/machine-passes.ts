@@ -25,13 +25,16 @@ import type { Violation } from './violation.ts'
 
 const MOST_EPISODES = 2
 /** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
-const MOST_SEEDS = 16
+const MAX_SEEDS = 16
 const RACE_SEEDS = 8
 
-type Step = (found: Violation) => readonly RunRecord[]
+type CandidateGenerator = (found: Violation) => readonly RunRecord[]
 
-/** Keeps the first candidate of these steps that reproduces and is smaller. @param seedOffset changes the timing */
-const keepFirstOf = (minimizer: Minimizer, steps: readonly Step[], seedOffset: number) => {
+/**
+ * Runs the candidates that `steps` generate, and keeps the first smaller one that reproduces the anomaly.
+ * @param seedOffset is added to the seed, to change the timing
+ */
+const keepFirstOf = (minimizer: Minimizer, steps: readonly CandidateGenerator[], seedOffset: number) => {
   const scripted = toScript(minimizer.best)
   const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
   const runs = steps.flatMap((step) => step(seeded))
@@ -51,7 +54,7 @@ const removeCallsAndFaults: Pass = async (minimizer) => {
     reseedRace,
     removeCalls,
   ]
-  for (let offset = 0; offset < MOST_SEEDS && !minimizer.isOver(); offset++) {
+  for (let offset = 0; offset < MAX_SEEDS && !minimizer.isOver(); offset++) {
     while (await keepFirstOf(minimizer, steps, offset));
     const { operations, episodes } = measureRun(minimizer.best)
     if (operations <= SMALL.operations && episodes <= MOST_EPISODES) break
@@ -68,7 +71,7 @@ export const machineStrategy: Strategy = {
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
 
-/** Whether a run has the same faults as another run and a subset of its calls. If that run was valid, this one is skipped. */
+/** Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid. */
 const isPartOf = ({ seed, schedule, machine }: RunRecord, other: RunRecord): boolean => {
   if (!isDeepStrictEqual(machine?.disturbance, other.machine?.disturbance)) return false
   if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
@@ -80,7 +83,7 @@ const isPartOf = ({ seed, schedule, machine }: RunRecord, other: RunRecord): boo
 /** The same run with the recorded calls instead of the workload, and with times instead of triggers. */
 const toScript = (found: Violation): Violation => {
   const [timed = found.run] = replaceTriggers(found.run, found.executed)
-  // A call is made a little later than planned. With its recorded time, it would drift with every candidate.
+  // Use each call's planned time. Calls start slightly late, so recorded times would drift further with every candidate.
   const planned = [...(timed.schedule.calls ?? [])]
   const calls = found.calls.map((call) => {
     const place = planned.findIndex(({ thread }) => thread === call.thread)
@@ -94,7 +97,7 @@ const toScript = (found: Violation): Violation => {
  * that are active around that time, then with all faults.
  */
 const keepProof =
-  (...sizes: readonly number[]): Step =>
+  (...sizes: readonly number[]): CandidateGenerator =>
   (found) => {
     const { run, calls } = found
     const all = findProofCalls(found)
@@ -116,7 +119,7 @@ const keepProof =
       .map((candidate) => withSetUp(candidate, findSetUp(calls)))
   }
 
-/** Calls that begin within `RACE_S` of each other may race; calls that are `APART_S` apart do not; s. */
+/** Calls that begin within this many seconds of each other may race. Calls that are `APART_S` seconds apart do not. */
 const RACE_S = 0.02
 const APART_S = 0.1
 
@@ -124,7 +127,7 @@ const APART_S = 0.1
  * In a busy run, two calls of the proof race by chance. These variants make each such pair race on purpose, and move the
  * other calls out of the way. Both clients read first, so that opening a connection does not delay the racing calls.
  */
-const isolateRace: Step = (found) => {
+const isolateRace: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
   if (calls.length <= SMALL.operations || proving.length > SMALL.operations - 2) return []
@@ -160,7 +163,7 @@ const WRITE_S = 0.04
  * Without faults, a stale read needs replica lag, which in a busy run happens by chance. These variants give one node the
  * maximum delay, repeat the last write of the proof on another node, and then poll the lagging node with reads.
  */
-const chaseWrite: Step = (found) => {
+const chaseWrite: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
   const [read, write] = [proving.at(-1), proving.findLast(({ f }) => f === 'write')]
@@ -198,18 +201,18 @@ const chaseWrite: Step = (found) => {
 }
 
 /** Retries the small race candidates with other seeds, and so other delays. They run faster than large ones, and gain more. */
-const reseedRace: Step = (found) => {
+const reseedRace: CandidateGenerator = (found) => {
   const isolated = isolateRace(found)
-  // If a fault is needed, the calls that are close together are probably a coincidence.
+  // Skip this step for runs with faults, where calls that are close together are probably a coincidence.
   if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
   const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
   return Array.from({ length: RACE_SEEDS }, (_, nth) =>
-    runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MOST_SEEDS })),
+    runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MAX_SEEDS })),
   ).flat()
 }
 
-/** Calls that begin after the last call of the proof rarely cause the violation. */
-const removeLaterCalls: Step = (found) => {
+/** Drops the calls that begin after the last call of the proof, because they rarely cause the violation. */
+const removeLaterCalls: CandidateGenerator = (found) => {
   const lastS = Math.max(...findProofCalls(found).map(({ at }) => at))
   const earlier = found.calls.filter(({ at }) => at <= lastS)
   return earlier.length > 0 && earlier.length < found.calls.length
@@ -217,20 +220,20 @@ const removeLaterCalls: Step = (found) => {
     : []
 }
 
-/** The list without one half, without one quarter, and so on, for at most `mostParts` parts. */
-const withoutParts = <T>(list: readonly T[], mostParts: number): readonly (readonly T[])[] =>
+/** The list without one half, without one quarter, and so on, for at most `maxParts` parts. */
+const withoutParts = <T>(list: readonly T[], maxParts: number): readonly (readonly T[])[] =>
   [2, 4, 8, 16]
-    .filter((parts) => parts <= mostParts)
+    .filter((parts) => parts <= maxParts)
     .flatMap((parts) => {
       const size = Math.ceil(list.length / parts)
       return list.flatMap((_, at) => (at % size === 0 ? [list.toSpliced(at, size)] : []))
     })
 
-const removeEpisodes: Step = ({ run }) =>
+const removeEpisodes: CandidateGenerator = ({ run }) =>
   withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))
 
-/** A small proof needs all of its calls, so only others are removed. */
-const removeCalls: Step = (found) => {
+/** Generates candidates with chunks of calls removed. If the proof has at most three calls, they are always kept. */
+const removeCalls: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
   const needed = proving.length <= 3 ? proving : []
@@ -240,8 +243,8 @@ const removeCalls: Step = (found) => {
     .map((kept) => withCalls(run, kept))
 }
 
-/** Only cuts that save a second are worth a run. */
-const shortenTimes: Step = ({ run }) =>
+/** Generates candidates with shorter delays and faults. Only those that lower the time limit are worth a run. */
+const shortenTimes: CandidateGenerator = ({ run }) =>
   [withoutInitialDelay(run), ...shorterFaults(run), ...shorterGaps(run).slice(0, 2)].filter(
     ({ timeLimitS }) => timeLimitS < run.timeLimitS,
   )

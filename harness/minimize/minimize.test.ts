@@ -12,7 +12,7 @@ const root = mkdtempSync(join(tmpdir(), 'schism-minimize-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const catalog = await loadCatalog()
 
-/** Executes a candidate in the store, and then keeps an earlier run instead. */
+/** Executes one candidate in the store, and then cleans up with `kept` as the smallest run. */
 const keep = async (kept: string): Promise<void> => {
   const folder = join(root, 'store/candidate')
   for (const path of [folder, join(root, kept)]) mkdirSync(path, { recursive: true })

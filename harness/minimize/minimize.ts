@@ -41,7 +41,7 @@ export interface MinimizeOptions {
   /** A folder of findings to which to add this one. */
   readonly findings?: string | undefined
   readonly printLine: (line: string) => void
-  /** Ends minimizing. The smallest run so far is still stored. */
+  /** Stops the minimizer. The smallest run so far is still stored. */
   readonly signal: AbortSignal
 }
 
@@ -55,11 +55,11 @@ export interface Minimized extends Finding {
 /** Time limit for checking a simulated candidate, ms. A candidate that takes longer to check is not simpler. */
 const CANDIDATE_CHECK_MS = 3000
 /** Minimizing stops after this many infrastructure failures in a row, because the next run would probably fail too. */
-const MOST_FAILURES = 3
+const MAX_FAILURES = 3
 /** On a nondeterministic backend, this share of the time is reserved for repeating the smallest run. */
 const REPETITIONS = { runs: 5, share: 0.3 }
 
-/** @throws StoreError, EnvironmentError if the smallest run cannot be stored */
+/** Minimizes a violation, and stores the smallest run as a finding. @throws StoreError, EnvironmentError if storing fails */
 export const minimize = async (found: Violation, options: MinimizeOptions): Promise<Minimized> => {
   const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
   const { isInMemory, isDeterministic } = backends[found.run.cluster]
@@ -132,7 +132,7 @@ export class ExecutedCandidates implements Candidates {
   ) {}
 
   get hasFailed(): boolean {
-    return this.failures >= MOST_FAILURES
+    return this.failures >= MAX_FAILURES
   }
 
   async execute(...[runs, isEnough, onResult]: Parameters<Candidates['execute']>): Promise<void> {
@@ -154,7 +154,7 @@ export class ExecutedCandidates implements Candidates {
         this.count++
         this.last = result
         if (result.folder !== undefined) this.folders.push(result.folder)
-        // An interrupted run is shorter than its plan says.
+        // Ignore an interrupted run, because it did not execute its whole plan.
         if (hasReason(result.verdict, 'interrupted')) return
         const isShown = reproduces(result.verdict, anomaly)
         if (!backends[spec.cluster].isInMemory) this.report(spec, result, isShown)
@@ -173,7 +173,7 @@ export class ExecutedCandidates implements Candidates {
     for (const folder of folders)
       if (folder !== kept) rmSync(folder, { recursive: true, force: true })
     if (kept === undefined || !existsSync(kept)) return
-    // A run from someone else is outside the store, in a folder that schism must not write to.
+    // Update `latest` only inside the store. A run from someone else lies in a folder that schism must not write to.
     const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
     if (isInStore) updateLatestLink(dirname(kept), basename(kept))
   }

@@ -26,7 +26,7 @@ export interface Strategy {
   readonly candidateShare?: number
 }
 
-/** Executes candidates. Tests replace it with a function of the run. */
+/** Executes candidate runs for the minimizer. Tests use a fake implementation. */
 export interface Candidates {
   /**
    * Executes runs in order, several at a time, until there are none left or `isEnough` says so.
@@ -37,14 +37,14 @@ export interface Candidates {
     isEnough: () => boolean,
     onResult: (run: RunRecord, shown: Violation | false | undefined) => void,
   ): Promise<unknown>
-  /** Whether a run can be planned: it may target a node that was removed. */
+  /** Whether a run's schedule is valid. It is not if, for example, a fault targets a node that was removed. */
   isPossible(run: RunRecord): boolean
 }
 
 export interface MinimizerOptions {
   readonly system: System
   readonly candidates: Candidates
-  /** The current time and the end of the time for minimizing, ms. No run starts after it. */
+  /** Returns the current time, ms. No run starts once it has passed `until`. */
   readonly now: () => number
   readonly until: number
 }
@@ -52,9 +52,9 @@ export interface MinimizerOptions {
 export class Minimizer {
   /** The smallest run so far. */
   best: Violation
-  /** How often a candidate has replaced it. */
+  /** How many times a smaller run has replaced `best`. */
   improvements = 0
-  /** How many seeds a candidate gets unless its pass says otherwise. */
+  /** The default number of seeds with which each candidate is run. */
   seeds = 1
   readonly system: System
   /** The end of the current pass, ms. */
@@ -136,13 +136,16 @@ export class Minimizer {
     return (await this.find(runs, keep, this.candidateMs)) !== undefined
   }
 
-  /** Removing something changes the random choices for the rest of a run, so a candidate gets several seeds. */
+  /**
+   * Runs a candidate, and keeps it if it reproduces the anomaly. Tries several seeds, because removing anything changes the
+   * random choices in the rest of the run.
+   */
   tryCandidate(run: RunRecord, seeds = this.seeds): Promise<boolean> {
     if (!this.options.candidates.isPossible(run)) return Promise.resolve(false)
     return this.keepFirst(withNextSeeds(run, seeds))
   }
 
-  /** Keeps the first variant that shows the anomaly, and starts again from it. */
+  /** Applies a reduction repeatedly, until none of its variants reproduces the anomaly. */
   async applyWhilePossible(reduction: Reduction): Promise<void> {
     for (let isSmaller = true; isSmaller; ) {
       isSmaller = false
@@ -163,19 +166,19 @@ export class Minimizer {
    *
    * This is a simplified form of delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
    * Input", 2002).
-   * @param wholeSeeds the seeds shared by all chunks of one size. There are few large chunks, so each gets more seeds
+   * @param seedsPerSize the seeds shared by all chunks of one size. There are few large chunks, so each gets more seeds
    */
   async removeParts<T>(
     list: (run: RunRecord) => readonly T[],
     put: (run: RunRecord, list: readonly T[]) => RunRecord,
-    wholeSeeds = 1,
+    seedsPerSize = 1,
   ): Promise<void> {
     const all = () => list(this.best.run)
     const halve = (part: number): number => (part === 1 ? 0 : Math.ceil(part / 2))
     for (let part = Math.ceil(all().length / 2); part >= 1; part = halve(part))
       for (let from = 0; from < all().length; ) {
         if (this.isOver()) return
-        const seeds = Math.min(wholeSeeds, Math.ceil((wholeSeeds * part) / all().length))
+        const seeds = Math.min(seedsPerSize, Math.ceil((seedsPerSize * part) / all().length))
         const rest = put(this.best.run, all().toSpliced(from, part))
         // If the part was removed, the next part is now at this index.
         if (!(await this.tryCandidate(rest, Math.max(seeds, this.seeds)))) from += part
@@ -205,7 +208,7 @@ export class Minimizer {
   }
 }
 
-/** A run with its own seed and the following ones. */
+/** Yields `seeds` copies of a run with consecutive seeds, starting with its own. */
 export const withNextSeeds = function* (run: RunRecord, seeds: number): Generator<RunRecord> {
   for (let nth = 0; nth < seeds; nth++) yield { ...run, seed: (run.seed + nth) % (MAX_SEED + 1) }
 }

@@ -31,10 +31,10 @@ const run = planRun(
 const violationOf = (run: RunRecord) => ({ run, calls: [] }) as unknown as Violation
 
 /** Minimizes with a fake system. @param shows whether the nth run shows the anomaly */
-const minimize = async (shows: (run: RunRecord, nth: number) => boolean, mostRuns = 1000) => {
+const minimize = async (shows: (run: RunRecord, nth: number) => boolean, maxRuns = 1000) => {
   const { smallest, executed } = await minimizeWith(realTimeStrategy, violationOf(run), {
     catalog,
-    mostRuns,
+    maxRuns,
     show: (one, nth) => (shows(one, nth) ? violationOf(one) : undefined),
   })
   const { schedule, timeLimitS, concurrency } = smallest.run
@@ -59,7 +59,7 @@ test('if a violation needs no faults, the first candidate removes all of them', 
   expect([faults, executed[0]!.schedule.episodes]).toEqual([[], []])
 })
 
-test('no candidate runs more often than once a round, and none after the time is over', async () => {
+test('each candidate runs at most once per round, and none runs after the time limit', async () => {
   const { executed } = await minimize(() => false)
   const keys = executed.map(({ schedule, timeLimitS, concurrency }) =>
     JSON.stringify([schedule, timeLimitS, concurrency]),

@@ -8,11 +8,14 @@ import { roundSeconds } from '../schedule/times.ts'
 import type { Pass, Reduction, Strategy } from './minimizer.ts'
 import { withCalls, withEpisodes } from './reductions.ts'
 
-/** With two rounds, a candidate that reproduces half of the time is wrongly rejected with probability 1/4. */
+/**
+ * How often each candidate is tried. With two rounds, a candidate that reproduces half of the time is missed with
+ * probability 1/4.
+ */
 export const ROUNDS = 2
 
-const SHORTEST_S = 2
-const FEWEST_CLIENTS = 2
+const MIN_TIME_LIMIT_S = 2
+const MIN_CLIENTS = 2
 /** Time before the first fault and after the last one, s. */
 const AROUND_S = { before: 1, after: 2 }
 
@@ -39,7 +42,7 @@ const withoutDelays = (run: RunRecord): RunRecord | undefined => {
   return { ...run, schedule: { episodes: moved }, timeLimitS: Math.ceil(end) }
 }
 
-/** One round. Every candidate runs once before any is retried, because an early success makes the others shorter. */
+/** Tries every reduction once. Retries wait for the next round, because an early success makes the other candidates shorter. */
 const reduceOnce: Pass = async (minimizer) => {
   minimizer.forgetFailures()
   const { run } = minimizer.best
@@ -47,8 +50,8 @@ const reduceOnce: Pass = async (minimizer) => {
   await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes)
   const shorter = withoutDelays(minimizer.best.run)
   if (shorter !== undefined) await minimizer.tryCandidate(shorter)
-  await minimizer.applyWhilePossible(halve('timeLimitS', SHORTEST_S))
-  await minimizer.applyWhilePossible(halve('concurrency', FEWEST_CLIENTS))
+  await minimizer.applyWhilePossible(halve('timeLimitS', MIN_TIME_LIMIT_S))
+  await minimizer.applyWhilePossible(halve('concurrency', MIN_CLIENTS))
   await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
 }
 

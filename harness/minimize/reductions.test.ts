@@ -35,7 +35,7 @@ const threads = ({ schedule }: RunRecord) => schedule.calls!.map(({ thread }) =>
 const times = ({ schedule }: RunRecord) => schedule.calls!.map(({ at }) => at)
 const plans = (runs: readonly RunRecord[]) => runs.map(({ schedule }) => schedule.episodes[0]!.plan)
 
-test('the time limit follows the remaining calls and episodes', () => {
+test('the time limit shrinks to fit the remaining calls and episodes', () => {
   expect(run.timeLimitS).toBe(9)
   expect(withCalls(run, []).timeLimitS).toBe(5)
   expect(withEpisodes(run, []).faults).toEqual([])
@@ -84,13 +84,13 @@ test('a fault that hits some packets is changed to hit all packets', () => {
   expect(faultsOnAllPackets(sure!)).toEqual([])
 })
 
-test('an option that hunts vary is tried with smaller values, the smallest first', () => {
+test('a numeric system option is tried with smaller values, the smallest first', () => {
   const values = smallerOptions(run, raft).map(({ options }) => options['snapshot-after'])
   const drawn = raft.options['snapshot-after']!.drawn!.map(Number).filter((value) => value < 100)
   expect(values.slice(0, drawn.length).map(Number)).toEqual(drawn.toSorted((a, b) => a - b))
 })
 
-describe('time', () => {
+describe('when times are reduced', () => {
   test('faults are halved down to a minimum length', () => {
     let lengths = 0
     for (let [next] = shorterFaults(run); next !== undefined; [next] = shorterFaults(next))
@@ -98,7 +98,7 @@ describe('time', () => {
     expect(lengths).toBe(5)
   })
 
-  test('gaps get shorter, the longest first, and the order stays', () => {
+  test('the longest gap is shortened first, and events keep their order', () => {
     const candidates = shorterGaps(run)
     expect(times(candidates[0]!)).toEqual([2, 2.5, 5.05])
     for (const candidate of candidates) {

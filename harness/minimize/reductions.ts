@@ -51,11 +51,11 @@ export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRec
     },
   })
 
-/** The calls of the proof. */
+/** Returns the calls that appear in the anomaly's proof. */
 export const findProofCalls = ({ calls, anomaly }: Violation): readonly PlannedCall[] =>
   calls.filter(({ index }) => anomaly.ops.includes(index))
 
-/** The setup calls, such as a bank's `open`: the leading calls of an operation that never occurs again. */
+/** Finds the setup calls, such as a bank's `open`: calls at the start of the run whose `f` never occurs later. */
 export const findSetUp = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
   const count = calls.findLastIndex(({ f }) => f === calls[0]!.f) + 1
   const first = calls.slice(0, count)
@@ -177,7 +177,7 @@ export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
   return [...idle, ...merges, ...lower]
 }
 
-/** The variant with clients spread over the nodes, as usual. */
+/** Returns the run with the default placement, which spreads clients over the nodes. Empty if it already has that placement. */
 export const usualPlacement = (run: RunRecord): readonly RunRecord[] =>
   run.placement === 'spread' ? [] : [{ ...run, placement: 'spread' }]
 
@@ -208,8 +208,8 @@ export const smallerOptions = (run: RunRecord, system: System): readonly RunReco
 }
 
 /**
- * Variants with times instead of triggers, as they happened, with the planned or with the actual targets. A trigger
- * that counts operations would prevent removing them.
+ * Returns variants in which each trigger is replaced by the time at which it fired, with the planned or the actual targets.
+ * Otherwise a trigger that counts operations would stop the minimizer from removing them.
  */
 export const replaceTriggers = (
   run: RunRecord,
@@ -261,7 +261,7 @@ const simplerTargetsOf = (plan: Json): readonly Json[] => {
   )
 }
 
-/** Variants in which one fault affects all packets instead of a random part, to remove chance. */
+/** Variants in which one fault affects all packets instead of a percentage, so that the violation depends less on luck. */
 export const faultsOnAllPackets = (run: RunRecord): readonly RunRecord[] =>
   run.schedule.episodes.flatMap((episode, place) => {
     const { plan } = episode

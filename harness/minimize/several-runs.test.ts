@@ -13,7 +13,7 @@ const findFrom = async (from: number): Promise<Violation> => {
 }
 const found = await findFrom(1)
 
-/** The following runs with the same anomaly. */
+/** Returns a function that finds the next run with the same anomaly. */
 const following = () => {
   let last = found
   return async (): Promise<Violation> => {

@@ -11,9 +11,9 @@ export interface SmallestOptions {
   readonly now: () => number
   /** Time limit for everything, ms. */
   readonly limitMs: number
-  /** Minimizes a run until a time, ms. */
+  /** Minimizes a run until the deadline `until`, ms. */
   readonly shrink: (found: Violation, until: number) => Promise<Violation>
-  /** Searches for another run with the same type of anomaly until a time, ms. */
+  /** Searches for another run with the same type of anomaly until the deadline `until`, ms. */
   readonly findNext: (until: number) => Promise<Violation | undefined>
   /** Called with every run before it is minimized. */
   readonly progress: (found: Violation) => void
@@ -26,7 +26,7 @@ export interface Minimized {
 }
 
 /** Maximum number of violations that share the time. */
-const MOST_FINDS = 3
+const MAX_VIOLATIONS = 3
 
 /** Minimizes several runs with the same anomaly and returns the smallest. Stops at the first that is small enough. */
 export const minimizeSeveralRuns = async (
@@ -35,16 +35,16 @@ export const minimizeSeveralRuns = async (
 ): Promise<Minimized> => {
   const { now, limitMs, shrink, findNext, progress } = options
   const begun = now()
-  const shareMs = limitMs / MOST_FINDS
+  const shareMs = limitMs / MAX_VIOLATIONS
   let best: Minimized | undefined
   let first: Violation | undefined = found
   for (let nth = 1; first !== undefined; nth++) {
     progress(first)
-    const smallest = await shrink(first, begun + shareMs * Math.min(nth, MOST_FINDS))
+    const smallest = await shrink(first, begun + shareMs * Math.min(nth, MAX_VIOLATIONS))
     if (best === undefined || measureExcess(smallest) < measureExcess(best.smallest))
       best = { first, smallest }
     if (isSmall(best.smallest) || now() >= begun + limitMs) break
-    // The last part of the time belongs to the smallest run so far.
+    // Stop searching early enough to leave one share of the time for minimizing the smallest run further.
     const searchEnd = Math.min(now() + shareMs / 2, begun + limitMs - shareMs)
     first = await findNext(searchEnd)
   }

@@ -31,14 +31,14 @@ import {
 import { isSmall } from './size.ts'
 
 /** Seeds per candidate: few at first, and more once the run is small. */
-const MOST_SEEDS = 32
-const FEWEST_SEEDS = 4
+const MAX_SEEDS = 32
+const MIN_SEEDS = 4
 /** Delta debugging gets this share of the time, and random variants the rest. */
 const SYSTEMATIC_SHARE = 1 / 3
 /** The second round of delta debugging gets this share of the remaining time. The rest is for choosing a reliable variant. */
 const POLISH_SHARE = 0.5
 /** No candidate gets more than this share of the time, so that one slow or hopeless candidate cannot use it all. */
-const MOST_SHARE = 1 / 12
+const MAX_CANDIDATE_SHARE = 1 / 12
 /** The earliest possible end of a run is searched to this precision, s. */
 const END_PRECISION_S = 0.25
 /** Tries keeping only the last part of a run, with these lengths, s. */
@@ -49,19 +49,19 @@ const PATIENCE_S = 150
 const FEW = { calls: 12, patienceS: 3000 }
 /** Calls on the same keys within this time of the proof are probably relevant, s. */
 const NEAR_S = 0.1
-/** The seeds tried to measure reliability, how many of them should reproduce, and the slowdown factors to try. */
+/** A variant is reliable if `RELIABLE_SEEDS` of this many seeds reproduce it. `STRETCHES` are the slowdown factors to try. */
 const STEADY_SEEDS = 16
 const RELIABLE_SEEDS = 12
 const STRETCHES = [1, 2, 4, 8]
 /** Tries keeping every nth call, for these values of n. */
-const THINNED = [64, 16, 4, 2]
+const THINNING_FACTORS = [64, 16, 4, 2]
 /** Tries keeping only the last n calls, for these values of n. */
-const LAST = [8, 16, 32, 64]
+const TAIL_CALL_COUNTS = [8, 16, 32, 64]
 
-/** From here on, clients repeat their recorded calls instead of running the workload. */
+/** Replaces the workload with the recorded calls, so that later passes can remove single calls. */
 const useRecordedCalls: Pass = async (minimizer) => {
-  minimizer.seeds = FEWEST_SEEDS
-  await minimizer.tryCandidate(withCalls(minimizer.best.run, minimizer.best.calls), MOST_SEEDS)
+  minimizer.seeds = MIN_SEEDS
+  await minimizer.tryCandidate(withCalls(minimizer.best.run, minimizer.best.calls), MAX_SEEDS)
   await minimizer.applyWhilePossible((run) => replaceTriggers(run, minimizer.best.executed))
 }
 
@@ -80,7 +80,7 @@ const cutTime: Pass = async (minimizer) => {
   }
   for (const tailS of TAILS_S.filter((length) => length < end)) {
     const tail = withoutInitialDelay(withinSpan(minimizer.best.run, end - tailS, end))
-    if (await minimizer.tryCandidate(withSetUp(tail, setUpOf(minimizer)), MOST_SEEDS)) return
+    if (await minimizer.tryCandidate(withSetUp(tail, setUpOf(minimizer)), MAX_SEEDS)) return
   }
 }
 
@@ -109,8 +109,8 @@ const keepRelevantCalls: Pass = async (minimizer) => {
   const related = calls.filter(({ key }) => keys.has(key))
   const isLess = (some: readonly PlannedCall[]) => some.length > 0 && some.length < calls.length
   const near = related.filter(({ at }) => proving.some((one) => Math.abs(one.at - at) < NEAR_S))
-  const recent = LAST.flatMap((most) => [related.slice(-most), calls.slice(-most)])
-  const thinned = THINNED.map((one) =>
+  const recent = TAIL_CALL_COUNTS.flatMap((most) => [related.slice(-most), calls.slice(-most)])
+  const thinned = THINNING_FACTORS.map((one) =>
     calls.filter((call, nth) => nth % one === 0 || proving.includes(call)),
   )
   for (const some of [proving, near, ...recent, ...thinned, related].filter(isLess)) {
@@ -125,13 +125,13 @@ const keepRelevantCalls: Pass = async (minimizer) => {
 const reduceUntilStable: Pass = async (minimizer) => {
   for (let before = -1; before < minimizer.improvements && !minimizer.isOver(); ) {
     before = minimizer.improvements
-    // Large cuts come first.
+    // Try the largest reductions first.
     await dropLaterCalls(minimizer)
     await minimizer.applyWhilePossible(withoutOneFault)
     await keepRelevantCalls(minimizer)
-    await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes, MOST_SEEDS)
+    await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes, MAX_SEEDS)
     await minimizer.applyWhilePossible(faultsOnAllPackets)
-    await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls, MOST_SEEDS)
+    await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls, MAX_SEEDS)
     await minimizer.applyWhilePossible((run) => fewerNodes(run, minimizer.system))
     await minimizer.applyWhilePossible(fewerClients)
     await minimizer.applyWhilePossible(simplerTargets)
@@ -149,7 +149,7 @@ const tryRandomVariants: Pass = async (minimizer) => {
 }
 
 const polish: Pass = (minimizer) => {
-  minimizer.seeds = MOST_SEEDS
+  minimizer.seeds = MAX_SEEDS
   return minimizer.withinShare(POLISH_SHARE, reduceUntilStable)
 }
 
@@ -187,5 +187,5 @@ export const simulationStrategy: Strategy = {
     polish,
     chooseMostReliable,
   ],
-  candidateShare: MOST_SHARE,
+  candidateShare: MAX_CANDIDATE_SHARE,
 }

@@ -1,4 +1,4 @@
-/** Measures the size of a run: everything that a reader must understand. */
+/** Measures the size of a run: its operations, fault episodes, nodes and clients. */
 import type { RunSize } from '../../results/finding.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { Violation } from './violation.ts'
@@ -10,7 +10,7 @@ export const measureRun = ({ run, calls }: Violation): RunSize => ({
   clients: new Set(calls.map(({ thread }) => thread)).size,
 })
 
-/** Formats a size. */
+/** Formats a run's size as its counts of operations, fault episodes, nodes and clients. */
 export const describeSize = ({ operations, episodes, nodes, clients }: RunSize): string =>
   [
     pluralize(operations, 'operation'),
@@ -19,7 +19,7 @@ export const describeSize = ({ operations, episodes, nodes, clients }: RunSize):
     pluralize(clients, 'client'),
   ].join(', ')
 
-/** A run of this size is easy to understand. */
+/** The minimizer's goal: a run of at most this size is easy to understand. */
 export const SMALL: Pick<RunSize, 'operations' | 'episodes'> = { operations: 10, episodes: 3 }
 
 export const isSmall = (violation: Violation): boolean => {
@@ -27,7 +27,7 @@ export const isSmall = (violation: Violation): boolean => {
   return operations <= SMALL.operations && episodes <= SMALL.episodes
 }
 
-/** How far a run is from being small, for comparisons. A fault episode counts as much as a few operations. */
+/** Measures by how many operations a run exceeds `SMALL`. An extra fault episode counts as about three operations. */
 export const measureExcess = (violation: Violation): number => {
   const { operations, episodes } = measureRun(violation)
   const faults = (Math.max(0, episodes - SMALL.episodes) * SMALL.operations) / SMALL.episodes

@@ -45,7 +45,7 @@ const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
   return { spec: { ...spec, ...faults, ...fields } as Job['spec'], keep: 'never', ...more }
 }
 
-/** A job for the queue of simulations that starts a program. */
+/** Builds a malicious job that starts a program. The tests put it into the queue for simulations. */
 const programJob = (program: string): Job =>
   makeJob({ cluster: 'programs', userSystem: { program, workload: 'echo', name: 'x' } })
 const markingJob = (mark: string): Job => programJob(`touch ran-${mark}`)
@@ -90,7 +90,7 @@ const openSession = async (id: string, more: Partial<Session> = {}) => {
   return { add, sign, run }
 }
 
-test('a worker executes no job that is unsigned, changed, moved or finished, and joins no such session', async () => {
+test('a worker ignores jobs and sessions that are unsigned, tampered with, copied or replayed', async () => {
   const worker = await queue.startWorker('w', { cwd }, '--cluster=sim', '--jobs=1', '--allow-code')
   const put = async (id: string, value: Buffer | string) => {
     await redis.set(`schism:sessions:${id}`, value)

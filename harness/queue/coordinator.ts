@@ -76,11 +76,11 @@ type Ended = Delivery | 'withdrawn'
 
 const TICK_MS = 250
 /** The number of ticks between checks of all open jobs against Redis. */
-const TICKS_A_CHECK = 8
-const TICKS_A_SWEEP = 240
+const TICKS_PER_CHECK = 8
+const TICKS_PER_SWEEP = 240
 /** After this time without a worker, the user is told how to start one; ms. */
-const PATIENCE_MS = 3000
-/** Finished jobs that the dashboard still shows. */
+const NO_WORKER_HINT_MS = 3000
+/** How many finished jobs to keep in Redis for the dashboard. */
 const KEPT_JOBS = 100
 /** Time for workers to interrupt their runs and send the results, ms. */
 const STOP_MS = 100_000
@@ -201,7 +201,7 @@ export class Coordinator implements Executor {
     const name = this.workers.find(({ id }) => id === worker)?.name
     if (name === undefined || result.report !== undefined || verdict.outcome !== 'error')
       return result
-    // The run has no report that would say where it failed.
+    // Name the worker in each reason, because this run has no report that says where it failed.
     const reasons = verdict.reasons.map((one) => ({
       ...one,
       message: `worker ${name}: ${one.message}`,
@@ -262,7 +262,7 @@ export class Coordinator implements Executor {
     this.open.delete(id)
   }
 
-  /** Idempotent: BullMQ ignores a job whose id already exists. */
+  /** Adds a job to its queue. This is idempotent, because BullMQ ignores a job whose id already exists. */
   private add({ id, job }: OpenJob) {
     const queue = this.queues.get(job.spec.cluster)!
     const options = { jobId: id, removeOnComplete: KEPT_JOBS, removeOnFail: KEPT_JOBS }
@@ -273,7 +273,7 @@ export class Coordinator implements Executor {
   private async collect(id: string): Promise<void> {
     const { redis, signer, report } = this.channel
     const key = deliveryKey(this.id, id)
-    // Unlike GET, this does not fail for a value of another type.
+    // Use MGET because, unlike GET, it does not fail if the key has the wrong type.
     const [sealed] = await redis.mgetBuffer(key)
     if (!sealed) return
     const delivery = await unpackDelivery(signer, key, sealed)
@@ -290,7 +290,7 @@ export class Coordinator implements Executor {
     if (!this.open.has(open.id)) return
     const isTaken = this.workers.some(({ jobs }) => jobs.includes(deliveryKey(this.id, open.id)))
     open.missing = !isTaken && (state === 'completed' || state === 'unknown') ? open.missing + 1 : 0
-    // A worker that has lost its job in a restart of Redis still sends the result.
+    // Do not add the job again if a worker is running it. The worker sends the result even if Redis has lost the job.
     if (isTaken) return
     const stored = await findStoredJob(this.channel, queue, open.id)
     if (stored instanceof BadEntry) {
@@ -337,8 +337,8 @@ export class Coordinator implements Executor {
     const tick = async (nth: number): Promise<void> => {
       this.noteWorkers(await workersIn(this.channel).list())
       await this.announce()
-      if (nth % TICKS_A_SWEEP === 1) await registerQueues(this.channel, { id: this.id, clusters })
-      if (this.isWithdrawing || nth % TICKS_A_CHECK === 0)
+      if (nth % TICKS_PER_SWEEP === 1) await registerQueues(this.channel, { id: this.id, clusters })
+      if (this.isWithdrawing || nth % TICKS_PER_CHECK === 0)
         await Promise.all([...this.open.values()].map((job) => this.check(job)))
     }
     const queue = `the queue ${this.shownAddress}`
@@ -370,7 +370,7 @@ export class Coordinator implements Executor {
   }
 
   private reportWaiting(clusters: readonly ClusterName[]): void {
-    if (monotonicMs() - this.connectedMs < PATIENCE_MS) return
+    if (monotonicMs() - this.connectedMs < NO_WORKER_HINT_MS) return
     const start = `npx schism worker --queue ${this.shownAddress}${this.options.needsPermission ? ' --allow-code' : ''}`
     for (const cluster of new Set(clusters))
       if (this.workersFor(cluster).length > 0) this.said.delete(cluster)

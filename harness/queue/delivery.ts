@@ -12,7 +12,7 @@ import { type Delivery, deliveryShape } from './protocol.ts'
 import type { Signer } from './signer.ts'
 
 /** If a run's files exceed this size, the largest are omitted. A Node string holds at most 512 MB. */
-const MOST_BYTES = 256 * 2 ** 20
+const MAX_BYTES = 256 * 2 ** 20
 
 /**
  * Takes the files of a run out of a worker's store.
@@ -33,10 +33,10 @@ export const collectFiles = (result: RunResult, from: string, to: string): Deliv
     // latin1 keeps every byte as it is.
     const [old, fresh] = [from, to].map((text) => Buffer.from(text).toString('latin1'))
     const text =
-      bytes > MOST_BYTES
+      bytes > MAX_BYTES
         ? `left out: ${stat.size} bytes are too many for the queue\n`
         : readFileSync(path, 'latin1').replaceAll(old!, () => fresh!)
-    const name = relativePath(from, path) + (bytes > MOST_BYTES ? '.left-out' : '')
+    const name = relativePath(from, path) + (bytes > MAX_BYTES ? '.left-out' : '')
     files[name] = Buffer.from(text, 'latin1').toString('base64')
   }
   rmSync(folder, { recursive: true, force: true })
@@ -61,7 +61,7 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
   if (first !== undefined) updateLatestLink(store, first.split('/')[0]!)
 }
 
-/** Compressing less than this would take longer than sending it. */
+/** Results below this size are not worth compressing: that would take longer than sending them. */
 const SMALL_BYTES = 2 ** 16
 
 /** Serializes, compresses and signs a result. @param key its Redis key, which the signature covers */
@@ -75,7 +75,7 @@ export const packDelivery = async (
   return signer.seal(key, packed)
 }
 
-/** Checks the signature first, so that untrusted data is never decompressed. */
+/** Verifies, decompresses and parses a result. The signature is checked first, so untrusted data is never decompressed. */
 export const unpackDelivery = async (
   signer: Signer,
   key: string,

@@ -15,7 +15,7 @@ export interface Inputs {
   readonly files: Readonly<Record<string, string>>
   /** The git commit of the working directory. Set only if runs read user files, since those may import or build other files. */
   readonly commit?: string | undefined
-  /** The names of the variables that runs need, because jobs carry no secrets. */
+  /** The environment variables that the runs need. Each worker must set them itself, because jobs carry no secrets. */
   readonly variables?: readonly string[] | undefined
 }
 
@@ -35,7 +35,7 @@ const readBuild = (): string => {
   return `${version}+${computeDigest(...CODE.flatMap(readCode)).slice(0, 8)}`
 }
 
-/** The build that this process started with. */
+/** Returns schism's version and code digest, cached from the first call. */
 export const identifyBuild = (): string => {
   build ??= readBuild()
   return build
@@ -83,7 +83,10 @@ const digestFile = (path: string): string | undefined =>
 const readCommit = (): string | undefined =>
   execaSync('git', ['rev-parse', 'HEAD'], { reject: false }).stdout?.match(/^\w{40,}$/)?.[0]
 
-/** @param paths entries that are not files are ignored */
+/**
+ * Identifies the schism build and the user files that workers must match. @param paths entries that are not files are
+ * ignored
+ */
 export const readInputs = (paths: readonly string[]): Inputs => {
   const files = [...new Set(paths)].flatMap((path) => {
     const digest = digestFile(path)
@@ -98,7 +101,7 @@ export const findDifference = (inputs: Inputs): string | undefined => {
   const { schism, files, commit, variables = [] } = inputs
   if (schism !== identifyBuild())
     return `it has schism ${identifyBuild()}, expected ${schism}; install that version and start it again`
-  // Runs load their code from the disk.
+  // Check the files again, because each run loads schism's code from the disk.
   if (schism !== readBuild()) return 'its schism has changed on the disk; start it again'
   const advice = `start it in a checkout of the same commit, not in ${process.cwd()}`
   for (const [path, digest] of Object.entries(files)) {

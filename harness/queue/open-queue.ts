@@ -48,7 +48,7 @@ export interface QueueRequest
   extends Omit<CoordinatorOptions, 'redis' | 'signer' | 'inputs' | 'needsPermission'> {
   /** The systems of the runs. Workers must have the same files. */
   readonly runs: readonly SystemSpec[]
-  /** For the worker on this machine, if there is no address. */
+  /** The number of concurrent runs for the local worker, which is started if there is no queue address. */
   readonly jobs: number | undefined
 }
 
@@ -111,7 +111,7 @@ export const withQueue = async <T>(
       needsPermission: request.runs.some(needsPermission),
     })
     undo.push(() => coordinator.close())
-    // The order of a matrix depends on the number of workers.
+    // Wait briefly for workers to join, because the order of CI cases depends on the number of workers.
     await coordinator.awaitWorker(request.clusters[0] ?? 'sim', AbortSignal.timeout(GREETING_MS))
     return await use(coordinator)
   } finally {

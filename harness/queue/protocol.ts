@@ -13,22 +13,22 @@ import type { Inputs } from './inputs.ts'
 
 export interface Session extends Inputs {
   readonly id: string
-  /** The command, for messages. */
+  /** The coordinator's command, as shown in messages. */
   readonly title: string
   readonly clusters: readonly ClusterName[]
   /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
   readonly store: string
   /** `stopping`: workers interrupt their runs, and still send the results. */
   readonly state: 'running' | 'stopping' | 'ended'
-  /** Worker → why it must take no more runs. */
+  /** The workers that must take no more runs, each with the reason. */
   readonly excluded: Readonly<Record<string, string>>
   /** Whether only workers with `--allow-code` can execute its runs. */
   readonly needsPermission: boolean
   /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
   readonly sequence: number
-  /** Worker → the last `clockMs` that the coordinator has read. */
+  /** For each worker, the last `clockMs` that the coordinator has read from its heartbeat. */
   readonly workerClocks: Readonly<Record<string, number>>
-  /** The number of the last job. */
+  /** How many jobs the coordinator has sent. Jobs are numbered consecutively. */
   readonly sentJobs: number
   /** The ids of the jobs that have no result yet. */
   readonly openJobs: readonly string[]
@@ -58,11 +58,11 @@ export const sessionShape = z.object({
 export interface Heartbeat extends WorkerState {
   /** The number of concurrent runs for each supported backend. */
   readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
-  /** The abilities that its containers offer to faults. */
+  /** The fault-injection abilities of the worker's container engine. */
   readonly abilities: readonly string[]
-  /** The delivery keys of the jobs that it has taken. */
+  /** The jobs that the worker has taken, identified by their result keys (`deliveryKey`). */
   readonly jobs: readonly string[]
-  /** Session → `joined`, or the reason why the worker takes none of its jobs. */
+  /** For each session, `joined` or the reason why the worker refuses its jobs. */
   readonly sessions: Readonly<Record<string, string>>
   /** The time of the message on the worker's own clock. */
   readonly clockMs: number
@@ -92,7 +92,7 @@ export const JOINED = 'joined'
 /** The result of a job, with the files of its run. */
 export interface Delivery {
   readonly result: RunResult
-  /** Path below the store → content in base64. */
+  /** The base64 content of each file, keyed by its path relative to the store. */
   readonly files: Readonly<Record<string, string>>
   /** The worker's id; absent if BullMQ failed the job. */
   readonly worker?: string
@@ -120,7 +120,7 @@ export const nameQueue = (session: string, cluster: ClusterName): string => `${s
 export const nameJob = (number: number): string => `run-${number}`
 export const numberOfJob = (id: string): number => Number(id.replace('run-', ''))
 
-/** Where BullMQ keeps a job. */
+/** The Redis key under which BullMQ stores a job. */
 export const jobKey = (queue: string, job: string): string => `${PREFIX}:${queue}:${job}`
 
 /**

@@ -16,7 +16,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
-test('a killed worker leaves no containers, and another one repeats its run', async () => {
+test('a killed worker leaves no containers, and another worker repeats its run', async () => {
   const doomed = await queue.startWorker('doomed', { cwd }, '--cluster', 'docker')
   const options = ['--nodes', '3', '-w', 'register', '-f', 'partition', '--time-limit', '4']
   const args = ['hunt', 'etcd', ...options, '--seeds', '90210', '--json', '--queue', queue.address]

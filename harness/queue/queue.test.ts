@@ -89,7 +89,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
         input: JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')).input,
       }
     })
-    // Ids and times differ, and with them the line breaks.
+    // Normalize the run ids and times, and the line breaks that depend on them.
     const text = JSON.stringify(cases).replaceAll(
       /\d{8}T\d{6}(-raft-register-1-)\w{4}|\d\d:\d\d:\d\d/g,
       '$1',
@@ -158,7 +158,7 @@ test('a run that times out is an error, and the next run still executes', {
     { ...run, timeLimit: '24h' },
     { ...run, timeLimit: 1 },
   ]
-  // Each retry would wait for the same timeout again.
+  // Disable retries, because each would wait for the same timeout again.
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, retries: 0 }))
   await queue.startWorker('w', here, ...SIM, '--run-timeout', '15s')
   const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)

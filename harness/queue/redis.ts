@@ -67,7 +67,8 @@ export const connect = async (address: string): Promise<Redis> => {
   } catch (error) {
     redis.disconnect()
     const [place, reason] = [`--queue ${hidePassword(address)}`, codedMessageOf(error)]
-    // A proxy or a tunnel accepts the connection, and closes it if its server is down.
+    // A closed connection also means "no Redis": a proxy or tunnel accepts the connection, then closes it if its server is
+    // down.
     if (!isOpen || /Connection is closed|ECONNRESET|EPIPE/.test(reason))
       throw new EnvironmentError(`${place}: no Redis answers there (${reason})`)
     if (/^(NOAUTH|WRONGPASS)/.test(reason))
@@ -210,12 +211,12 @@ export const registerQueues = async (
   for (const [session, names] of Object.entries(await redis.hgetall(QUEUES))) {
     if (await sessionsIn(channel).has(session)) continue
     const known = clusterNames.filter((name) => names.split(',').includes(name))
-    // BullMQ refuses some names, and such an entry must not stay forever.
+    // If BullMQ rejects the queue's name, delete the entry anyway, so that it does not stay forever.
     await removeQueues(redis, session, known).catch(() => redis.hdel(QUEUES, session))
   }
 }
 
-/** The queue for one kind of cluster. It shares the connection, and does not close it. */
+/** Opens a session's BullMQ queue for one backend. Closing the queue leaves the shared connection open. */
 export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
   new Queue<unknown>(nameQueue(session, cluster), {
     connection: redis,

@@ -12,7 +12,7 @@ import { monotonicMs } from '../clock.ts'
 import { ENTRY_TTL_MS, numberOfJob, type Session } from './protocol.ts'
 
 export class ReplayFilter {
-  /** Session → its newest entry so far. */
+  /** For each session, the highest sequence number seen so far, and when it was seen. */
   private readonly newest = new Map<string, { readonly sequence: number; readonly atMs: number }>()
 
   constructor(private readonly worker: string) {}

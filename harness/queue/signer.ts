@@ -7,15 +7,15 @@ import { UsageError } from '../errors.ts'
 
 export const SECRET_VARIABLE = 'SCHISM_QUEUE_SECRET'
 
-/** Anyone who can read Redis can brute-force a short secret offline. */
+/** Short secrets are rejected, because anyone who can read Redis could brute-force them offline. */
 const MIN_SECRET_LENGTH = 16
 
-/** SHA-256 in hexadecimal digits. */
+/** The length of an HMAC-SHA-256 signature in hexadecimal digits. */
 const SIGNATURE_LENGTH = 64
 
-/** @throws UsageError if the secret is missing or short */
+/** Creates a signer from the secret in the environment. @throws UsageError if the secret is missing or short */
 export const readSigner = (): Signer => {
-  // A secret that comes from a file often ends with a line break on one machine only.
+  // Trim the secret: if it comes from a file, it may end with a newline on one machine but not on another.
   const secret = process.env[SECRET_VARIABLE]?.trim() ?? ''
   if (secret.length >= MIN_SECRET_LENGTH) return new Signer(secret)
   throw new UsageError(
@@ -32,7 +32,7 @@ export class Signer {
   }
 
   sign(place: string, content: Buffer | string): string {
-    // The quotes mark where the place ends and the content begins.
+    // JSON-quote the Redis key, so that the boundary between key and content is unambiguous.
     return createHmac('sha256', this.#secret)
       .update(JSON.stringify(place))
       .update(content)
@@ -44,12 +44,12 @@ export class Signer {
     return signature.length === expected.length && timingSafeEqual(signature, expected)
   }
 
-  /** The content, with its signature in front. */
+  /** Signs the content for the Redis key `place`, and returns the signature followed by the content. */
   seal(place: string, content: Buffer | string): Buffer {
     return Buffer.concat([Buffer.from(this.sign(place, content)), Buffer.from(content)])
   }
 
-  /** @returns the content; undefined unless it was sealed for this place with the same secret */
+  /** Verifies the output of `seal` and returns its content. Returns undefined if the key or the secret differs. */
   unseal(place: string, sealed: Buffer): Buffer | undefined {
     const content = sealed.subarray(SIGNATURE_LENGTH)
     return this.verify(place, content, sealed.subarray(0, SIGNATURE_LENGTH)) ? content : undefined

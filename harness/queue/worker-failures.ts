@@ -10,19 +10,19 @@
  * excluded. If it fails on B too, the failure is reported and A is readmitted.
  */
 
-const MOST_FAILURES = 3
+const MAX_FAILURES = 3
 
 export interface Failure {
   readonly worker: string
   readonly reason: string
-  /** Whether the process of the run was killed. Then even the same worker may succeed. */
+  /** Whether the run's process was killed. If so, a retry may succeed even on the same worker. */
   readonly isCrash: boolean
 }
 
 export class WorkerFailures {
-  /** Worker → why it gets no more runs. */
+  /** The workers that get no more runs, each with the reason. */
   readonly excluded = new Map<string, string>()
-  /** Worker → failures since its last success. Only workers that have had a success are `proven`. */
+  /** Each worker's number of failures since its last success. `proven` holds the workers that have succeeded at least once. */
   private readonly streaks = new Map<string, number>()
   private readonly proven = new Set<string>()
 
@@ -40,7 +40,7 @@ export class WorkerFailures {
     const tried = new Set(failures.map((one) => one.worker))
     const isAnyLeft = workers.some((one) => !tried.has(one) && !this.excluded.has(one))
     if (!isAnyLeft || [...tried].filter((one) => this.proven.has(one)).length > 1) {
-      // The run is at fault.
+      // Blame the run, not the workers: readmit every worker that tried it.
       for (const one of tried) {
         this.excluded.delete(one)
         this.streaks.delete(one)
@@ -49,10 +49,10 @@ export class WorkerFailures {
     }
     this.streaks.set(worker, (this.streaks.get(worker) ?? 0) + 1)
     const own = failures.filter((one) => one.worker === worker).length
-    if (Math.max(own, this.streaks.get(worker)!) >= MOST_FAILURES && !this.excluded.has(worker))
+    if (Math.max(own, this.streaks.get(worker)!) >= MAX_FAILURES && !this.excluded.has(worker))
       this.excluded.set(
         worker,
-        `${MOST_FAILURES} runs failed there (${reason}); fix that and start it again`,
+        `${MAX_FAILURES} runs failed there (${reason}); fix that and start it again`,
       )
     return true
   }

@@ -48,7 +48,7 @@ export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'>
   readonly address: string
   readonly redis: Redis
   readonly signer: Signer
-  /** Whether it executes the user's programs, files and images. */
+  /** Whether the worker may execute the user's programs, files and images. */
   readonly allowsCode: boolean
   readonly name?: string | undefined
   /** Replaces the usual deadline of each run, ms. */
@@ -64,19 +64,19 @@ const TICK_MS = 500
 /** A dead worker's job is retried after 1 to 1.5 times this duration, in ms. */
 const LOCK_MS = 10_000
 /** If more workers than this die during one job, the job is probably killing them. */
-const MOST_DEATHS = 5
+const MAX_DEATHS = 5
 /** A coordinator announces its session again within this time after a restart of Redis, ms. */
 const RETURN_MS = 10_000
 /** How long a worker waits before it reconsiders a session that it refused, in ms. */
 const REFUSAL_MS = 5000
 /** How many times to try storing a result while Redis is out of memory. */
-const MOST_REFUSALS = 8
+const MAX_STORE_ATTEMPTS = 8
 const DELIVERY_S = 3600
-const LEAST_FREE_BYTES = 100 * 2 ** 20
+const MIN_FREE_BYTES = 100 * 2 ** 20
 /** After a run fails on a full disk, the worker takes no jobs for at least this long, in ms. */
 const REST_MS = 60_000
 
-interface Joined {
+interface JoinedSession {
   session: Session
   /** Ticks since the session's last fresh entry. Counting ticks excludes time when the worker or Redis was stalled. */
   silentTicks: number
@@ -85,23 +85,23 @@ interface Joined {
   readonly executor: LocalExecutor
   readonly interrupt: AbortController
   readonly working: Set<Promise<unknown>>
-  /** Whether its jobs go back to the queue. */
+  /** Whether the worker is leaving this session and returning its jobs to the queue. */
   isLeaving: boolean
 }
 
 export class QueueWorker {
   readonly id = randomBytes(6).toString('hex')
   readonly name: string
-  /** Runs that it has finished. */
+  /** The number of runs that this worker has finished. */
   runs = 0
   private readonly channel: Channel
   private readonly replays = new ReplayFilter(this.id)
   private readonly slots: Slots
   private readonly cores: number
-  private readonly joined = new Map<string, Joined>()
+  private readonly joined = new Map<string, JoinedSession>()
   private readonly leaving = new Map<string, Promise<void>>()
   private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
-  /** The delivery keys of the jobs that it has taken. */
+  /** The jobs that this worker has taken, identified by their result keys (`deliveryKey`). */
   private readonly taken = new Set<string>()
   /** Runs built-in simulations. It is kept across sessions, because the JIT needs about a hundred runs to warm up. */
   private warm: LocalExecutor | undefined
@@ -187,9 +187,9 @@ export class QueueWorker {
   private checkDisk(): void {
     if (this.trouble !== undefined && monotonicMs() < this.trouble.untilMs) return
     const { bavail, bsize } = statfsSync(tmpdir())
-    if (bavail * bsize < LEAST_FREE_BYTES)
+    if (bavail * bsize < MIN_FREE_BYTES)
       this.rest(
-        `${tmpdir()} has less than ${LEAST_FREE_BYTES / 2 ** 20} MB free; make room there`,
+        `${tmpdir()} has less than ${MIN_FREE_BYTES / 2 ** 20} MB free; make room there`,
         0,
       )
     else if (this.trouble !== undefined) {
@@ -258,16 +258,16 @@ export class QueueWorker {
         {
           ...waitingConnection(address),
           concurrency: capacity[cluster]!,
-          maxStalledCount: MOST_DEATHS,
+          maxStalledCount: MAX_DEATHS,
           lockDuration: LOCK_MS,
           lockRenewTime: LOCK_MS / 3,
           stalledInterval: LOCK_MS / 4,
           runRetryDelay: 500,
         },
-        // `work` reports a lost connection, and the coordinator repeats a lost job.
+        // Ignore errors here: `work` reports a lost connection, and the coordinator resends a lost job.
       ).on('error', () => {}),
     )
-    const one: Joined = {
+    const one: JoinedSession = {
       session,
       consumers,
       silentTicks: 0,
@@ -280,7 +280,7 @@ export class QueueWorker {
   }
 
   /** Interrupts a session's runs. @param how `for good` also removes its queues, in case the coordinator was killed */
-  private leave(one: Joined, how: 'to others' | 'for good'): void {
+  private leave(one: JoinedSession, how: 'to others' | 'for good'): void {
     const { redis, printLine } = this.options
     const { id, title, clusters } = one.session
     const finish = async (): Promise<void> => {
@@ -301,13 +301,13 @@ export class QueueWorker {
 
   private createExecutor(): LocalExecutor {
     const { store, cores: jobs } = this
-    // Each job brings the coordinator's limits.
+    // These limits are only placeholders: each job carries the coordinator's limits.
     const limits = DEFAULT_CHECK_LIMITS
     return new LocalExecutor({ store, limits, jobs, deadlineMs: this.options.timeoutMs })
   }
 
   private async handleJob(
-    one: Joined,
+    one: JoinedSession,
     queued: QueuedJob<unknown>,
     token: string | undefined,
   ): Promise<string> {
@@ -340,19 +340,22 @@ export class QueueWorker {
     return `executed by ${this.name}`
   }
 
-  /** Stores the result of a job. Waits for a Redis that is down, but not for one that is full. */
-  private async deliver(one: Joined, queued: QueuedJob, delivery: Delivery): Promise<void> {
+  /**
+   * Stores a job's result in Redis. Keeps retrying while Redis is down, but gives up after a few attempts if it is out of
+   * memory.
+   */
+  private async deliver(one: JoinedSession, queued: QueuedJob, delivery: Delivery): Promise<void> {
     const { redis, signer } = this.options
     const key = deliveryKey(one.session.id, queued.id!)
     const packed = await packDelivery(signer, key, { ...delivery, worker: this.id })
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
       const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
-      if (error.message.startsWith('OOM') && ++refusals >= MOST_REFUSALS) throw new Error(NO_ROOM)
+      if (error.message.startsWith('OOM') && ++refusals >= MAX_STORE_ATTEMPTS) throw new Error(NO_ROOM)
     }
   }
 
-  private async execute(one: Joined, job: Job, queued: QueuedJob): Promise<Delivery> {
+  private async execute(one: JoinedSession, job: Job, queued: QueuedJob): Promise<Delivery> {
     // Check the job itself, because the session's `needsPermission` flag does not prove what will run.
     if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
       return { result: failedResult(job, { code: 'usage', message: NO_PERMISSION }), files: {} }

@@ -9,7 +9,7 @@
  * Example: a run lasts 8 s and the race is decided at 3.2 s. A branch from 0 s escapes, so the search tries 4 s (no escape),
  * 2 s (escape), 3 s (escape), 3.5 s (no escape), and so on.
  *
- * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MOST_BATCHES` batches in total.
+ * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MAX_BATCHES` batches in total.
  */
 import { type BranchMoment, findDecisiveInterval } from '../../results/machine.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
@@ -22,18 +22,21 @@ export interface BranchOptions {
   readonly isOver: () => boolean
 }
 
-/** Branches per batch, and the maximum per moment. */
+/** How many branches run in one batch. One moment gets at most `MAX_BRANCHES`. */
 const BATCH = 4
-const MOST_BRANCHES = 12
-/** In seconds. A branch only starts when the CPU next pauses, up to 30 ms late, so a finer search would not help. */
+const MAX_BRANCHES = 12
+/**
+ * The precision of the search, s. A branch starts up to 30 ms late, when the CPU next pauses, so a finer search would not
+ * help.
+ */
 const PRECISION_S = 0.06
-const MOST_BATCHES = 50
+const MAX_BATCHES = 50
 
 export const exploreBranches = async (options: BranchOptions): Promise<BranchMoment[]> => {
   const { endS, measure, isOver } = options
-  // The run itself is the only branch from its end.
+  // Count the original run as one failing branch that starts at the end.
   const moments = [{ atS: endS, violations: 1, runs: 1 }]
-  for (let batch = 0; batch < MOST_BATCHES && !isOver(); batch++) {
+  for (let batch = 0; batch < MAX_BATCHES && !isOver(); batch++) {
     const atS = chooseMoment(moments, endS)
     if (atS === undefined) break
     const moment = moments.find((one) => one.atS === atS) ?? { atS, violations: 0, runs: 0 }
@@ -57,5 +60,5 @@ const chooseMoment = (moments: readonly BranchMoment[], endS: number): number | 
     return Math.round((avoidable.atS + next.atS) * 500) / 1000
   // Run more branches from the later moments: so far they may all have shown the anomaly by chance.
   const lastS = inevitable?.atS ?? endS
-  return later.find(({ atS, runs }) => atS < lastS && runs < MOST_BRANCHES)?.atS
+  return later.find(({ atS, runs }) => atS < lastS && runs < MAX_BRANCHES)?.atS
 }

@@ -18,7 +18,7 @@ export type FoundRun =
 export const listKnownBugs = (): ReadonlyMap<string, KnownBug> =>
   readKnownBugs(pathInPackage('corpus/known-bugs'))
 
-/** @throws UsageError, StoreError if there is no such run, or more than one */
+/** Resolves a RUN argument to a folder or a known bug. @throws UsageError, StoreError if it matches no run, or several */
 export const findRunArgument = (store: string, text: string): FoundRun => {
   if (statSync(text, { throwIfNoEntry: false })?.isFile()) {
     const folder = resolve(dirname(text))
@@ -39,7 +39,7 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
   }
 }
 
-/** For commands that read a history. @throws UsageError for a known bug, which has none */
+/** Resolves a RUN argument to the folder with its history. @throws UsageError for a known bug, which has no history */
 export const findRunFolder = (store: string, text: string): string => {
   const found = findRunArgument(store, text)
   if ('folder' in found) return found.folder

@@ -52,7 +52,7 @@ const hosts = { hosts: ['a:1'], client: 'redis' }
 const image = { image: 'evil:1', cluster: 'docker' }
 const commands = { system: 'rabbitmq', workload: 'commands', cluster: 'docker', options: {} }
 
-describe('code named in a received file', () => {
+describe('code named in an untrusted run or finding', () => {
   test.each([
     [{ system: './evil.mjs' }, '--system ./evil.mjs'],
     [{ userSystem: 'evil.mjs' }, '--system evil.mjs'],
@@ -224,7 +224,7 @@ test("a tampered text option of the user's workload needs trust, even if run.jso
   expect((await schism('replay latest')).stderr).toMatch(/add --option token=evil$/)
 })
 
-test('the variables of a received run do not reach the compose file that the user names', async () => {
+test('the variables of an untrusted run are not passed to the compose file that the user names', async () => {
   const { schism, write, edit, receive } = makeProject()
   receive(stored)
   write('c.yml', { services: { a: { image: '$IMAGE' } } })
@@ -234,7 +234,7 @@ test('the variables of a received run do not reach the compose file that the use
   expect(stderr).toMatch(/services.a.image: Too small/)
 })
 
-describe('links and pipes in a received folder', () => {
+describe('in an untrusted run folder', () => {
   const SECRET = 'canary-7341'
 
   test.each([
@@ -244,7 +244,7 @@ describe('links and pipes in a received folder', () => {
     ['plan.json', ['replay']],
     ['logs', ['check']],
     ['logs/messages.log', ['check']],
-  ])('%s is not opened by %j', async (name, commands) => {
+  ])('a symlink or named pipe in place of %s is not opened by %j', async (name, commands) => {
     for (const kind of ['link', 'pipe']) {
       const { schism, receive, write, read, at } = makeProject()
       receive(stored)
@@ -257,7 +257,7 @@ describe('links and pipes in a received folder', () => {
       for (const command of commands) {
         const { exitCode, stdout, stderr } = await schism(`${command} got`)
         expect([0, 2, 254]).toContain(exitCode)
-        // A parser's message quotes only the first characters.
+        // Look for a prefix of the secret, because a parse error would quote only the first characters.
         expect(stdout + stderr).not.toContain(SECRET.slice(0, 6))
       }
       if (name.startsWith('logs')) expect(read('got/verdict.json')).not.toContain(SECRET)

@@ -43,7 +43,10 @@ export interface ReplayOverrides {
 export interface NamedCode {
   /** The command line without the code arguments, for the message that asks the user to add them. Absent outside the CLI. */
   readonly command?: string
-  /** Takes the run's workload, because the description of a `--program` system includes it. */
+  /**
+   * Returns the user's system. It takes the run's workload, because a `--program` system is described together with its
+   * workload.
+   */
   readonly system?: (workload: string) => UserSystem
   readonly workload?: string
   readonly plugIns?: readonly string[]
@@ -52,15 +55,15 @@ export interface NamedCode {
 
 export interface Recorded {
   readonly found: ResolvedSystem
-  /** The run, planned again. */
+  /** The plan for the replay, with the user's overrides applied. */
   readonly run: RunRecord
   /** The backend on which the run was recorded. */
   readonly cluster: ClusterName
   /** Whether the user's overrides make this run differ from the recorded one. */
   readonly isChanged: boolean
-  /** Absent for a known bug. */
+  /** The folder of the recorded run. Absent for a known bug. */
   readonly folder?: string
-  /** The type of the anomaly that it showed; absent if it had no violation. */
+  /** The type of the recorded run's anomaly; absent if that run had no violation. */
   readonly anomaly?: string
   /** Differences from the recorded run, one per line, such as changes to schism since the finding was saved. */
   readonly differences: readonly string[]

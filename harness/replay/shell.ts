@@ -15,14 +15,14 @@ export interface ShellOptions {
   readonly onEnd: () => void
 }
 
-/** The script prints these around the shell's output. */
+/** The guest script prints these markers before and after the shell's output. */
 const BEGIN = '\u0001'
 const END = '\u0004schism'
 
-/** Ctrl-]. */
+/** Ctrl-], the key that leaves the shell. */
 const ESCAPE = '\u001d'
 
-/** Without a terminal, the commands come from standard input. */
+/** Returns the command for the guest shell. If none is given and there is no terminal, reads it from standard input. */
 export const readCommand = async (given: string | undefined): Promise<string | undefined> =>
   given ?? (process.stdin.isTTY ? undefined : text(process.stdin))
 
@@ -63,7 +63,7 @@ export class MachineShell {
         .then((answer) => console.error(`QEMU: ${String(answer).trim()}`))
     if (command !== undefined) return
     process.stdin.setRawMode(true).pipe(qemu.shell)
-    // Works even if the machine no longer answers, as when a debugger has halted it.
+    // Handle the escape key on the host, so that it works even if a debugger has halted the machine.
     process.stdin.on('data', (keys) => keys.includes(ESCAPE) && this.options.onEnd())
     qemu.shell.on('close', () => process.stdin.setRawMode(false).pause())
   }

@@ -6,7 +6,7 @@ import { catchMessages } from '../errors.ts'
 export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
   readonly runs: number
   readonly situations: number
-  /** The traits with the highest gain per run, best first. */
+  /** The run traits (such as a workload or a pair of faults) that found the most per run, best first. */
   readonly favoured: readonly { readonly trait: string; readonly runs: number }[]
   readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan'> & {
     readonly summary: string
@@ -22,8 +22,8 @@ export interface CampaignsAnswer {
 }
 
 const FAVOURED = 8
-/** A trait with fewer runs may just have been lucky. */
-const FEWEST_RUNS = 5
+/** A trait is listed only after this many runs, because with fewer it may just have been lucky. */
+const MIN_RUNS = 5
 
 const showCampaign = (record: CampaignRecord): ShownCampaign => {
   const { traits, situations, findings, ...rest } = record
@@ -35,7 +35,7 @@ const showCampaign = (record: CampaignRecord): ShownCampaign => {
     situations: situations.length,
     ...(!isRunning && { trying: [], workers: [] }),
     favoured: Object.entries(traits)
-      .filter(([, { runs, gain }]) => runs >= FEWEST_RUNS && gain > 0)
+      .filter(([, { runs, gain }]) => runs >= MIN_RUNS && gain > 0)
       .sort(([, a], [, b]) => b.gain / b.runs - a.gain / a.runs)
       .slice(0, FAVOURED)
       .map(([trait, { runs }]) => ({ trait, runs })),
@@ -51,7 +51,7 @@ export const showCampaigns = (store: string): Omit<CampaignsAnswer, 'hasDashboar
       if (record !== undefined) campaigns.push(showCampaign(record))
     }),
   )
-  // Running campaigns keep their order, although they save at different moments.
+  // Give all running campaigns the same sort key, so that their order does not change whenever one of them saves.
   const timeOf = ({ isRunning, updatedAt }: ShownCampaign): string =>
     isRunning ? 'now' : updatedAt
   return { campaigns: campaigns.sort((a, b) => timeOf(b).localeCompare(timeOf(a))), problems }

@@ -25,7 +25,7 @@ export type Watcher = (progress: RunProgress) => void
 const REPORT_MS = 500
 const CHUNK_BYTES = 1 << 20
 /** An event with a longer line is dropped. */
-const LINE_BYTES_MAX = 64 << 20
+const MAX_LINE_BYTES = 64 << 20
 
 export class Followers {
   private readonly followers = new Map<string, Follower>()
@@ -78,12 +78,12 @@ class Follower {
   }
 
   private async report(): Promise<void> {
-    // Checked first, so that the last report covers the whole history.
+    // Look for the verdict before reading events, so that the last report covers the whole history.
     const hasVerdict = existsSync(join(this.folder, files.verdict))
     await this.readNewEvents().catch(() => {
       this.damaged++
     })
-    // It may have been stopped while the file was being opened.
+    // The follower may have been stopped while it was opening the file.
     if (!this.isRunning) return this.stop()
     const progress: RunProgress = {
       ...this.counter.progress,
@@ -112,7 +112,7 @@ class Follower {
 
   private addLines(bytes: Buffer): void {
     const end = bytes.lastIndexOf('\n') + 1
-    this.rest = bytes.length - end > LINE_BYTES_MAX ? Buffer.alloc(0) : bytes.subarray(end)
+    this.rest = bytes.length - end > MAX_LINE_BYTES ? Buffer.alloc(0) : bytes.subarray(end)
     for (const line of bytes.toString('utf8', 0, end).split('\n')) {
       if (line === '') continue
       try {

@@ -16,7 +16,7 @@ const status = (change: Partial<RequestFields>, at = gate) => {
   return admission.kind === 'refused' ? admission.status : admission.kind
 }
 
-describe('the token', () => {
+describe('the access token', () => {
   test('moves from the URL into a cookie', () => {
     expect(asked({ url: '/?token=right-token' })).toEqual({
       kind: 'welcome',
@@ -81,7 +81,7 @@ describe('the Host header', () => {
   })
 })
 
-describe('methods', () => {
+describe('HTTP methods', () => {
   test('other than GET, HEAD and POST are refused', () => {
     for (const method of ['PUT', 'DELETE', 'OPTIONS', 'TRACE', 'get'])
       expect(status({ ...inside, method })).toBe(405)

@@ -33,7 +33,7 @@ const methods = ['GET', 'HEAD', 'POST']
 
 export const admit = (asking: RequestFields, gate: Gate): Admission => {
   const { method, url, host } = asking
-  if (host === undefined || !isOwn(host, gate))
+  if (host === undefined || !isOwnHost(host, gate))
     return refused(403, 'unrecognized Host header: open the address that "schism serve" printed')
   if (!methods.includes(method))
     return refused(405, `method not allowed: expected ${methods.join(', ')}`)
@@ -47,7 +47,7 @@ export const admit = (asking: RequestFields, gate: Gate): Admission => {
     searchParams.delete('token')
     const query = searchParams.size === 0 ? '' : `?${searchParams}`
     const cookie = `${cookieName(gate)}=${gate.token}; Path=/; HttpOnly; SameSite=Strict`
-    // A leading `//` would redirect to another host.
+    // Collapse leading slashes, because a path that starts with `//` would redirect to another host.
     const location = `/${pathname.replace(/^\/+/, '')}${query}`
     return { kind: 'welcome', location, cookie }
   }
@@ -73,7 +73,7 @@ const parsed = (url: string): URL | undefined => {
   }
 }
 
-/** Contains the port, because all servers on a host share their cookies. */
+/** The cookie's name includes the port, because browsers share cookies among all ports of a host. */
 const cookieName = ({ port }: Gate): string => `schism-${port}`
 
 const cookieOf = (header: string | undefined, gate: Gate): string => {
@@ -89,13 +89,13 @@ const isToken = (given: string, { token }: Gate): boolean =>
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
 /** Whether a Host header names this server, and no other site could have made that name resolve to it. */
-const isOwn = (header: string, { host, port }: Gate): boolean => {
+const isOwnHost = (header: string, { host, port }: Gate): boolean => {
   const [, name, given] = /^(\[[\da-f:.]+\]|[^:/?#@\s]+)(?::(\d+))?$/i.exec(header) ?? []
   if (name === undefined || Number(given ?? 80) !== port) return false
   const plain = name.replace(/^\[|\]$/g, '').toLowerCase()
   if (plain === host.toLowerCase()) return true
   if (isLoopback(host)) return isLoopback(plain)
-  // Other machines may connect by any IP address. Only names can be made to resolve to another address.
+  // Accept any IP address: DNS rebinding works only with host names.
   return isLoopback(plain) || isIP(plain) !== 0
 }
 

@@ -10,13 +10,13 @@ interface KindCounts {
   info: number
 }
 
-/** Times in seconds since the run began. */
+/** A snapshot of a run in progress. Its times are in seconds since the run began. */
 export type Progress = ProgressCounter['progress']
 
 const SECONDS = 60
-const WARNINGS_MAX = 5
+const MAX_WARNINGS = 5
 /** An imported history may have any number of distinct `f` values. Those beyond this limit are counted as `others`. */
-const KINDS_MAX = 50
+const MAX_KINDS = 50
 
 /** Consumes one run's events in order. Events from other tools may have fields of any type. */
 export class ProgressCounter {
@@ -71,7 +71,7 @@ export class ProgressCounter {
   private addCompletion(f: string, type: 'ok' | 'fail' | 'info'): void {
     this.open--
     const own = printableLine(String(f), 60)
-    const name = this.kinds.has(own) || this.kinds.size < KINDS_MAX ? own : 'others'
+    const name = this.kinds.has(own) || this.kinds.size < MAX_KINDS ? own : 'others'
     const kind = this.kinds.get(name) ?? { f: name, ok: 0, fail: 0, info: 0 }
     this.kinds.set(name, kind)
     kind[type === 'ok' || type === 'fail' ? type : 'info']++

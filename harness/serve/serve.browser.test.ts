@@ -11,7 +11,7 @@ import {
   pollOptions,
 } from '../../results/report/testing/chromium.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
-import type { Served } from './server.ts'
+import type { RunningServer } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
 const load = async (file: string): Promise<unknown> =>
@@ -53,7 +53,7 @@ const keep = (id: string, of: keyof typeof samples, { seed = 1, at, p99 = 5, say
 
 let browser: Browser
 let context: BrowserContext
-let served: Served
+let served: RunningServer
 let complaints: readonly string[]
 beforeAll(async () => {
   keep('a-set', 'set', { seed: 7, p99: 80, says: nasty })

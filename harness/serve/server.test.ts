@@ -24,7 +24,7 @@ import {
   writeRun,
   writeVerdict,
 } from '../../results/store.ts'
-import type { Served, ServeOptions } from './server.ts'
+import type { RunningServer, ServeOptions } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
 const load = async (file: string): Promise<unknown> =>
@@ -54,8 +54,8 @@ const keep = (id: string, of: keyof typeof samples, has: 'verdict' | 'no verdict
   return folder
 }
 
-const served: Served[] = []
-const start = async (change: Partial<ServeOptions> = {}): Promise<Served> => {
+const served: RunningServer[] = []
+const start = async (change: Partial<ServeOptions> = {}): Promise<RunningServer> => {
   const one = await serve({
     store,
     host: '127.0.0.1',
@@ -72,7 +72,7 @@ const start = async (change: Partial<ServeOptions> = {}): Promise<Served> => {
   return one
 }
 
-let reader: Served
+let reader: RunningServer
 beforeAll(async () => {
   writeFileSync(secret, 'secret')
   keep('a-set', 'set')
@@ -142,7 +142,7 @@ describe('authentication', () => {
   })
 })
 
-describe('no path leads out of the store', () => {
+describe('a request cannot escape from the store', () => {
   const status = async (path: string) => (await send(path)).status
 
   test('through .. or encoded characters', async () => {
@@ -193,7 +193,7 @@ describe('no path leads out of the store', () => {
   })
 })
 
-describe('runs', () => {
+describe('stored runs', () => {
   test('are searched, filtered and sorted', async () => {
     const ids = async (query: string) =>
       (await json(`/api/runs?${query}`)).runs.map(({ id }: { id: string }) => id)
@@ -212,7 +212,7 @@ describe('runs', () => {
     expect(await ids('workload=register&since=2030-01-01')).toEqual([])
   })
 
-  test('have details, a history of their configuration, and differences', async () => {
+  test('have endpoints for their details, for runs with the same configuration, and for comparison', async () => {
     const details = await json('/api/runs/a-set')
     expect(details).toMatchObject({
       row: { id: 'a-set', outcome: 'violation' },
@@ -228,7 +228,7 @@ describe('runs', () => {
     expect((await send('/api/runs/no-such-run')).status).toBe(404)
   })
 
-  test("run only schism's own script in a report", async () => {
+  test("have reports in which only schism's own script may execute", async () => {
     writeAtomically(join(store, 'b-register'), files.report, '<script>evil()</script>')
     const { headers, body } = await send('/runs/b-register/report')
     expect(headers['content-security-policy']).toMatch(/; script-src 'sha256-[^ ]+';/)
@@ -276,8 +276,8 @@ describe('runs', () => {
   })
 })
 
-describe('changes', () => {
-  const check = (to: Served, origin = `http://127.0.0.1:${to.port}`) =>
+describe('writes to the store', () => {
+  const check = (to: RunningServer, origin = `http://127.0.0.1:${to.port}`) =>
     send('/api/runs/g-again/check', { method: 'POST', headers: { origin } }, to)
 
   test('are refused by default; if allowed, a run can be checked again', async () => {
@@ -326,7 +326,7 @@ describe('a live run', () => {
     const half = Math.floor(events.length / 2)
     for (const event of events.slice(0, half)) log.append(event)
     log.flush()
-    // The next line is half written when it is read first.
+    // Write only half of the next line, so that the server first reads an incomplete line.
     const [next, ...others] = events.slice(half)
     const line = `${JSON.stringify(next)}\n`
     appendFileSync(join(folder, files.history), line.slice(0, 20))
@@ -391,7 +391,7 @@ test('the server closes even while a client is watching a live run', async () =>
   await expect(send('/', {}, one)).rejects.toThrow(/ECONNREFUSED/)
 })
 
-test('a store may itself be behind a link', async () => {
+test('the store folder itself may be a symlink', async () => {
   const link = join(root, 'link-to-runs')
   symlinkSync(store, link)
   const one = await start({ store: link, index: new RunIndex(link) })

@@ -15,7 +15,7 @@ export interface ServeOptions extends SiteOptions {
   readonly failed: (error: unknown) => void
 }
 
-export interface Served {
+export interface RunningServer {
   readonly port: number
   /** The address, with the token. */
   readonly url: string
@@ -23,7 +23,7 @@ export interface Served {
 }
 
 /** Starts the server. @throws EnvironmentError if it cannot listen on the address */
-export const serve = async (options: ServeOptions): Promise<Served> => {
+export const serve = async (options: ServeOptions): Promise<RunningServer> => {
   const { host } = options
   const token = randomBytes(24).toString('base64url')
   const site = new Site(options)

@@ -45,10 +45,10 @@ export interface Request {
 }
 
 /** How many runs of a configuration are listed. */
-const HISTORY_MAX = 300
+const MAX_HISTORY_RUNS = 300
 
 /** How long the list of runs is cached. */
-const FRESH_MS = 1000
+const CACHE_MS = 1000
 
 export class Site {
   private readonly followers = new Followers()
@@ -93,7 +93,7 @@ export class Site {
   }
 
   private knownRows(): readonly RunRow[] {
-    if (monotonicMs() - this.readMs < FRESH_MS) return this.rows
+    if (monotonicMs() - this.readMs < CACHE_MS) return this.rows
     this.rows = this.options.index.rows()
     this.readMs = monotonicMs()
     return this.rows
@@ -103,7 +103,7 @@ export class Site {
     const find = (): RunRow | undefined => this.knownRows().find((row) => row.id === id)
     const row = find()
     if (row !== undefined) return row
-    // The run may have begun since the list was read.
+    // Reload the cached list, because the run may have started since it was read.
     this.readMs = Number.NEGATIVE_INFINITY
     return find()
   }
@@ -145,7 +145,7 @@ export class Site {
       total: runs.length,
       judged: count('valid', 'violation', 'unknown'),
       violations: count('violation'),
-      runs: runs.slice(0, HISTORY_MAX).reverse(),
+      runs: runs.slice(0, MAX_HISTORY_RUNS).reverse(),
     })
   }
 
@@ -237,8 +237,8 @@ const indexPage = async (): Promise<HttpResponse> => {
 }
 
 /**
- * A stored report is untrusted, and so is its embedded content security policy. This header allows only schism's own script,
- * in a sandboxed origin that cannot send requests to this server.
+ * Serves a report with a strict content security policy, because a stored report is untrusted. Only schism's own script may
+ * run, in a sandboxed origin that cannot send requests to this server.
  */
 const reportPage = (body: string | Buffer, page: PageFiles): HttpResponse =>
   htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)

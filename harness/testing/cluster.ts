@@ -9,7 +9,7 @@ import type { System } from '../plugin/system.ts'
 const READY_MS = 60_000
 const never = new AbortController().signal
 
-interface Wanted {
+interface SharedClusterOptions {
   readonly name: string
   readonly system: System
   readonly nodes: number
@@ -19,14 +19,14 @@ interface Wanted {
 
 export interface SharedCluster {
   readonly options: OptionValues
-  /** @throws before the first test of the block */
+  /** The running cluster. Reading this property before the first test of the block throws. */
   readonly cluster: RunningCluster
   /** Registers a resource to be closed after the last test of the block. */
   closeLater<T extends { close(): unknown }>(opened: T): T
 }
 
 /** Call this inside a `describe`. The cluster is ready before the first test and torn down after the last. */
-export const sharedCluster = ({ name, system, nodes, options = {} }: Wanted): SharedCluster => {
+export const sharedCluster = ({ name, system, nodes, options = {} }: SharedClusterOptions): SharedCluster => {
   const values = { ...collectDefaults(system.options), ...options }
   let running: RunningCluster | undefined
   const open: { close(): unknown }[] = []

@@ -38,7 +38,7 @@ const run = async (
     /* @vite-ignore */ built
   )) as typeof import('../command-line.ts')
   const before = { cwd: process.cwd(), env: { ...process.env }, level: chalk.level, console }
-  const [stdout, stderr] = [heard(process.stdout), heard(process.stderr)]
+  const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr)]
   process.chdir(cwd)
   Object.assign(process.env, { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1' }, env)
   chalk.level = 0
@@ -59,7 +59,7 @@ const run = async (
 }
 
 /** Captures writes to stdout or stderr until `end` is called. */
-const heard = (to: NodeJS.WriteStream) => {
+const captureOutput = (to: NodeJS.WriteStream) => {
   const chunks: Buffer[] = []
   const { write } = to
   const take = (chunk: string | Uint8Array): void => void chunks.push(Buffer.from(chunk))

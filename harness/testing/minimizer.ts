@@ -7,8 +7,8 @@ import type { Violation } from '../minimize/violation.ts'
 
 export interface FakeSystem {
   readonly catalog: Catalog
-  readonly mostRuns: number
-  /** @param nth counts the runs from 1 */
+  readonly maxRuns: number
+  /** Returns the violation that a run shows, if any. @param nth the number of the run, starting at 1 */
   show(run: RunRecord, nth: number): Violation | undefined | Promise<Violation | undefined>
 }
 
@@ -17,7 +17,7 @@ export const minimizeWith = async (strategy: Strategy, found: Violation, fake: F
   const smallest = await new Minimizer(found, strategy, {
     system: fake.catalog.systems.get(found.run.system)!,
     now: () => executed.length,
-    until: fake.mostRuns,
+    until: fake.maxRuns,
     candidates: {
       isPossible: (run) => isPossible(run, fake.catalog),
       execute: async (runs, isEnough, onResult) => {

@@ -3,9 +3,9 @@ import fc from 'fast-check'
 import { oddEdits, oddValues, withEdits } from '../../checkers/testing/odd-values.ts'
 
 const fragments = [
-  ...['"', '\\', '{', '}', '[', ']', ',', ':', '\n', '\t', ' ', '#', '-', '=', '.', '/', '$', '*'],
-  ...['\u0000', '\u001b[2J', '\ud800', '\ufeff', '${', '&a ', '*a', '!!binary ', '<<: '],
-  ...['0', '9'.repeat(25), '1e999', 'null', '__proto__', 'constructor', '['.repeat(2000)],
+  '"', '\\', '{', '}', '[', ']', ',', ':', '\n', '\t', ' ', '#', '-', '=', '.', '/', '$', '*',
+  '\u0000', '\u001b[2J', '\ud800', '\ufeff', '${', '&a ', '*a', '!!binary ', '<<: ',
+  '0', '9'.repeat(25), '1e999', 'null', '__proto__', 'constructor', '['.repeat(2000),
 ]
 
 const splice = fc.record({

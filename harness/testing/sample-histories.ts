@@ -1,4 +1,4 @@
-/** For fuzz tests: short histories that together reach every checker and every model. */
+/** For fuzz tests: short histories that together exercise every checker and every model. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Checker } from '../../checkers/core/checker.ts'
@@ -116,7 +116,7 @@ const findings = readdirSync(join(corpus, 'findings'), { recursive: true, encodi
   .toSorted()
   .map((path) => [path, readEvents(join('findings', path))] as const)
 
-/** Name → events. */
+/** The events of each sample history, by name. */
 export const sampleHistories: ReadonlyMap<string, readonly unknown[]> = new Map([
   ...Object.entries(written),
   ...findings,

@@ -24,7 +24,7 @@ export const caseOf = (
   ...more,
 })
 
-/** A run that ended with these reasons, and with a stale read if the first word is `violation`. */
+/** Builds a run result with these reason codes. If the first argument is `violation`, the verdict contains a stale read. */
 export const resultOf = (...words: readonly ('valid' | 'violation' | ReasonCode)[]): RunResult => {
   const anomalies = [{ type: 'stale-read', summary: 'stale', ops: [1, 2] }] as const
   const linearizable =

@@ -67,7 +67,7 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
                 id={`workers-${name}`}
                 heads={['worker', 'schism', 'runs since its start', 'now']}
                 rows={workers.map((one) => [
-                  ...[one.name, one.schism, number(one.runs)],
+                  one.name, one.schism, number(one.runs),
                   one.trouble ? `takes no runs: ${one.trouble}` : one.running.join('; ') || 'idle',
                 ])}
               />

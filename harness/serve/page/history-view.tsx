@@ -29,8 +29,8 @@ export const History = ({ id }: { readonly id: string }) => {
                 .map((run) => [
                   <a href={`#/run/${run.id}`}>{startTime(run)}</a>,
                   <Outcome of={run.outcome} />,
-                  ...[String(run.seed), run.systemVersion, number(run.counts?.ok)],
-                  ...[milliseconds(run.counts?.p50Ms), milliseconds(run.counts?.p99Ms), run.says],
+                  String(run.seed), run.systemVersion, number(run.counts?.ok),
+                  milliseconds(run.counts?.p50Ms), milliseconds(run.counts?.p99Ms), run.says,
                 ])}
             />
           </>

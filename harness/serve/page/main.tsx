@@ -10,7 +10,7 @@ import { Run } from './run-view.tsx'
 import { RunTable } from './table-view.tsx'
 
 /** Parses the URL fragment as a path and a query. */
-const usePlace = (): URL => {
+const useRoute = (): URL => {
   const read = (): URL => new URL(location.hash.slice(1) || '/', location.origin)
   const [place, setPlace] = useState(read)
   useEffect(() => {
@@ -22,7 +22,7 @@ const usePlace = (): URL => {
 }
 
 const App = () => {
-  const { pathname, searchParams } = usePlace()
+  const { pathname, searchParams } = useRoute()
   const [, view, id = ''] = pathname.split('/')
   return (
     <>

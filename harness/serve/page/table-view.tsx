@@ -143,8 +143,8 @@ const Rows = ({ query, page, chosen, toggle }: RowsProps) => (
       <>
         {row.system} <span class="quiet">{row.systemVersion}</span>
       </>,
-      ...[row.workload, row.faults.join(', '), String(row.seed)],
-      ...[number(row.counts?.ok), milliseconds(row.counts?.p99Ms), row.says],
+      row.workload, row.faults.join(', '), String(row.seed),
+      number(row.counts?.ok), milliseconds(row.counts?.p99Ms), row.says,
     ])}
   />
 )
