@@ -13,8 +13,8 @@ import {
 } from '../results/outcome.ts'
 import { classifyError } from './classify-error.ts'
 import { chooseForceColor } from './cli/colours.ts'
-import { COMPLETE } from './cli/command.ts'
-import { commandsFor } from './cli/commands.ts'
+import { COMPLETION_FLAG } from './cli/command.ts'
+import { loadCommands } from './cli/commands.ts'
 import { parsePlainArguments } from './cli/plain-arguments.ts'
 import { Interrupted } from './errors.ts'
 import { addPasswordsIn, addSecretVariables } from './secrets.ts'
@@ -48,7 +48,7 @@ const carryOut = async (
   // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
   const { guardOutput } = await import('./output-guard.ts')
   guardOutput()
-  if (argv[0] === COMPLETE) {
+  if (argv[0] === COMPLETION_FLAG) {
     const { completeWords } = await import('./cli/complete.ts')
     for (const word of await completeWords(argv.slice(1))) console.log(word)
     return [VALID]
@@ -60,7 +60,7 @@ const carryOut = async (
     else console.error(text)
     return [argv.length > 0 ? VALID : concludeWith('usage', 'expected a command')]
   }
-  const known = argv[0] === '--version' ? [] : await commandsFor(name)
+  const known = argv[0] === '--version' ? [] : await loadCommands(name)
   const [command] = known.length === 1 ? known : []
   // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
   const words =

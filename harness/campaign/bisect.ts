@@ -26,7 +26,7 @@ import {
 } from '../../results/sequential-test.ts'
 import type { Reproduction } from '../executor/reproduction.ts'
 
-export interface Measured extends ViolationCount {
+export interface BuildMeasurement extends ViolationCount {
   /** Why the most recent inconclusive run got no verdict. */
   readonly reason?: Reason | undefined
 }
@@ -35,13 +35,16 @@ export interface BisectOptions<Build> {
   /** Oldest first; at least two. */
   readonly builds: readonly Build[]
   /** Runs the finding on one build, with new seeds, until `isEnough` returns true. */
-  readonly measure: (build: Build, isEnough: (soFar: Reproduction) => boolean) => Promise<Measured>
+  readonly measure: (
+    build: Build,
+    isEnough: (soFar: Reproduction) => boolean,
+  ) => Promise<BuildMeasurement>
   /** The finding must reproduce at least once in this many runs of the newest build. */
   readonly maxRuns: number
-  readonly report: (step: Step<Build>) => void
+  readonly report: (step: BisectionStep<Build>) => void
 }
 
-export interface Step<Build> {
+export interface BisectionStep<Build> {
   readonly build: Build
   readonly state: 'bad' | 'good' | 'skipped'
   readonly runs: number
@@ -50,7 +53,7 @@ export interface Step<Build> {
   readonly reason?: Reason
 }
 
-export type Bisection<Build> = { readonly steps: readonly Step<Build>[] } & (
+export type Bisection<Build> = { readonly steps: readonly BisectionStep<Build>[] } & (
   | { readonly result: 'not-reproduced' | 'always' }
   | {
       readonly result: 'found'
@@ -67,11 +70,11 @@ const MAX_EXTRA_UNJUDGED = 3
 
 export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bisection<Build>> => {
   const { builds, maxRuns, report } = options
-  const steps: Step<Build>[] = []
+  const steps: BisectionStep<Build>[] = []
   // Each step could call a bad build good, so the error rate is divided among the steps (Bonferroni correction).
   const errorRate = ERROR_RATE / (1 + Math.ceil(Math.log2(builds.length)))
   let rate: ViolationCount | undefined
-  const test = async (place: number): Promise<Step<Build>['state']> => {
+  const test = async (place: number): Promise<BisectionStep<Build>['state']> => {
     const build = builds[place]!
     const limit = rate
       ? { violations: 1, runs: countRunsNeeded(rate, errorRate) }

@@ -14,17 +14,17 @@ import { catchMessages, UsageError } from '../errors.ts'
 import { describeRun, type RunResult } from '../executor/executor.ts'
 import { reproduces } from '../executor/reproduction.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
-import { type Chooser, Search, type SearchOptions } from '../hunt/search.ts'
+import { type RunChooser, Search, type SearchOptions } from '../hunt/search.ts'
 import { listTraits, SeedChooser } from '../hunt/seed-chooser.ts'
 import type { CombinedConclusion } from '../judge/conclusions.ts'
-import type { Effort, Finding } from '../minimize/finding.ts'
+import type { Finding, SearchEffort } from '../minimize/finding.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { oneAtATime } from '../promises.ts'
 import { planRun } from '../run/plan.ts'
 import { findingToRequest } from '../run/request.ts'
 import { listExternalCode, listTextOptions, requireTrust } from '../run/trust.ts'
-import { Findings } from './findings.ts'
-import { addPoint, countRuns, describeProgress, measureRate } from './record.ts'
+import { FindingTracker } from './findings.ts'
+import { addTimelinePoint, countRuns, describeProgress, measureRunsPerHour } from './record.ts'
 
 export interface CampaignOptions extends SearchOptions {
   /** The campaign's saved state. The campaign modifies this object as it runs. */
@@ -33,7 +33,11 @@ export interface CampaignOptions extends SearchOptions {
   readonly hunt: Hunt
   readonly catalog: Catalog
   /** Minimizes a violation for at most `limitMs`, and stores the smallest run. */
-  readonly minimize: (violation: Violation, effort: Effort, limitMs: number) => Promise<Finding>
+  readonly minimize: (
+    violation: Violation,
+    effort: SearchEffort,
+    limitMs: number,
+  ) => Promise<Finding>
   /** Time limit for minimizing one violation, ms. */
   readonly shrinkMs: number
   /** Lists the queue's workers. Absent if all runs execute on this machine. */
@@ -47,7 +51,7 @@ const SAVE_MS = 1000
 const SAVES_PER_PROGRESS_LINE = 10
 
 export class Campaign {
-  private readonly findings: Findings
+  private readonly findings: FindingTracker
   private readonly search: Search
   private readonly seeds: SeedChooser
   private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats' | 'tookMs'>
@@ -65,7 +69,7 @@ export class Campaign {
     const { record, hunt, catalog, printLine } = options
     this.earlier = { ...record, outcomes: { ...record.outcomes } }
     this.search = new Search(options)
-    this.findings = new Findings(record.findings, catalog, printLine)
+    this.findings = new FindingTracker(record.findings, catalog, printLine)
     this.seeds = new SeedChooser(record, (seed) => listTraits(drawRun(hunt, seed, catalog)))
     this.oldSeeds = this.findings.open.flatMap((finding) =>
       finding.seeds.map((seed) => ({ finding, seed })),
@@ -108,7 +112,7 @@ export class Campaign {
     return describeProgress(this.options.record, this.earlier)
   }
 
-  private chooseNewSeeds(): Chooser {
+  private chooseNewSeeds(): RunChooser {
     const { record, hunt, catalog } = this.options
     return {
       next: () => {
@@ -250,8 +254,8 @@ export class Campaign {
       trying: isRunning ? [...this.trying.values()] : [],
       workers: (isRunning && listWorkers?.()) || [],
     })
-    addPoint(record)
-    record.runsAnHour = measureRate(record, this.earlier.tookMs)
+    addTimelinePoint(record)
+    record.runsAnHour = measureRunsPerHour(record, this.earlier.tookMs)
     const [failure] = catchMessages(() =>
       writeAtomically(folder, CAMPAIGN_FILE, JSON.stringify(record)),
     )

@@ -3,10 +3,10 @@ import type { CampaignFinding } from '../../results/campaign.ts'
 import { loadCatalog } from '../catalog.ts'
 import type { Finding } from '../minimize/finding.ts'
 import type { Violation } from '../minimize/violation.ts'
-import { Findings } from './findings.ts'
+import { FindingTracker } from './findings.ts'
 
 const catalog = await loadCatalog()
-const open = (all: CampaignFinding[] = []) => new Findings(all, catalog, () => {})
+const open = (all: CampaignFinding[] = []) => new FindingTracker(all, catalog, () => {})
 
 /** A stub for both a violation and its minimized run, with only the fields that grouping reads. */
 const showing = (type: string, ...faults: readonly string[]) =>
@@ -18,7 +18,7 @@ const showing = (type: string, ...faults: readonly string[]) =>
   }) as unknown as Finding & Violation
 
 /** Repeats findings until none needs another repetition. @returns the number of runs */
-const repeatAll = async (findings: Findings, play: (nth: number) => boolean | undefined) => {
+const repeatAll = async (findings: FindingTracker, play: (nth: number) => boolean | undefined) => {
   for (let runs = 0; ; runs++) {
     const finding = findings.chooseRepeat(new Set())
     if (finding === undefined) return runs

@@ -48,7 +48,7 @@ interface FindingStatus {
   repeats: number
 }
 
-export class Findings {
+export class FindingTracker {
   private readonly tests = new Map<CampaignFinding, FindingStatus>()
 
   /** @param all the findings in the campaign's record; this class modifies the array */

@@ -7,18 +7,18 @@ import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { describeOutcomes } from '../hunt/search.ts'
-import type { Inputs } from '../queue/inputs.ts'
+import type { RunInputs } from '../queue/inputs.ts'
 
 /** A running campaign saves its record every second, so a record older than this means that it was killed; ms. */
 const SILENCE_MS = 10_000
 
-export const isLive = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
+export const isCampaignRunning = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
   isRunning && wallTime().getTime() - Date.parse(updatedAt) < SILENCE_MS
 
 /** Lists all settings that determine a campaign's runs, keyed by the names that users see. */
 export const describeConfiguration = (
   hunt: Hunt,
-  { schism, files, commit }: Inputs,
+  { schism, files, commit }: RunInputs,
 ): CampaignRecord['configuration'] => {
   const parameters = parameterNames.flatMap((name) => {
     const value = name === 'seed' ? undefined : hunt[name]
@@ -41,7 +41,7 @@ export const describeConfiguration = (
  * @param warn is called with what has changed since that session
  * @throws UsageError if that session still runs, or tested another system
  */
-export const openRecord = (
+export const openCampaignRecord = (
   folder: string,
   name: string,
   configuration: CampaignRecord['configuration'],
@@ -69,7 +69,7 @@ export const openRecord = (
     }
   const before = earlier.configuration
   const advice = 'choose another name with --campaign'
-  if (isLive(earlier))
+  if (isCampaignRunning(earlier))
     throw new UsageError(
       `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
     )
@@ -97,7 +97,7 @@ export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): numbe
 const MAX_POINTS = 400
 
 /** Updates the timeline. The last point is always the current state; older points are thinned out to at most `MAX_POINTS`. */
-export const addPoint = (record: CampaignRecord): void => {
+export const addTimelinePoint = (record: CampaignRecord): void => {
   const { timeline, tookMs, situations, findings } = record
   const s = tookMs / 1000
   const [before, last] = timeline.slice(-2)
@@ -118,7 +118,7 @@ const RATE_S = 600
  * Measures the throughput in new seeds per hour, over the last `RATE_S` seconds.
  * @param sinceMs when this session began on the campaign's timeline
  */
-export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): number => {
+export const measureRunsPerHour = ({ timeline }: CampaignRecord, sinceMs: number): number => {
   const now = timeline.at(-1)!
   const fromS = Math.max(sinceMs / 1000, now.s - RATE_S)
   const then = timeline.findLast(({ s }) => s <= fromS) ?? { s: 0, runs: 0 }

@@ -9,7 +9,7 @@ import { type CombinedConclusion, concludeRuns } from '../judge/conclusions.ts'
 import type { Case } from './case.ts'
 
 /** Derives a case's result and exit code from its outcome and reasons. */
-export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
+export const deriveOutcomeFields = ({ outcome, reasons }: Conclusion) => ({
   outcome,
   reasons,
   result: toCaseResult({ outcome, reasons }),
@@ -41,7 +41,7 @@ export const recordCase = (
     summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
   return {
     ...describeCase({ ...one, run }),
-    ...conclusionFields(summary),
+    ...deriveOutcomeFields(summary),
     says: describeResult(result),
     ...defined({
       proofFaults: report?.proofFaults,
@@ -64,7 +64,7 @@ export const recordCaseNotRun = (
   more: readonly Reason[] = [],
 ): CaseRecord => ({
   ...describeCase(one),
-  ...conclusionFields(conclude([...more, { code: 'not-run', message: says }])),
+  ...deriveOutcomeFields(conclude([...more, { code: 'not-run', message: says }])),
   says,
   tookMs: 0,
   retried: [],

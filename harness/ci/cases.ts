@@ -11,7 +11,7 @@ import type { Catalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
-import { isSeeded } from '../minimize/finding.ts'
+import { hasSeededBug } from '../minimize/finding.ts'
 import { listFilesToLoad, mapFiles } from '../run/own-files.ts'
 import { planRun } from '../run/plan.ts'
 import { findingToRequest, listChangesSinceFinding, readFinding } from '../run/request.ts'
@@ -24,7 +24,7 @@ import {
 } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withErrorPrefix } from './case.ts'
-import type { Entry } from './config.ts'
+import type { MatrixEntry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
 /** Creates all cases of a configuration. @throws UsageError naming the entry or finding of an impossible case */
@@ -83,7 +83,7 @@ const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): 
   return existsSync(file) ? { ...given, program: file } : given
 }
 
-const moveFiles = (entry: Entry, resolvePath: CaseContext['resolvePath']): Entry => {
+const moveFiles = (entry: MatrixEntry, resolvePath: CaseContext['resolvePath']): MatrixEntry => {
   const move = (file: string) => [resolvePath(file)]
   return {
     ...entry,
@@ -94,7 +94,12 @@ const moveFiles = (entry: Entry, resolvePath: CaseContext['resolvePath']): Entry
   }
 }
 
-const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: Entry): OwnFiles => {
+const listFiles = ({
+  workload,
+  faults = [],
+  template = [],
+  plugIns = [],
+}: MatrixEntry): OwnFiles => {
   const naming = [{ faults: faults.flat() }, ...template.map((one) => ({ template: one }))]
   const named = naming.flatMap((parameters) => listFilesToLoad(parameters).plugIns ?? [])
   return {
@@ -142,7 +147,7 @@ const makeFindingCase = async (
     ...spec,
     planFile,
     cluster: await chooseCaseCluster(system, plan.machine && 'vm', isSimulated, context),
-    ...(isSeeded(plan) && { expect: [anomaly, ...others].join(',') }),
+    ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
   const run = planRun(request, catalog)
   requireConfigured(run, entries, catalog)

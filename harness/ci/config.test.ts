@@ -31,7 +31,7 @@ const casesIn = async (config: object) =>
   })
 
 describe('a configuration', () => {
-  test('yields one uniquely named case for each combination of an entry's values', async () => {
+  test('yields one uniquely named case for each combination of the values in an entry', async () => {
     const cases = await casesIn({
       seed: 5,
       runs: [

@@ -32,7 +32,7 @@ const oneOrMore = <T extends z.ZodType>(one: T): OneOrMore<T> =>
   z.union([one.transform((value) => [value]), z.array(one).min(1)]) as unknown as OneOrMore<T>
 
 /** Builds a schema from the parser of a command-line option. The value may be a string, a number or a boolean. */
-export const parsedAs = <Value>(
+export const schemaFromParser = <Value>(
   parse: (text: string) => { value: unknown } | { problem: string },
 ) =>
   z.unknown().transform((given, context) => {
@@ -118,7 +118,7 @@ const parameterFields = Object.fromEntries(
   parameterNames
     .filter((name) => name !== 'seed')
     .map((name) => {
-      const one = parsedAs((text) => parseParameter(name, text))
+      const one = schemaFromParser((text) => parseParameter(name, text))
       return [toConfigName(name), oneOrMore(one).optional()]
     }),
 ) as unknown as {
@@ -147,7 +147,7 @@ const entryFields = {
 }
 
 const entry = z.strictObject(entryFields)
-export type Entry = z.infer<typeof entry>
+export type MatrixEntry = z.infer<typeof entry>
 
 const configFields = {
   runs: z.array(entry).default([]),
@@ -155,7 +155,7 @@ const configFields = {
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
   budget: (
-    parsedAs((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
+    schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
   ).optional(),
   /** The result of cases that did not fit into the budget. */
   unfinished: z.enum(ciSettings.unfinished.choices).default('unknown'),

@@ -7,11 +7,11 @@ import { makeRequest, type RunRequest, readFinding } from '../run/request.ts'
 import { hasReference } from '../secret-references.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, describeFaults } from './case.ts'
-import type { Entry } from './config.ts'
+import type { MatrixEntry } from './config.ts'
 
 /** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
 export const makeEntryCases = async (
-  entry: Entry,
+  entry: MatrixEntry,
   place: string,
   system: ResolvedSystem,
   context: CaseContext,
@@ -48,7 +48,7 @@ export const makeEntryCases = async (
 }
 
 /** All combinations of the values that the entry lists. */
-const listCombinations = (entry: Entry): readonly Partial<RunParameters>[] =>
+const listCombinations = (entry: MatrixEntry): readonly Partial<RunParameters>[] =>
   parameterNames.reduce<readonly Partial<RunParameters>[]>(
     (all, name) => {
       const values = name === 'seed' ? undefined : entry[toConfigName(name)]
@@ -58,11 +58,11 @@ const listCombinations = (entry: Entry): readonly Partial<RunParameters>[] =>
     [{}],
   )
 
-const listSeeds = ({ seeds = 1 }: Entry, first: number): readonly number[] =>
+const listSeeds = ({ seeds = 1 }: MatrixEntry, first: number): readonly number[] =>
   typeof seeds === 'number' ? Array.from({ length: seeds }, (_, nth) => first + nth) : seeds
 
 /** Names a case by the parameters in which the cases of its entry differ. */
-const nameCase = (request: RunRequest, entry: Entry, run: RunRecord): string => {
+const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): string => {
   const { system, workload, nodes, template, planFile, faults = [], seed } = request
   const named = ['workload', 'template', 'faults', 'cluster', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {

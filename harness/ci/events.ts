@@ -44,7 +44,7 @@ export type CiEvent =
       readonly counts: Readonly<Record<CaseRecord['result'], number>>
     }
 
-export class Events {
+export class CiEventLog {
   /** The first error when writing the event file. A full disk must not affect the runs. */
   failure: Reason | undefined
   private readonly path: string

@@ -8,7 +8,7 @@ import { formatMarkdownSummary } from '../../results/ci/summary.ts'
 import { Progress } from '../run/progress.ts'
 import { type CiOptions, readConfig } from './config.ts'
 import { runMatrix } from './matrix.ts'
-import { caseOf, resultOf } from './testing/cases.ts'
+import { makeCase, makeResult } from './testing/cases.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-matrix-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -17,10 +17,10 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
   runMatrix({
     source: 'c.json',
     config: readConfig('c.json', { runs: [{ system: 'raft' }], ...given }),
-    cases: names.map((name) => caseOf(name, { timeLimitS: 600 })),
-    all: Array(matrix).fill(caseOf('any')),
+    cases: names.map((name) => makeCase(name, { timeLimitS: 600 })),
+    all: Array(matrix).fill(makeCase('any')),
     shard: undefined,
-    executor: { concurrency: () => 1, backlog: () => 1, run: async () => resultOf('valid') },
+    executor: { concurrency: () => 1, backlog: () => 1, run: async () => makeResult('valid') },
     folder,
     progress: new Progress('quiet'),
     print: () => {},

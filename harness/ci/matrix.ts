@@ -10,13 +10,13 @@ import { version } from '../version.ts'
 import { computeDigest } from '../vm/cache.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
-import { Events } from './events.ts'
+import { CiEventLog } from './events.ts'
 import { runCases } from './runner.ts'
 import { sampleCases } from './sample.ts'
 import type { Shard } from './shard.ts'
 import { TimeBudget } from './time-budget.ts'
 
-export interface Matrix {
+export interface MatrixOptions {
   /** The configuration file and its content. */
   readonly source: string
   readonly config: CiConfig
@@ -34,13 +34,13 @@ export interface Matrix {
   readonly signal: AbortSignal
 }
 
-export const runMatrix = async (options: Matrix): Promise<CiRecord> => {
+export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const { source, config, all, cases, shard, folder, executor, signal } = options
   const { budget: budgetMs, seed, unfinished } = config
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
-  const events = new Events(folder, () => timeBudget.tookMs(), options.progress, options.print)
+  const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress, options.print)
   const { emit } = events
   emit({ event: 'begin', cases: cases.length, matrix: all.length, ...defined({ shard }) })
   const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })

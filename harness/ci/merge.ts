@@ -15,16 +15,16 @@ import { listSubfolders } from '../../results/finding.ts'
 import { exitCodeOf, type Reason } from '../../results/outcome.ts'
 import { relativePath } from '../../results/platform.ts'
 import { UsageError } from '../errors.ts'
-import { conclusionFields } from './case-record.ts'
+import { deriveOutcomeFields } from './case-record.ts'
 
 /** The record of one CI run or shard, and the folder that contains it. */
-export interface StoredCi {
+export interface StoredCiRecord {
   readonly folder: string
   readonly record: CiRecord
 }
 
 /** Reads the records in these folders or in their subfolders. @throws UsageError, StoreError */
-export const readRecords = (folders: readonly string[]): readonly StoredCi[] =>
+export const readRecords = (folders: readonly string[]): readonly StoredCiRecord[] =>
   folders.flatMap((folder) => {
     const found = ['', ...listSubfolders(folder)]
       .map((name) => join(folder, name))
@@ -35,7 +35,7 @@ export const readRecords = (folders: readonly string[]): readonly StoredCi[] =>
   })
 
 /** Merges records. @param folder the folder of the merged record */
-export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord => {
+export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): CiRecord => {
   const records = all.map(({ record }) => record)
   const [first] = records
   if (first === undefined) throw new UsageError('nothing to merge')
@@ -67,10 +67,13 @@ export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord
 }
 
 /** Returns the cases with run paths relative to another folder. Results and exit codes are recomputed from the outcomes. */
-const collectCases = ({ folder: from, record }: StoredCi, folder: string): readonly CaseRecord[] =>
+const collectCases = (
+  { folder: from, record }: StoredCiRecord,
+  folder: string,
+): readonly CaseRecord[] =>
   record.cases.map((one) => ({
     ...one,
-    ...conclusionFields(one),
+    ...deriveOutcomeFields(one),
     ...(one.run !== undefined && { run: relativePath(folder, resolve(from, one.run)) }),
   }))
 

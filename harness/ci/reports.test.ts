@@ -7,7 +7,7 @@ import { MAX_SUMMARY_BYTES } from '../../results/ci/summary.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../results/ci/testing/sample.ts'
 import { exitCodeOf } from '../../results/outcome.ts'
 import { Progress } from '../run/progress.ts'
-import { Events } from './events.ts'
+import { CiEventLog } from './events.ts'
 import { publishReports } from './reports.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-reports-'))
@@ -62,7 +62,7 @@ test('if the event file cannot be written, nothing throws and events are still p
   const lines: string[] = []
   const own = join(folder, 'events')
   mkdirSync(own)
-  const events = new Events(
+  const events = new CiEventLog(
     own,
     () => 5,
     new Progress('quiet'),

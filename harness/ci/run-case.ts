@@ -4,7 +4,7 @@
  */
 import type { Executor, Job, RunResult } from '../executor/executor.ts'
 import { measureReproduction, withSeeds } from '../executor/reproduction.ts'
-import { isSeeded } from '../minimize/finding.ts'
+import { hasSeededBug } from '../minimize/finding.ts'
 import { backends } from '../run/backends.ts'
 import { listChangedInputs } from '../vm/machine.ts'
 import type { Case } from './case.ts'
@@ -25,7 +25,7 @@ export const runCase = async (
   // A seeded bug must show its anomalies and no others. In a correct build, any violation counts.
   const isShown = (result: RunResult): boolean =>
     result.verdict.outcome === 'violation' &&
-    (!isSeeded(finding) || concludeCase(one, result).outcome === 'valid')
+    (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
   if (isShown(own) || ['error', 'interrupted'].includes(own.verdict.outcome)) return own
   const seeds: number[] = []
   await measureReproduction({

@@ -7,7 +7,7 @@ import type { CaseRecord } from '../../results/ci/record.ts'
 import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../results/outcome.ts'
 import { withConfidenceInterval } from '../../results/violation-share.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
-import { measureReproduction, repetitionsOf } from '../executor/reproduction.ts'
+import { measureReproduction, repeatJob } from '../executor/reproduction.ts'
 import { runConcurrently } from '../promises.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
@@ -91,7 +91,7 @@ class Attempts {
     let nth = 0
     const share = await measureReproduction({
       executor,
-      jobs: repetitionsOf({ spec: last.run, keep: 'never' }, config.again),
+      jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
       isEnough: () => !timeBudget.fits(one),
       onResult: ({ verdict: { outcome } }) =>
         emit({ event: 'again', name: one.name, nth: ++nth, outcome }),

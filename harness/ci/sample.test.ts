@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import type { FindingPlan } from '../../results/finding.ts'
 import type { Case } from './case.ts'
 import { sampleCases } from './sample.ts'
-import { caseOf } from './testing/cases.ts'
+import { makeCase } from './testing/cases.ts'
 
 const FAULTS = ['none', 'kill', 'pause', 'partition']
 /** 2 workloads × 4 faults × 10 seeds. */
 const matrix: readonly Case[] = ['register', 'set'].flatMap((workload) =>
   FAULTS.flatMap((faults) =>
     Array.from({ length: 10 }, (_, seed) =>
-      caseOf(`${workload} ${faults} ${seed}`, { workload, seed }, { faults }),
+      makeCase(`${workload} ${faults} ${seed}`, { workload, seed }, { faults }),
     ),
   ),
 )
@@ -41,7 +41,7 @@ test('the same seed gives the same sample, and another seed a different one', ()
 })
 
 test('findings come first, then simulations, then containers that fit into the budget', () => {
-  const finding = caseOf('finding', {}, { finding: {} as FindingPlan })
+  const finding = makeCase('finding', {}, { finding: {} as FindingPlan })
   const simulated = matrix.map(
     (one, nth): Case => ({ ...one, run: { ...one.run, cluster: nth % 2 ? 'sim' : 'docker' } }),
   )

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { estimateMs as estimateRunMs } from '../run/backends.ts'
 import type { Case } from './case.ts'
 import { parseShard, selectShard } from './shard.ts'
-import { caseOf } from './testing/cases.ts'
+import { makeCase } from './testing/cases.ts'
 
 const anyCases = fc
   .array(
@@ -19,7 +19,7 @@ const anyCases = fc
     },
   )
   .map((some) =>
-    some.map(({ timeLimitS, cluster }, nth) => caseOf(`${nth}`, { cluster, timeLimitS })),
+    some.map(({ timeLimitS, cluster }, nth) => makeCase(`${nth}`, { cluster, timeLimitS })),
   )
 
 const estimateMs = ({ run }: Case): number => estimateRunMs(run)
@@ -50,7 +50,7 @@ describe('shards', () => {
     const few = fc.array(fc.integer({ min: 1, max: 600 }), { minLength: 1, maxLength: 7 })
     fc.assert(
       fc.property(few, fc.integer({ min: 1, max: 3 }), (times, of) => {
-        const cases = times.map((timeLimitS, nth) => caseOf(`${nth}`, { timeLimitS }))
+        const cases = times.map((timeLimitS, nth) => makeCase(`${nth}`, { timeLimitS }))
         const loads = Array.from({ length: of }, (_, nth) =>
           sumOf(selectShard(cases, { index: nth + 1, of }).map(estimateMs)),
         )
@@ -63,7 +63,7 @@ describe('shards', () => {
   })
 
   test('are the same on every machine', () => {
-    const cases = Array.from({ length: 20 }, (_, nth) => caseOf(`${nth}`))
+    const cases = Array.from({ length: 20 }, (_, nth) => makeCase(`${nth}`))
     const again = cases.map((one) => ({ ...one }))
     for (const index of [1, 2, 3])
       expect(selectShard(again, { index, of: 3 }).map(({ name }) => name)).toEqual(

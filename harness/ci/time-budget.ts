@@ -61,7 +61,10 @@ export class TimeBudget {
   /** Improves estimates with the duration of a finished case, ms. */
   recordDuration(one: Case, tookMs: number): void {
     const { took, estimated } = this.seen.get(one.run.cluster) ?? { took: 0, estimated: 0 }
-    this.seen.set(one.run.cluster, { took: took + tookMs, estimated: estimated + estimateMs(one.run) })
+    this.seen.set(one.run.cluster, {
+      took: took + tookMs,
+      estimated: estimated + estimateMs(one.run),
+    })
   }
 
   close(): void {

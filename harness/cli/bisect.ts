@@ -3,15 +3,20 @@ import { join } from 'node:path'
 import { conclude, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
-import { type Bisection, bisect, concludeBisection, type Step } from '../campaign/bisect.ts'
+import {
+  type Bisection,
+  type BisectionStep,
+  bisect,
+  concludeBisection,
+} from '../campaign/bisect.ts'
 import { type Build, listCommits, listVersions, measureBuilds } from '../campaign/builds.ts'
 import { UsageError } from '../errors.ts'
 import { withExecutors } from '../library/commands/execution.ts'
-import type { Recorded } from '../replay/recorded.ts'
+import type { RecordedRun } from '../replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createContext } from './execution.ts'
-import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
-import { runsOption, storeOf } from './shared-options.ts'
+import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
+import { resolveStore, runsOption } from './shared-options.ts'
 
 const options = {
   versions: {
@@ -33,11 +38,11 @@ const options = {
     summary: 'number of runs in which the newest build must show the anomaly',
     default: 30,
   },
-  ...recordedOptions,
+  ...recordedRunOptions,
 } as const
 
 export const bisectCommand = defineCommand({
-  positional: recordedArgument,
+  positional: recordedRunArgument,
   parameters: { image: 'as recorded' },
   options,
   examples: [
@@ -46,7 +51,7 @@ export const bisectCommand = defineCommand({
     ['bisect findings/my-db/lost --commits v1.0..main --build make', 'the commit that caused it'],
   ],
   async run(args, signal) {
-    const recorded = await openRecorded('bisect', args)
+    const recorded = await openRecordedRun('bisect', args)
     const { run: spec, anomaly } = recorded
     if (anomaly === undefined)
       throw new UsageError(
@@ -54,11 +59,11 @@ export const bisectCommand = defineCommand({
       )
     const builds = await listBuilds(args, recorded)
     // These runs get their own folder, so that they do not change what `latest` refers to.
-    const context = createContext(args, join(storeOf(args), storeFolders.bisect), signal)
+    const context = createContext(args, join(resolveStore(args), storeFolders.bisect), signal)
     const { printLine } = context
     printLine(`looking for ${anomaly} in ${builds.length} builds`)
-    const steps: Step<Build>[] = []
-    const report = (step: Step<Build>): void => {
+    const steps: BisectionStep<Build>[] = []
+    const report = (step: BisectionStep<Build>): void => {
       steps.push(step)
       if (!args.json) console.log(`${step.state.padEnd(7)}  ${step.build.name}: ${step.says}`)
     }
@@ -86,7 +91,7 @@ export const bisectCommand = defineCommand({
 
 const listBuilds = async (
   args: Arguments<typeof options>,
-  { found, run }: Recorded,
+  { found, run }: RecordedRun,
 ): Promise<readonly Build[]> => {
   const ways = ['versions', 'images', 'commits'] as const
   const [way = 'versions', other] = ways.filter((name) => args[name] !== undefined)

@@ -77,13 +77,13 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
   const options = ['-w', 'unique-ids', '--nodes', '2', '--time-limit', '1', '--rate', '50']
   expect((await schism('test', '--program', 'node ids.cjs', ...options)).exitCode).toBe(1)
   const { exitCode, stdout } = await schism(
-      'bisect',
-      'latest',
-      '--commits',
-      'HEAD~4..HEAD',
-      '--build',
-      'node --check ids.cjs',
-      '--json',
+    'bisect',
+    'latest',
+    '--commits',
+    'HEAD~4..HEAD',
+    '--build',
+    'node --check ids.cjs',
+    '--json',
   )
   const document = JSON.parse(stdout)
   expect(jsonOutputSchemas.bisect!.parse(document)).toEqual(document)

@@ -8,7 +8,7 @@ import { formatReplayCommand } from '../../results/replay-command.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { files, withFileError } from '../../results/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { countRuns, describeConfiguration, openRecord } from '../campaign/record.ts'
+import { countRuns, describeConfiguration, openCampaignRecord } from '../campaign/record.ts'
 import { classifyError } from '../classify-error.ts'
 import { UsageError } from '../errors.ts'
 import { withHunt } from '../library/commands/open-hunt.ts'
@@ -16,7 +16,7 @@ import { listUserFiles, readInputs } from '../queue/inputs.ts'
 import { defineCommand, printJson, warn } from './command.ts'
 import { createContext } from './execution.ts'
 import { huntOptions, huntParameters, parseHuntRequest } from './hunt-options.ts'
-import { storeOf } from './shared-options.ts'
+import { resolveStore } from './shared-options.ts'
 import { systemArgument } from './system-options.ts'
 
 export const campaignCommand = defineCommand({
@@ -44,13 +44,13 @@ export const campaignCommand = defineCommand({
   async run(args, signal) {
     if (args.campaign !== undefined && !/^\w[\w.-]*$/.test(args.campaign))
       throw new UsageError(`--campaign ${args.campaign}: expected letters, digits, ., - and _`)
-    const context = createContext(args, storeOf(args), signal)
+    const context = createContext(args, resolveStore(args), signal)
     return withHunt('campaign', parseHuntRequest(args), context, async (opened) => {
       const { hunt, store, queue } = opened
       const name = args.campaign ?? hunt.system
       const folder = join(getCampaignsFolder(store), name)
       const configuration = describeConfiguration(hunt, readInputs(listUserFiles(hunt)))
-      const record = openRecord(folder, name, configuration, warn)
+      const record = openCampaignRecord(folder, name, configuration, warn)
       withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
       record.nextSeed = args.parameters.seed ?? record.nextSeed
       if (queue) record.queue = queue.shownAddress

@@ -66,7 +66,13 @@ test('an incomplete last line is ignored, and Ctrl-C prints the result so far', 
 test('a run ended by --stop-on-violation has the violation in its history, and exits with 1', async () => {
   cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'store.mjs'))
   const { exitCode, stdout } = await schism(
-    'test', '--program', 'node store.mjs lose-writes', '--workload', 'lin-kv', '--nodes', '1',
+    'test',
+    '--program',
+    'node store.mjs lose-writes',
+    '--workload',
+    'lin-kv',
+    '--nodes',
+    '1',
     ...'--seed 1 --rate 50 --time-limit 150 --stop-on-violation --json'.split(' '),
   )
   const { folder, results } = JSON.parse(stdout)

@@ -1,9 +1,9 @@
 /** `schism check` at levels of consistency and isolation. */
 import { rmSync } from 'node:fs'
 import { afterAll, describe, expect, test } from 'vitest'
-import { ednFolder, event, staleRead } from '../testing/edn-files.ts'
+import { createEdnFolder, event, staleRead } from '../testing/edn-files.ts'
 
-const { folder, schism, judged, file } = ednFolder()
+const { folder, schism, judged, file } = createEdnFolder()
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const stale = file('stale.edn', staleRead)

@@ -1,7 +1,7 @@
 /** Decides when `schism check` uses more than one thread. */
 import { statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import type { Slots } from '../executor/slots.ts'
+import type { CoreSemaphore } from '../executor/slots.ts'
 
 /** Inputs up to this total size start on one thread, which usually finishes them within `DELAY_MS`. */
 const SMALL_BYTES = 2 ** 20
@@ -13,7 +13,11 @@ const POLL_MS = 200
  * Gives small files to one thread at first. Each thread loads and compiles the checkers again, which costs more than
  * checking its share. A small history may still be hard, so the other threads join after a moment.
  */
-export const delayMoreThreads = (slots: Slots, threads: number, paths: readonly string[]): void => {
+export const delayMoreThreads = (
+  slots: CoreSemaphore,
+  threads: number,
+  paths: readonly string[],
+): void => {
   const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0)
   if (threads > 1 && bytes <= SMALL_BYTES) void slots.use(threads - 1, waitForDelay)
 }

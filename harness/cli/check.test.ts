@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { Conclusion } from '../../results/outcome.ts'
-import { ednFolder, event, staleRead } from '../testing/edn-files.ts'
+import { createEdnFolder, event, staleRead } from '../testing/edn-files.ts'
 
 const root = join(import.meta.dirname, '..', '..')
-const { folder, schism, judged, file } = ednFolder()
+const { folder, schism, judged, file } = createEdnFolder()
 afterAll(() => rmSync(folder, { recursive: true }))
 
 /**

@@ -10,7 +10,7 @@ import type { VerdictRecord } from '../../results/run.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
-import { Slots } from '../executor/slots.ts'
+import { CoreSemaphore } from '../executor/slots.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'
 import { JudgePool } from '../judge/pool.ts'
@@ -20,11 +20,11 @@ import { type Arguments, defineCommand, printJson, splitLists, warn } from './co
 import { findHistory, historyArgument } from './history-argument.ts'
 import {
   budgetOption,
-  checkLimitsOf,
   checkOptions,
+  parseCheckLimits,
   parsePairs,
+  parseReadOptions,
   readOptions,
-  readOptionsOf,
   storeOption,
 } from './shared-options.ts'
 
@@ -116,19 +116,22 @@ async function checkHistories(
   const ownFiles = await readOwnFiles(args)
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
   const show = args.witness ? ('witness' as const) : undefined
-  const how = { ...readOptionsOf(args), ...defined({ choice, show, ownFiles }) }
+  const how = { ...parseReadOptions(args), ...defined({ choice, show, ownFiles }) }
   const paths = await Promise.all(args.input.map((text) => findHistory(args, text)))
   const inputs = paths.map((path): JudgeInput => ({ path, ...how }))
   const threads = Math.min(inputs.length, availableParallelism())
   const output = args.json ? 'json' : args.quiet ? 'headline' : 'report'
-  const limits = checkLimitsOf({ ...args, 'check-timeout': args['check-timeout'] ?? args.budget })
+  const limits = parseCheckLimits({
+    ...args,
+    'check-timeout': args['check-timeout'] ?? args.budget,
+  })
   if (args.follow) {
     const { followHistory } = await import('./check-follow.ts')
     const options = { limits, output, budgetMs: args.budget, signal } as const
     return printVerdicts([followHistory(inputs, options)], output)
   }
   const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
-  const slots = new Slots(threads)
+  const slots = new CoreSemaphore(threads)
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
   const check = async (input: JudgeInput, nth: number): Promise<JudgeResult> => {

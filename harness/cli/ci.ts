@@ -18,7 +18,7 @@ import { Progress } from '../run/progress.ts'
 import { defineCommand, warn } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import { parseOutputFormat, reportOptions } from './merge.ts'
-import { budgetOption, queueAddressOf } from './shared-options.ts'
+import { budgetOption, resolveQueueAddress } from './shared-options.ts'
 
 export const ciCommand = defineCommand({
   positional: {
@@ -70,7 +70,7 @@ export const ciCommand = defineCommand({
       source,
       config,
       catalog,
-      hasEngine: await hasContainerEngine(queueAddressOf(args)),
+      hasEngine: await hasContainerEngine(resolveQueueAddress(args)),
       resolvePath,
       warn,
     })

@@ -100,10 +100,10 @@ export const defineCommand = <const P extends CommandOptions, const O extends Co
 ): CommandDefinition => command as unknown as CommandDefinition
 
 /** The flag that yargs' shell scripts pass to ask for completions. */
-export const COMPLETE = '--get-yargs-completions'
+export const COMPLETION_FLAG = '--get-yargs-completions'
 
 /** Replaces `-` (standard input or output) while yargs parses, because yargs would drop it. */
-export const DASH = '\u0000-'
+export const DASH_PLACEHOLDER = '\u0000-'
 
 const parameterGroups: Readonly<Partial<Record<ParameterName, keyof typeof optionGroups>>> = {
   faults: 'faults',
@@ -196,7 +196,9 @@ export const parseArguments = (command: Command, given: Readonly<Record<string, 
 }
 
 const readTexts = (value: unknown): readonly string[] =>
-  value === undefined ? [] : [value].flat().map((one) => (one === DASH ? '-' : String(one)))
+  value === undefined
+    ? []
+    : [value].flat().map((one) => (one === DASH_PLACEHOLDER ? '-' : String(one)))
 
 const parseOnce = (
   name: string,

@@ -13,7 +13,7 @@ import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import { commandIn } from '../testing/command.ts'
 import { chooseForceColor } from './colours.ts'
-import { commands, commandsFor } from './commands.ts'
+import { commands, loadCommands } from './commands.ts'
 import { createParser } from './parser.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -256,7 +256,7 @@ describe('the CLI', () => {
     [['runs', '--lmit', '5'], /unknown option --lmit; did you mean "limit"\?/],
     [['runs', '--colr', 'red'], /unknown option --colr; did you mean "color"\?/],
   ])('%j is rejected with a one-line error', async (args, says) => {
-    const known = await commandsFor(args[0])
+    const known = await loadCommands(args[0])
     const cli = createParser(args, { known, signal: new AbortController().signal, done: () => {} })
     const refused = await (async () => cli.parseAsync())().catch((error: Error) => error)
     expect(refused).toMatchObject({ message: expect.stringMatching(says) })

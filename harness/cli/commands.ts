@@ -136,7 +136,7 @@ export const commands: Readonly<Record<string, () => Promise<Command>>> = Object
 )
 
 /** Loads the command with this name, or all commands if there is none. */
-export const commandsFor = (name = ''): Promise<readonly Command[]> => {
+export const loadCommands = (name = ''): Promise<readonly Command[]> => {
   const chosen = Object.hasOwn(commands, name) ? [commands[name]!] : Object.values(commands)
   return Promise.all(chosen.map((load) => load()))
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { listPlugInNames, loadCatalog } from '../catalog.ts'
 import { completeWords } from './complete.ts'
-import { scriptFor } from './completion.ts'
+import { makeCompletionScript } from './completion.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-completion-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -54,7 +54,7 @@ test('works in bash with the generated script', async () => {
   const schism = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
   const script = `
     schism() { ${process.execPath} ${schism} "$@"; }
-    ${await scriptFor('bash')}
+    ${await makeCompletionScript('bash')}
     COMP_WORDS=(schism test raft --workload re) COMP_CWORD=4
     _schism_yargs_completions
     printf '%s\\n' "\${COMPREPLY[@]}"`
@@ -68,5 +68,5 @@ test.each([
   ['zsh', /compdef _schism_yargs_completions schism/],
   ['fish', /complete -f -c schism -a '\(SHELL=fish schism .*commandline -opc/],
 ])('generates a script for %s', async (shell, says) => {
-  expect(await scriptFor(shell)).toMatch(says)
+  expect(await makeCompletionScript(shell)).toMatch(says)
 })

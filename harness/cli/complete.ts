@@ -6,18 +6,18 @@
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, listRuns, StoreError } from '../../results/store.ts'
 import { listPlugInNames } from '../catalog.ts'
-import { COMPLETE, type Command, listOptions } from './command.ts'
-import { commandsFor } from './commands.ts'
+import { COMPLETION_FLAG, type Command, listOptions } from './command.ts'
+import { loadCommands } from './commands.ts'
 import { createParser } from './parser.ts'
 
 /** Completes the last word; the first word is the program. */
 export const completeWords = async ([, ...words]: readonly string[]): Promise<
   readonly string[]
 > => {
-  const known = await commandsFor(words.find((word) => !word.startsWith('-')))
+  const known = await loadCommands(words.find((word) => !word.startsWith('-')))
   const names = listMatchingNames(words, known)
   if (names !== undefined) return names
-  const asked = [COMPLETE, 'schism', ...words]
+  const asked = [COMPLETION_FLAG, 'schism', ...words]
   const cli = createParser(asked, { known, signal: new AbortController().signal, done: () => {} })
     // Turn validation off, because an incomplete command line is usually invalid.
     .strict(false)

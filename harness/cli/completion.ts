@@ -2,7 +2,7 @@
 
 import yargs from 'yargs'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { type Arguments, COMPLETE, defineCommand, printJson } from './command.ts'
+import { type Arguments, COMPLETION_FLAG, defineCommand, printJson } from './command.ts'
 
 const positional = {
   shell: {
@@ -25,7 +25,7 @@ export const completionCommand = defineCommand({
 
 async function completion(args: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
   const { shell } = args
-  const script = await scriptFor(shell)
+  const script = await makeCompletionScript(shell)
   if (args.json) printJson({ shell, script })
   else console.log(script)
   return [VALID]
@@ -36,7 +36,7 @@ async function completion(args: Arguments<typeof positional>): Promise<readonly 
  * current one, so the script sets it. The fish script omits the program name and an empty last word, unlike the others,
  * so they are added.
  */
-export const scriptFor = async (shell: string): Promise<string> => {
+export const makeCompletionScript = async (shell: string): Promise<string> => {
   process.env.SHELL = shell
   const text = await new Promise<string>((done) => {
     void yargs()
@@ -47,6 +47,6 @@ export const scriptFor = async (shell: string): Promise<string> => {
   })
   return text
     .trimEnd()
-    .replace(`schism ${COMPLETE}`, () => `SHELL=${shell} schism ${COMPLETE}`)
+    .replace(`schism ${COMPLETION_FLAG}`, () => `SHELL=${shell} schism ${COMPLETION_FLAG}`)
     .replace('(commandline -o)[2..-1]', () => '(commandline -opc) (commandline -ct)')
 }

@@ -1,9 +1,9 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { ednFolder, staleRead } from '../testing/edn-files.ts'
+import { createEdnFolder, staleRead } from '../testing/edn-files.ts'
 
-const { folder, schism, judged, file } = ednFolder()
+const { folder, schism, judged, file } = createEdnFolder()
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const stale = file('stale.edn', staleRead)

@@ -9,7 +9,7 @@ import { messageOf, UsageError } from '../errors.ts'
 import { loadHistory } from '../judge/input.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { findHistory, historyArgument } from './history-argument.ts'
-import { readOptions, readOptionsOf, storeOption } from './shared-options.ts'
+import { parseReadOptions, readOptions, storeOption } from './shared-options.ts'
 
 const positional = { input: { ...historyArgument, isRequired: true } } as const
 
@@ -50,7 +50,7 @@ async function convert(
     throw new UsageError(
       '--json: needs --output, because the history is written to standard output',
     )
-  const { history, notes } = await loadHistory({ path, ...readOptionsOf(args) })
+  const { history, notes } = await loadHistory({ path, ...parseReadOptions(args) })
   if (!args.quiet) for (const note of notes) console.error(`schism: ${note}`)
   if (!history.hasRealTime)
     console.error(

@@ -6,7 +6,7 @@ import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { differenceText } from '../../results/report/difference-text.ts'
 import { findRunFolder } from '../replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
-import { runArgument, storeOf, storeOption } from './shared-options.ts'
+import { resolveStore, runArgument, storeOption } from './shared-options.ts'
 
 const positional = { run: runArgument, other: runArgument }
 
@@ -23,7 +23,7 @@ export const diffCommand = defineCommand({
 async function diff(
   args: Arguments<typeof positional & typeof storeOption>,
 ): Promise<readonly Conclusion[]> {
-  const store = storeOf(args)
+  const store = resolveStore(args)
   const [one, other] = [args.run, args.other].map((text) =>
     loadComparisonSide(findRunFolder(store, text)),
   )

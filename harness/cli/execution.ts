@@ -3,11 +3,11 @@ import type { CommandContext } from '../library/commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { type Arguments, warn } from './command.ts'
 import {
-  checkLimitsOf,
   checkOptions,
   jobsOption,
-  queueAddressOf,
+  parseCheckLimits,
   queueOption,
+  resolveQueueAddress,
 } from './shared-options.ts'
 
 export const executionOptions = { ...jobsOption, ...queueOption, ...checkOptions }
@@ -23,9 +23,9 @@ export const createContext = (
   progress = createProgress(args),
 ): CommandContext & { readonly progress: Progress } => ({
   store,
-  limits: checkLimitsOf(args),
+  limits: parseCheckLimits(args),
   jobs: args.jobs,
-  queueAddress: queueAddressOf(args),
+  queueAddress: resolveQueueAddress(args),
   progress,
   printLine: (line) => progress.printLine(line),
   warn,

@@ -179,13 +179,20 @@ const listScenarios = (where: string, command: string) => {
 
 describe.each(['locally', 'through a queue'])('%s', (where) => {
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(listScenarios(where, name))('exits with the documented code in the scenario "%s"', { tags: ['matrix'] }, async (_, scenario) => {
-      const { exitCode, stdout, stderr } = await execute(scenario, [
-        ...(await makeArguments(scenario)),
-        name === 'ci' ? '--output' : '--store', scenario.store ?? `store-${count++}`,
-        ...(where === 'locally' ? ['--jobs', '1'] : ['--queue', queue.address]),
-      ])
-      expect(exitCode, `${stdout}\n${stderr}`).toBe(name === 'bisect' ? scenario.bisect : scenario.code)
-    })
+    test.each(listScenarios(where, name))(
+      'exits with the documented code in the scenario "%s"',
+      { tags: ['matrix'] },
+      async (_, scenario) => {
+        const { exitCode, stdout, stderr } = await execute(scenario, [
+          ...(await makeArguments(scenario)),
+          name === 'ci' ? '--output' : '--store',
+          scenario.store ?? `store-${count++}`,
+          ...(where === 'locally' ? ['--jobs', '1'] : ['--queue', queue.address]),
+        ])
+        expect(exitCode, `${stdout}\n${stderr}`).toBe(
+          name === 'bisect' ? scenario.bisect : scenario.code,
+        )
+      },
+    )
   })
 })

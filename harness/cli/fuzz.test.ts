@@ -26,10 +26,10 @@ import { mutatedArgv, mutatedData, mutatedText } from '../testing/mutations.ts'
 import { createComposeSystem } from '../user-systems/compose-system.ts'
 import { resolveSystem } from '../user-systems/resolve.ts'
 import type { Command } from './command.ts'
-import { commandsFor } from './commands.ts'
+import { loadCommands } from './commands.ts'
 import { replaceMaelstromOptions } from './maelstrom-options.ts'
 import { createParser } from './parser.ts'
-import { plugInOptionsOf } from './shared-options.ts'
+import { parsePlugInOptions } from './shared-options.ts'
 import { parseSystem } from './system-options.ts'
 
 const catalog = await loadCatalog()
@@ -79,7 +79,7 @@ const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
   const { parameters } = args
   const cluster = system.cluster?.name ?? 'docker'
-  const options = plugInOptionsOf(args as never)
+  const options = parsePlugInOptions(args as never)
   planRun(makeRequest({ system, cluster, parameters, options, warn }), system.catalog)
   return []
 }
@@ -88,7 +88,7 @@ test('mutated command lines are accepted or refused, without a crash or a hang',
   const more = ['--', '-', '--x.y', '--no-seed', '--seed.a=1', '--__proto__', '-o', '=', '1e9h']
   const inputs = fc.oneof(...commandLines.map((argv) => mutatedArgv(argv, more)))
   await fuzz(200, inputs, async (argv) => {
-    const [command] = await commandsFor(argv[0])
+    const [command] = await loadCommands(argv[0])
     const known = [{ ...command!, run: argv[0] === 'test' ? planTest : async () => [] }]
     const signal = new AbortController().signal
     const parser = createParser(replaceMaelstromOptions(argv), { known, signal, done: warn })

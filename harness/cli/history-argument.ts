@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
 import type { Values } from './command.ts'
-import { storeOf, type storeOption } from './shared-options.ts'
+import { resolveStore, type storeOption } from './shared-options.ts'
 
 export const historyArgument = {
   type: 'text',
@@ -19,7 +19,7 @@ export const findHistory = async (
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
   // Import this module on demand, because it loads the schemas of all stored files.
   const { findRunFolder } = await import('../replay/find-run.ts')
-  return findRunFolder(storeOf(args), text)
+  return findRunFolder(resolveStore(args), text)
 }
 
 /** Whether an argument is a file path. `CAMPAIGN/F1` and `STORE/latest` contain a slash, but name a finding and a run. */

@@ -116,7 +116,8 @@ describe('a finding', () => {
   test('from another schism version still runs, with a warning for each difference', async () => {
     const options = { bug: 'RA3', colour: 'blue' }
     const { exitCode, stderr } = await replay(
-      '--plan', changed('old', { schism: '0.0.1', options }),
+      '--plan',
+      changed('old', { schism: '0.0.1', options }),
     )
     // With other options, the run may not show the violation.
     expect([0, 1, 2]).toContain(exitCode)

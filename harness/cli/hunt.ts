@@ -8,9 +8,9 @@ import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
-import { conclusionFields, recordCase } from '../ci/case-record.ts'
+import { deriveOutcomeFields, recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'
-import { coverageDocument, describeCounts } from '../hunt/coverage.ts'
+import { coverageToJson, describeCounts } from '../hunt/coverage.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../library/commands/hunt.ts'
 import { minimizedRunToJson } from '../library/commands/minimized.ts'
@@ -18,7 +18,7 @@ import { formatPlugIns } from '../run/own-files.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
 import { huntOptions, huntParameters, parseHuntRequest } from './hunt-options.ts'
-import { junitOption, seedsOption, storeOf } from './shared-options.ts'
+import { junitOption, resolveStore, seedsOption } from './shared-options.ts'
 import { systemArgument } from './system-options.ts'
 
 const options = {
@@ -44,7 +44,7 @@ export const huntCommand = defineCommand({
       if (args.junit !== undefined) junit = new JUnitFile(args.junit)
     }
     const request = { ...parseHuntRequest(args), seeds: args.seeds, all: args.all, onStart }
-    const hunted = await executeHunt(request, createContext(args, storeOf(args), signal))
+    const hunted = await executeHunt(request, createContext(args, resolveStore(args), signal))
     await junit?.write([recordHunt(hunted, formatHuntCommand(hunted.hunt, args))])
     if (args.json) printDocument(hunted)
     else console.log(describeHuntReport(hunted))
@@ -58,7 +58,7 @@ const printDocument = ({ coverage, summary, minimized }: HuntReport): void =>
     reasons: summary.reasons,
     tookMs: Math.round(coverage.tookMs),
     ...(minimized && minimizedRunToJson(minimized)),
-    coverage: coverageDocument(coverage),
+    coverage: coverageToJson(coverage),
     trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })
 
@@ -100,7 +100,7 @@ const recordHunt = (
     faults: hunt.faults?.join(',') ?? 'any',
     cluster: hunt.cluster,
     seed: runs[0]?.seed ?? 0,
-    ...conclusionFields(summary),
+    ...deriveOutcomeFields(summary),
     says: summary.reasons[0]?.message ?? describeCounts(coverage),
     ...defined({ expected: summary.expected }),
     tookMs,

@@ -140,7 +140,9 @@ const readNodesFile = (file: string): string => {
  * Finds the node count and the node names. `--nodes` takes names in Maelstrom and a number in schism; a number takes
  * precedence.
  */
-const findNodes = ({ given }: SplitArguments): { count: string | undefined; names: readonly string[] } => {
+const findNodes = ({
+  given,
+}: SplitArguments): { count: string | undefined; names: readonly string[] } => {
   const nodes = given.get('nodes') ?? []
   const isNumber = (text: string): boolean => /^[-\d.]*$/.test(text)
   const count = given.get('node-count')?.at(-1) ?? nodes.findLast(isNumber)
@@ -195,7 +197,8 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   const workload =
     given.get('workload')?.at(-1) ?? (given.has('bin') && isNewRun ? 'lin-kv' : undefined)
   const { count, names: listed } = findNodes(words)
-  const names = hasDefaults && count === undefined && listed.length === 0 ? DEFAULT_NODE_NAMES : listed
+  const names =
+    hasDefaults && count === undefined && listed.length === 0 ? DEFAULT_NODE_NAMES : listed
   const nodes = Number(count ?? (names.length || DEFAULT_NODE_NAMES.length))
   const concurrency = (given.get('concurrency')?.at(-1) ?? (hasDefaults ? '1n' : undefined))
     // An invalid node count is reported elsewhere.

@@ -8,14 +8,14 @@ import {
   type Command,
   type CommandOption,
   commonOptions,
-  DASH,
+  DASH_PLACEHOLDER,
   listOptions,
   toYargsModule,
 } from './command.ts'
 import { commands } from './commands.ts'
 import { maelstromOptions } from './maelstrom-options.ts'
 
-export interface Parsing {
+export interface ParserOptions {
   readonly known: readonly Command[]
   readonly signal: AbortSignal
   /** Receives the command's conclusions. */
@@ -23,8 +23,11 @@ export interface Parsing {
 }
 
 /** Creates a parser that runs the command named in the arguments. @throws UsageError while parsing */
-export const createParser = (argv: readonly string[], { known, signal, done }: Parsing): Argv => {
-  const cli = yargs(argv.map((word) => (word === '-' ? DASH : word)))
+export const createParser = (
+  argv: readonly string[],
+  { known, signal, done }: ParserOptions,
+): Argv => {
+  const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
     .scriptName('schism')
     // Declared globally, so that yargs does not take the command's name as the value of one of these flags.
     .boolean(Object.keys(commonOptions))
@@ -80,7 +83,7 @@ const explainParseError = (
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []
   return given === undefined
     ? message.replaceAll(/\s*\n\s*/g, ' ')
-    : `unexpected argument ${JSON.stringify(given === DASH ? '-' : given)}`
+    : `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}`
 }
 
 /** The name of an option in a word: `--no-color` is `color`. */

@@ -2,11 +2,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Command, listOptions } from './command.ts'
-import { commandsFor } from './commands.ts'
+import { loadCommands } from './commands.ts'
 import { createParser } from './parser.ts'
 import { parsePlainArguments } from './plain-arguments.ts'
 
-const all = await commandsFor()
+const all = await loadCommands()
 
 const parseWithYargs = async (command: Command, argv: readonly string[]): Promise<unknown> => {
   let parsed: unknown

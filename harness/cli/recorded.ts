@@ -5,23 +5,23 @@ import { defined } from '../../results/defined.ts'
 import { whyVmUnsupported } from '../platform.ts'
 import { findRunArgument } from '../replay/find-run.ts'
 import {
-  loadRecorded,
-  type NamedCode,
-  type Recorded,
+  loadRecordedRun,
+  type RecordedRun,
   type ReplayOverrides,
+  type UserNamedCode,
 } from '../replay/recorded.ts'
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {
+  parsePlugInOptions,
   plugInOptions,
-  plugInOptionsOf,
+  resolveStore,
   runArgument,
-  storeOf,
   storeOption,
 } from './shared-options.ts'
 import { parseSystem, systemOptions } from './system-options.ts'
 
-export const recordedArgument = { run: runArgument }
+export const recordedRunArgument = { run: runArgument }
 
 /** Options that name the user's own system again. A stored run may be untrusted, so its code runs only if the user names it. */
 const ownSystemOptions = {
@@ -33,7 +33,7 @@ const ownSystemOptions = {
   ...systemOptions,
 } as const
 
-export const recordedOptions = {
+export const recordedRunOptions = {
   ...ownSystemOptions,
   ...plugInOptions,
   workload: {
@@ -47,23 +47,23 @@ export const recordedOptions = {
 } as const
 
 /** Loads the run that the command names, and its system. @throws UsageError, StoreError */
-export const openRecorded = async (
+export const openRecordedRun = async (
   command: string,
-  args: Arguments<typeof recordedArgument & typeof recordedOptions>,
+  args: Arguments<typeof recordedRunArgument & typeof recordedRunOptions>,
   changes: ReplayOverrides = {},
-): Promise<Recorded> => {
-  const found = findRunArgument(storeOf(args), args.run)
+): Promise<RecordedRun> => {
+  const found = findRunArgument(resolveStore(args), args.run)
   const names = Object.keys(ownSystemOptions) as readonly (keyof typeof ownSystemOptions)[]
   const hasSystem = names.some((name) => [args[name] ?? []].flat().length > 0)
   const store = args.store === storeOption.store.default ? [] : ['--store', args.store]
-  const named: NamedCode = {
+  const named: UserNamedCode = {
     command: `npx schism ${[command, args.run, ...store].map(quote).join(' ')}`,
     ...defined({ workload: args.workload, image: args.parameters.image }),
     ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
     ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
   }
   const load = (cluster: ReplayOverrides['cluster']) =>
-    loadRecorded(found, { ...changes, cluster, options: plugInOptionsOf(args) }, named)
+    loadRecordedRun(found, { ...changes, cluster, options: parsePlugInOptions(args) }, named)
   let recorded = await load(changes.cluster)
   // A queue worker may be able to run the virtual machine even if this host cannot.
   const isChosen = changes.cluster !== undefined || args.queue !== undefined

@@ -13,13 +13,13 @@ import { judgeRun } from '../judge/judge.ts'
 import type { Executors } from '../library/commands/execution.ts'
 import { exploreBranches } from '../replay/branches.ts'
 import { describeDivergence } from '../replay/divergence.ts'
-import type { Recorded } from '../replay/recorded.ts'
+import type { RecordedRun } from '../replay/recorded.ts'
 import { MachineShell, readCommand } from '../replay/shell.ts'
 import { findStop, parseStopAt, readHistoryLines, type StopAt } from '../replay/stop-at.ts'
 import type { Progress } from '../run/progress.ts'
 import { type Arguments, type CommandOptions, printJson, warn } from './command.ts'
 import type { repetitionOptions } from './run-jobs.ts'
-import { checkLimitsOf, type checkOptions } from './shared-options.ts'
+import { type checkOptions, parseCheckLimits } from './shared-options.ts'
 
 export const machineOptions = {
   'stop-at': {
@@ -45,7 +45,7 @@ type MachineArguments = Arguments<
 >
 
 interface Replay {
-  readonly recorded: Recorded
+  readonly recorded: RecordedRun
   readonly execution: Executors
   readonly progress: Progress
   readonly signal: AbortSignal
@@ -72,7 +72,7 @@ export const openVmShell = async (
   const command = await readCommand(args.exec)
   const printLine = (line: string): void => progress.printLine(line)
   return withTempFolder((store) =>
-    withLocalExecutor({ store, limits: checkLimitsOf(args), printLine }, async (executor) => {
+    withLocalExecutor({ store, limits: parseCheckLimits(args), printLine }, async (executor) => {
       const visit = { ...replay, executor, stop, command, gdbPort: args.gdb }
       const { folder = '', isChanged } = recorded
       const needed = join(folder, 'log' in stop ? files.logs : files.history)
@@ -137,7 +137,10 @@ const stopRun = async (visit: Visit, known: string): Promise<Conclusion | undefi
 const BRANCHES_MS = 600_000
 
 /** Finds when the violation became inevitable, and adds that to the report of a new replay. */
-export const branch = async (args: MachineArguments, replay: Replay): Promise<Conclusion> => {
+export const replayWithBranches = async (
+  args: MachineArguments,
+  replay: Replay,
+): Promise<Conclusion> => {
   const { recorded, progress, signal } = replay
   const { executor } = replay.execution
   progress.printLine('executing the run itself')
@@ -171,7 +174,7 @@ export const branch = async (args: MachineArguments, replay: Replay): Promise<Co
   })
   const branches: BranchesRecord = { version: 1, anomaly, moments }
   writeAtomically(folder, BRANCHES_FILE, `${JSON.stringify(branches, null, 2)}\n`)
-  await judgeRun({ path: folder, verdict }, checkLimitsOf(args), 'report')
+  await judgeRun({ path: folder, verdict }, parseCheckLimits(args), 'report')
   if (args.json) printJson({ folder, results: [verdict], branches })
   else {
     for (const { atS, violations, runs } of moments) {

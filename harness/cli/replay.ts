@@ -7,10 +7,10 @@ import { withExecutors } from '../library/commands/execution.ts'
 import { planReplay } from '../library/commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
-import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
-import { branch, machineOptions, openVmShell, parseStop } from './replay-machine.ts'
+import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
+import { machineOptions, openVmShell, parseStop, replayWithBranches } from './replay-machine.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
-import { seedsOption, storeOf } from './shared-options.ts'
+import { resolveStore, seedsOption } from './shared-options.ts'
 
 const AS_RECORDED = 'as recorded'
 
@@ -24,11 +24,11 @@ const options = {
   budget: { ...repetitionOptions.budget, usually: 'none; with --branch 10m' },
   seeds: seedsOption,
   ...machineOptions,
-  ...recordedOptions,
+  ...recordedRunOptions,
 } as const
 
 export const replayCommand = defineCommand({
-  positional: recordedArgument,
+  positional: recordedRunArgument,
   parameters: {
     cluster: AS_RECORDED,
     systemVersion: AS_RECORDED,
@@ -59,8 +59,8 @@ export const replayCommand = defineCommand({
       ...parameters,
       isControl: args.control ?? false,
     }
-    const recorded = await openRecorded('replay', args, changes)
-    const context = createContext(args, storeOf(args), signal)
+    const recorded = await openRecordedRun('replay', args, changes)
+    const context = createContext(args, resolveStore(args), signal)
     if (mode !== 'stop-at' && mode !== 'branch') {
       const request = { expect, runs: args.runs, seeds: args.seeds, budgetMs: args.budget }
       return [await runAndReport(args, planReplay(recorded, request), context)]
@@ -75,7 +75,11 @@ export const replayCommand = defineCommand({
     const session = { title: `schism replay ${run.system}`, runs: [run] }
     return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
-      return [await (stop === undefined ? branch(args, replay) : openVmShell(args, replay, stop))]
+      return [
+        await (stop === undefined
+          ? replayWithBranches(args, replay)
+          : openVmShell(args, replay, stop)),
+      ]
     })
   },
 })

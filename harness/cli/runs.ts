@@ -14,7 +14,7 @@ import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { suggestion } from '../suggestion.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
-import { storeOf, storeOption } from './shared-options.ts'
+import { resolveStore, storeOption } from './shared-options.ts'
 
 const list = { type: 'text', repeats: 'option' } as const
 
@@ -52,7 +52,7 @@ export const runsCommand = defineCommand({
 async function runs(args: Arguments<typeof options>): Promise<readonly Conclusion[]> {
   const selection = parseSelection(args)
   const limit = args.limit
-  const store = storeOf(args)
+  const store = resolveStore(args)
   const all = new RunIndex(store).rows()
   const matched = selectRuns(all, selection)
   const shown = matched.slice(0, limit)

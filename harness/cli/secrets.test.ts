@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
-import { findDifference, listNeededVariables, readInputs } from '../queue/inputs.ts'
+import { describeInputMismatch, listNeededVariables, readInputs } from '../queue/inputs.ts'
 import { commandIn } from '../testing/command.ts'
 import { ESCAPE, isLeak, listLeaks, SECRET } from '../testing/leaky.ts'
 import { startSchism } from '../testing/queue.ts'
@@ -147,9 +147,9 @@ test('a worker refuses runs that need an environment variable it does not have',
   for (const name of [...needed, 'PLAIN']) process.env[name] = 'x'
   const inputs = { ...readInputs([]), variables: listNeededVariables(runs) }
   expect(inputs.variables).toEqual(needed)
-  expect(findDifference(inputs)).toBeUndefined()
+  expect(describeInputMismatch(inputs)).toBeUndefined()
   delete process.env.IN_OPTION
-  expect(findDifference(inputs)).toContain('variable IN_OPTION is not set there')
+  expect(describeInputMismatch(inputs)).toContain('variable IN_OPTION is not set there')
 })
 
 // Each case uses a different password, because this process remembers and masks the passwords of earlier commands.

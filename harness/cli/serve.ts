@@ -7,11 +7,11 @@ import { isLoopback } from '../serve/guard.ts'
 import { serve } from '../serve/server.ts'
 import { type Arguments, defineCommand, warn } from './command.ts'
 import {
-  checkLimitsOf,
   checkOptions,
-  queueAddressOf,
+  parseCheckLimits,
   queueOption,
-  storeOf,
+  resolveQueueAddress,
+  resolveStore,
   storeOption,
 } from './shared-options.ts'
 
@@ -54,10 +54,10 @@ async function serveRuns(
   args: Arguments<typeof options>,
   signal: AbortSignal,
 ): Promise<readonly Conclusion[]> {
-  const store = storeOf(args)
+  const store = resolveStore(args)
   const { host, port } = args
   const changes = args['allow-changes'] ? 'allowed' : 'refused'
-  const queue = queueAddressOf(args)
+  const queue = resolveQueueAddress(args)
   const board = queue !== undefined && (await (await loadDashboard()).openDashboard(queue, warn))
   const served = await serve({
     ...(board && { dashboard: board.answer }),
@@ -66,7 +66,7 @@ async function serveRuns(
     port,
     changes,
     index: new RunIndex(store),
-    budget: checkLimitsOf(args),
+    budget: parseCheckLimits(args),
     failed: (error) => console.error(`schism: ${messageOf(error)}`),
   })
   const { url } = served

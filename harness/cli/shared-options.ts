@@ -12,7 +12,7 @@ export const storeOption = {
   store: { type: 'text', summary: 'folder with all runs', default: DEFAULT_STORE, group: 'output' },
 } as const satisfies CommandOptions
 
-export const storeOf = ({ store }: Values<typeof storeOption>): string => resolve(store)
+export const resolveStore = ({ store }: Values<typeof storeOption>): string => resolve(store)
 
 export const runArgument = {
   type: 'text',
@@ -77,7 +77,7 @@ export const checkOptions = {
   },
 } as const satisfies CommandOptions
 
-export const checkLimitsOf = (args: Values<typeof checkOptions>): CheckLimits => ({
+export const parseCheckLimits = (args: Values<typeof checkOptions>): CheckLimits => ({
   timeoutMs: args['check-timeout'] ?? DEFAULT_CHECK_LIMITS.timeoutMs,
   memoryBytes: args.memory,
 })
@@ -94,7 +94,7 @@ export const queueOption = {
 } as const satisfies CommandOptions
 
 /** Returns the queue's address: undefined without `--queue`, and empty if neither `--queue` nor `SCHISM_QUEUE` gives one. */
-export const queueAddressOf = ({ queue }: Values<typeof queueOption>): string | undefined =>
+export const resolveQueueAddress = ({ queue }: Values<typeof queueOption>): string | undefined =>
   queue === '' ? (process.env.SCHISM_QUEUE ?? '') : queue
 
 export const jobsOption = {
@@ -134,7 +134,7 @@ export const parsePairs = (pairs: readonly string[]): Readonly<Record<string, st
     }),
   )
 
-export const plugInOptionsOf = ({ option, bug }: Values<typeof plugInOptions>) => ({
+export const parsePlugInOptions = ({ option, bug }: Values<typeof plugInOptions>) => ({
   ...parsePairs(option),
   ...defined({ bug }),
 })
@@ -161,7 +161,7 @@ export const readOptions = {
   },
 } as const satisfies CommandOptions
 
-export const readOptionsOf = (args: Values<typeof readOptions>): ReadOptions => ({
+export const parseReadOptions = (args: Values<typeof readOptions>): ReadOptions => ({
   ...defined({ format: args.format, independent: args.independent, realTime: args['real-time'] }),
   ...(args['sort-by-time'] && { sortByTime: true }),
 })

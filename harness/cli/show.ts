@@ -13,7 +13,7 @@ import { files } from '../../results/store.ts'
 import { readLogs } from '../judge/report.ts'
 import { findRunArgument } from '../replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
-import { runArgument, storeOf, storeOption } from './shared-options.ts'
+import { resolveStore, runArgument, storeOption } from './shared-options.ts'
 
 const positional = { run: runArgument }
 
@@ -30,7 +30,7 @@ export const showCommand = defineCommand({
 async function show(
   args: Arguments<typeof positional & typeof storeOption>,
 ): Promise<readonly Conclusion[]> {
-  const found = findRunArgument(storeOf(args), args.run)
+  const found = findRunArgument(resolveStore(args), args.run)
   if ('knownBug' in found) {
     if (args.json) printJson(found)
     else console.log(describeKnownBug(found.name, found.knownBug))

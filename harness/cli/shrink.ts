@@ -3,16 +3,16 @@ import { minimizedRunToJson } from '../library/commands/minimized.ts'
 import { describeShrinkResult, executeShrink } from '../library/commands/shrink.ts'
 import { defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
-import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
-import { budgetOption, minimizeOptions, storeOf } from './shared-options.ts'
+import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
+import { budgetOption, minimizeOptions, resolveStore } from './shared-options.ts'
 
 export const shrinkCommand = defineCommand({
-  positional: recordedArgument,
+  positional: recordedRunArgument,
   parameters: { cluster: 'where the run took place', image: 'as recorded' },
   options: {
     ...minimizeOptions,
     budget: { ...budgetOption, usually: 'as for a hunt; it limits the search for the violation' },
-    ...recordedOptions,
+    ...recordedRunOptions,
   },
   examples: [
     ['shrink latest --keep findings', 'the last run, saved as a regression test'],
@@ -23,12 +23,12 @@ export const shrinkCommand = defineCommand({
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
-    const recorded = await openRecorded('shrink', args, { cluster: args.parameters.cluster })
+    const recorded = await openRecordedRun('shrink', args, { cluster: args.parameters.cluster })
     const request = { budgetMs: args.budget, shrinkMs: args.shrink, keep: args.keep }
     const shrunk = await executeShrink(
       recorded,
       request,
-      createContext(args, storeOf(args), signal),
+      createContext(args, resolveStore(args), signal),
     )
     const { conclusion, runs, minimized } = shrunk
     if (args.json)

@@ -18,8 +18,13 @@ writeFileSync(join(folder, 'bad.yml'), 'services:\n  redis:\n    image: "redis\n
 writeFileSync(join(folder, 'broken.ts'), 'export default {\n')
 
 const of = (compose: string, service: string, client: string): string[] => [
-  'test', '--compose', compose, '--service', service,
-  '--client', client,
+  'test',
+  '--compose',
+  compose,
+  '--service',
+  service,
+  '--client',
+  client,
 ]
 
 describe('a user-defined system is rejected with a one-line error for', () => {

@@ -5,7 +5,7 @@ import { listPlugInNames } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { SystemRequest } from '../library/commands/system.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
-import { type planOption, type plugInOptions, plugInOptionsOf } from './shared-options.ts'
+import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
 
 export const systemArgument = {
   system: { type: 'text', summary: 'system (see "schism list"), or a file such as ./my-system.ts' },
@@ -124,7 +124,7 @@ export const parseSystemRequest = (
 ): SystemRequest => ({
   system: parseSystem(args),
   parameters: args.parameters,
-  options: plugInOptionsOf(args),
+  options: parsePlugInOptions(args),
   planFile: args.plan,
   plugIns: args['plug-in'],
 })

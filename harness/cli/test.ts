@@ -4,7 +4,7 @@ import { planTest } from '../library/commands/test.ts'
 import { defineCommand } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
-import { planOption, plugInOptions, storeOf, storeOption } from './shared-options.ts'
+import { planOption, plugInOptions, resolveStore, storeOption } from './shared-options.ts'
 import { parseSystemRequest, systemArgument, systemOptions } from './system-options.ts'
 
 /** Options for ending a run at its first violation. They are not run parameters, so `run.json` does not store them. */
@@ -58,7 +58,7 @@ export const testCommand = defineCommand({
     ],
   ],
   async run(args, signal) {
-    const context = createContext(args, storeOf(args), signal)
+    const context = createContext(args, resolveStore(args), signal)
     const request = {
       ...parseSystemRequest(args),
       runs: args.runs,

@@ -26,7 +26,7 @@ export interface Commit {
 }
 
 /** Callbacks that show the progress of one run while it executes. */
-export interface Watcher {
+export interface RunWatcher {
   readonly progress?: RunProgress
   /** Pauses the virtual machine for inspection, or shows the progress of its snapshot. */
   readonly machine?: MachineOptions
@@ -91,7 +91,7 @@ export interface Executor {
    * @param signal ends the run early: its faults are healed, and its history so far is checked
    * @param watcher shows the run live, if it takes place on this machine
    */
-  run(job: Job, signal: AbortSignal, watcher?: Watcher): Promise<RunResult>
+  run(job: Job, signal: AbortSignal, watcher?: RunWatcher): Promise<RunResult>
 }
 
 export interface ExecutorOptions {
@@ -101,7 +101,7 @@ export interface ExecutorOptions {
 }
 
 /** Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it. */
-export const searchJob = (spec: RunSpec): Job => ({
+export const makeSearchJob = (spec: RunSpec): Job => ({
   spec,
   keep: backends[spec.cluster].isInMemory ? 'never' : 'unless-valid',
   isSearch: true,

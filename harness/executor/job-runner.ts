@@ -28,10 +28,10 @@ import {
   failedResult,
   type Job,
   type RunResult,
-  type Watcher,
+  type RunWatcher,
 } from './executor.ts'
 
-export interface JobContext extends ExecutorOptions, Watcher {
+export interface JobContext extends ExecutorOptions, RunWatcher {
   readonly signal: AbortSignal
 }
 

@@ -14,13 +14,13 @@ import {
   type Job,
   type RunObserver,
   type RunResult,
-  type Watcher,
+  type RunWatcher,
 } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
-import { Runner } from './runner.ts'
-import { Slots } from './slots.ts'
+import { RunnerProcess } from './runner.ts'
+import { CoreSemaphore } from './slots.ts'
 
-export interface LocalOptions extends ExecutorOptions {
+export interface LocalExecutorOptions extends ExecutorOptions {
   /** Shows slow steps, such as making a snapshot. */
   readonly printLine?: (line: string) => void
   /** The number of concurrent runs; absent: the backend's default. */
@@ -32,15 +32,15 @@ export interface LocalOptions extends ExecutorOptions {
 }
 
 export class LocalExecutor implements Executor {
-  private readonly runners = new Set<Runner>()
-  private readonly idle: Runner[] = []
-  private readonly slots = new Map<ClusterName, Slots>()
+  private readonly runners = new Set<RunnerProcess>()
+  private readonly idle: RunnerProcess[] = []
+  private readonly slots = new Map<ClusterName, CoreSemaphore>()
   private readonly here = new JobRunner()
   private readonly checkout = new Checkout()
   /** The commit that is checked out, and the working directory of its runs. */
   private current: { readonly hash: string; readonly cwd: Promise<string> } | undefined
 
-  constructor(private readonly options: LocalOptions) {}
+  constructor(private readonly options: LocalExecutorOptions) {}
 
   concurrency(cluster: ClusterName): number {
     // Runs against the same hosts would disturb each other.
@@ -54,10 +54,11 @@ export class LocalExecutor implements Executor {
   /**
    * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal.
    */
-  run(job: Job, signal: AbortSignal, watcher?: Watcher): Promise<RunResult> {
+  run(job: Job, signal: AbortSignal, watcher?: RunWatcher): Promise<RunResult> {
     const { cluster } = job.spec
     const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
-    if (!this.slots.has(cluster)) this.slots.set(cluster, new Slots(this.concurrency(cluster)))
+    if (!this.slots.has(cluster))
+      this.slots.set(cluster, new CoreSemaphore(this.concurrency(cluster)))
     // Lift the listener limit, because every running job listens to this signal.
     setMaxListeners(0, signal)
     return this.slots.get(cluster)!.use(1, async () => {
@@ -111,7 +112,7 @@ export class LocalExecutor implements Executor {
     let runner = this.idle.pop()
     while (runner?.isUsable === false) runner = this.idle.pop()
     const { printLine, observer } = this.options
-    runner ??= new Runner({ cwd, printLine, observer })
+    runner ??= new RunnerProcess({ cwd, printLine, observer })
     this.runners.add(runner)
     const result = await runner.run(job, options, signal, deadlineMs)
     if (runner.isUsable) this.idle.push(runner)
@@ -131,7 +132,7 @@ export const removeLeftovers = async (cluster: ClusterName): Promise<unknown> =>
 
 /** Creates a local executor, calls `use` with it, and then closes it. */
 export const withLocalExecutor = async <T>(
-  options: LocalOptions,
+  options: LocalExecutorOptions,
   use: (executor: LocalExecutor) => Promise<T>,
 ): Promise<T> => {
   const executor = new LocalExecutor(options)

@@ -75,5 +75,5 @@ export const withSeeds = function* (job: Job, count: number, offset = 0): Genera
 }
 
 /** Repetitions of a job. On a deterministic backend they use other seeds, because the same seed gives the same run. */
-export const repetitionsOf = (job: Job, count: number): Iterable<Job> =>
+export const repeatJob = (job: Job, count: number): Iterable<Job> =>
   backends[job.spec.cluster].isDeterministic ? withSeeds(job, count, 1) : Array(count).fill(job)

@@ -14,13 +14,13 @@ import { type ExecutorOptions, failedResult, type Job, type RunResult } from './
 import { JobRunner } from './job-runner.ts'
 
 /** A message from the parent: a job, `interrupt` to end the current run, or `close` to end the process too. */
-export type ToRunner =
+export type MessageToRunner =
   | ({ readonly job: Job; readonly isObserved: boolean } & ExecutorOptions)
   | 'interrupt'
   | 'close'
 
 /** A message to the parent. `isLast` means that this process will exit after an uncaught error. */
-export type FromRunner =
+export type MessageFromRunner =
   | { readonly line: string }
   | { readonly event: HistoryEvent }
   | { readonly result: RunResult; readonly isLast?: true }
@@ -33,7 +33,7 @@ const inTurn = oneAtATime()
 let current: { readonly job: Job; readonly interrupt: AbortController } | undefined
 
 /** Sends a message to the parent. Never rejects, even if the parent has died. */
-const send = (message: FromRunner): Promise<unknown> =>
+const send = (message: MessageFromRunner): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
 /** Forwards progress to the parent's observer, except client operations, which are too frequent. */
@@ -54,7 +54,7 @@ const close = (): void => {
   void inTurn(() => succeeds(runner.close())).then(end)
 }
 
-process.on('message', (message: ToRunner) => {
+process.on('message', (message: MessageToRunner) => {
   if (message === 'interrupt') return interrupt()
   if (message === 'close') return close()
   const { job, isObserved, ...options } = message

@@ -12,7 +12,7 @@ import {
   type RunObserver,
   type RunResult,
 } from './executor.ts'
-import type { FromRunner, ToRunner } from './runner-main.ts'
+import type { MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
 /** Time for healing faults and removing containers, ms. A simulation has nothing to clean up. */
 const GRACE_MS = { real: 90_000, simulated: 3000 }
@@ -24,7 +24,7 @@ export interface RunnerOptions {
   readonly observer?: RunObserver | undefined
 }
 
-export class Runner {
+export class RunnerProcess {
   /** Whether the process can take another job. */
   isUsable = true
   /** Whether the process died during a run, and so may have left containers behind. */
@@ -42,7 +42,7 @@ export class Runner {
       cwd,
       stderr: 'inherit',
     })
-    this.child.on('message', (message: FromRunner) => {
+    this.child.on('message', (message: MessageFromRunner) => {
       if ('line' in message) return printLine?.(message.line)
       if ('event' in message) return observer?.onEvent(this.job!, message.event)
       if (message.isLast) this.noteCrash()
@@ -104,7 +104,7 @@ export class Runner {
   }
 
   /** Sends a job to the child. Returns its result, or a description of how the process died. */
-  private sendJob(message: ToRunner): Promise<RunResult | string> {
+  private sendJob(message: MessageToRunner): Promise<RunResult | string> {
     return new Promise((resolve) => {
       const onClose = (): void => void this.ended.then(resolve)
       this.settle = (result) => {
@@ -123,7 +123,7 @@ export class Runner {
     killTree(this.child)
   }
 
-  private send(message: ToRunner): void {
+  private send(message: MessageToRunner): void {
     // Ignore send errors: if the child has died, its exit handler settles the job.
     this.child.send(message, () => {})
   }

@@ -1,6 +1,6 @@
 /** Shares cores among jobs, in the order in which the jobs arrive. */
 
-export class Slots {
+export class CoreSemaphore {
   private readonly waiting: { readonly count: number; readonly start: () => void }[] = []
 
   constructor(private free: number) {}

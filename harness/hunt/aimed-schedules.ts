@@ -8,7 +8,7 @@ import type { Topology } from '../plugin/topology.ts'
 import { minorityOf, retarget } from '../schedule/targets.ts'
 import { roundSeconds } from '../schedule/times.ts'
 
-export interface AimRequest {
+export interface AimedScheduleRequest {
   /** The faults that the schedule may use, by name. A template ignores this and uses its own faults. */
   readonly faults: ReadonlyMap<string, Fault>
   readonly topology: Topology
@@ -16,13 +16,13 @@ export interface AimRequest {
   readonly timeLimitS: number
   /** Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs. */
   readonly areFaultsEven: boolean
-  /** The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_S`. */
+  /** The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_DURATIONS_S`. */
   readonly stormS?: { readonly from: number; readonly to: number }
   readonly random: Random
 }
 
 /** The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are log-uniform. */
-export const STORM_S = { from: 0.03, to: 2.5 }
+export const STORM_DURATIONS_S = { from: 0.03, to: 2.5 }
 
 interface Span {
   readonly from: number
@@ -41,7 +41,7 @@ class ScheduleBuilder {
   private readonly degradingFaults: readonly (readonly string[])[]
 
   constructor(
-    private readonly request: AimRequest,
+    private readonly request: AimedScheduleRequest,
     private readonly chance: Random,
   ) {
     const { faults } = request
@@ -68,8 +68,8 @@ class ScheduleBuilder {
 
   /** Draws a log-uniform duration, s. The range is given for simulations, and is scaled for other backends. */
   drawS({ from, to }: Span): number {
-    const { stormS = STORM_S } = this.request
-    const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_S.to]
+    const { stormS = STORM_DURATIONS_S } = this.request
+    const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_DURATIONS_S.to]
     return least * (most / least) ** this.chance.float()
   }
 
@@ -111,7 +111,7 @@ class ScheduleBuilder {
 }
 
 /**
- * Durations for `drawStrikes` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
+ * Durations for `generateStrikeSchedule` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
  * them.
  */
 const DEGRADED_S = { from: 0.2, to: 2 }
@@ -126,7 +126,7 @@ const MAX_STOPS = 3
  *
  * Many bugs appear only if a node fails while it is ahead of the others or behind them.
  */
-export const drawStrikes = (request: AimRequest): Schedule => {
+export const generateStrikeSchedule = (request: AimedScheduleRequest): Schedule => {
   const { topology, timeLimitS, random } = request
   const chance = random.fork('strikes')
   const builder = new ScheduleBuilder(request, chance)
@@ -149,7 +149,7 @@ export const drawStrikes = (request: AimRequest): Schedule => {
 }
 
 /**
- * Durations for `drawRelays` in the simulation, s: how long a minority is unavailable, and how near its return another node
+ * Durations for `generateRelaySchedule` in the simulation, s: how long a minority is unavailable, and how near its return another node
  * stops.
  */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
@@ -169,7 +169,7 @@ const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) =>
  * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
  * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
-export const drawRelays = (request: AimRequest): Schedule => {
+export const generateRelaySchedule = (request: AimedScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('relays')
   const builder = new ScheduleBuilder(request, chance)
@@ -189,7 +189,9 @@ export const drawRelays = (request: AimRequest): Schedule => {
     const change = at + awayS
     // Half of the time, add a link or disk fault, so that the node has unreplicated or unsynced writes when it stops.
     const isDegraded = chance.int(0, 1) === 0
-    const stopFaults = isDegraded ? builder.addDegradingFault(at, awayS + AROUND_S, crossing) : builder.stopFaults
+    const stopFaults = isDegraded
+      ? builder.addDegradingFault(at, awayS + AROUND_S, crossing)
+      : builder.stopFaults
     const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1))
     if (chance.int(1, 3) > 1) builder.add(stopFaults, around, builder.drawS(STOP_S), crossing)
     at += awayS + (chance.int(0, 1) === 0 ? 0 : builder.drawS(GAP_S))
@@ -197,7 +199,7 @@ export const drawRelays = (request: AimRequest): Schedule => {
   return builder.schedule
 }
 
-/** How long `drawFlickers` keeps a node's links down, and then up, in the simulation; s. */
+/** How long `generateFlickerSchedule` keeps a node's links down, and then up, in the simulation; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
 const MAX_FLICKERS = 4
 
@@ -206,7 +208,7 @@ const MAX_FLICKERS = 4
  * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
  * restart first, so that the links fail while they reconnect.
  */
-export const drawFlickers = (request: AimRequest): Schedule => {
+export const generateFlickerSchedule = (request: AimedScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('flickers')
   const builder = new ScheduleBuilder(request, chance)
@@ -214,7 +216,10 @@ export const drawFlickers = (request: AimRequest): Schedule => {
     if (faults.has('loss') && chance.int(0, 1) === 0)
       builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
     else if (faults.has('partition'))
-      builder.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
+      builder.addPlanned('partition', at, lengthS, {
+        shape: chance.pick(['mute', 'isolate']),
+        targets,
+      })
   }
   for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
     const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1

@@ -4,8 +4,8 @@ import type { Catalog } from '../catalog.ts'
 import { backends } from '../run/backends.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
-import { Guide } from './guide.ts'
-import type { Chooser } from './search.ts'
+import { CoverageGuide } from './guide.ts'
+import type { RunChooser } from './search.ts'
 
 const countFrom = (first: number): (() => number) => {
   let next = first
@@ -13,7 +13,11 @@ const countFrom = (first: number): (() => number) => {
 }
 
 /** Plans one run per consecutive seed. Each run depends only on its seed, so the hunt is repeatable. */
-export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
+export const createSeedOrderChooser = (
+  hunt: Hunt,
+  firstSeed: number,
+  catalog: Catalog,
+): RunChooser => {
   const nextSeed = countFrom(firstSeed)
   return { next: () => drawRun(hunt, nextSeed(), catalog), learn: () => {} }
 }
@@ -22,13 +26,17 @@ export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): C
  * Plans runs with feedback. After a run reaches new coverage, a simulated hunt reuses its configuration, and a slower hunt
  * mutates its schedule.
  */
-export const chooseGuided = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
+export const createGuidedChooser = (
+  hunt: Hunt,
+  firstSeed: number,
+  catalog: Catalog,
+): RunChooser => {
   // Use no feedback for a fixed schedule, or for Maelstrom programs, which need many similar runs (`program-schedules.ts`).
   if (hasOwnSchedule(hunt) || hunt.cluster === 'programs')
-    return chooseBySeed(hunt, firstSeed, catalog)
+    return createSeedOrderChooser(hunt, firstSeed, catalog)
   const nextSeed = countFrom(firstSeed)
   if (!backends[hunt.cluster].isInMemory) {
-    const guide = new Guide(hunt, catalog)
+    const guide = new CoverageGuide(hunt, catalog)
     return {
       next: () => guide.planNext(nextSeed()),
       learn: (run, { activity }) => guide.learn(run, activity?.situations ?? []),

@@ -104,7 +104,7 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
 /** Builds the `coverage` field of a hunt's `--json` output. */
-export const coverageDocument = ({ runs, situations, lastNew }: Coverage): object => {
+export const coverageToJson = ({ runs, situations, lastNew }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()

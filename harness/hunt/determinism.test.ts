@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { sampleSize } from '../../checkers/testing/runs.ts'
-import { digestsOf } from '../testing/digests.ts'
+import { computeRunDigests } from '../testing/digests.ts'
 
 const SEEDS = sampleSize(50)
 const file = join(import.meta.dirname, '../testing/digests.ts')
@@ -19,7 +19,7 @@ const elsewhere = async (...seeds: readonly [from: number, to: number, step: num
 
 test(`${SEEDS} seeds across all systems give the same runs when split between two other processes`, async () => {
   const [odd, even] = await Promise.all([elsewhere(1, SEEDS, 2), elsewhere(2, SEEDS, 2)])
-  const here = await digestsOf(1, SEEDS, 1)
+  const here = await computeRunDigests(1, SEEDS, 1)
   expect(Object.keys(here)).toHaveLength(SEEDS)
   expect(new Set(Object.values(here)).size).toBe(SEEDS)
   expect({ ...odd, ...even }).toEqual(here)

@@ -22,10 +22,10 @@ import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.
 import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
 import { hasPossiblePlan, listRequiredAbilities } from '../schedule/generate.ts'
 import { buildTopology } from '../schedule/topology.ts'
-import { drawProgramSchedule, findProgramFaultS } from './program-schedules.ts'
+import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts'
 import {
-  drawSchedule,
-  possibleTemplates,
+  generateHuntSchedule,
+  listPossibleTemplates,
   type ScheduleKind,
   withoutConflicts,
 } from './schedules.ts'
@@ -142,13 +142,15 @@ const drawFaults = (
   const isProgram = hunt.cluster === 'programs'
   const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
   if (plain) return { schedule: plain, lenientFaults: true }
-  const drawn = drawSchedule({
+  const drawn = generateHuntSchedule({
     kind,
     faults: new Map(possible),
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(isReal && { stormS: isProgram ? findProgramFaultS(hunt.timeLimitS) : CONTAINER_STORM_S }),
+    ...(isReal && {
+      stormS: isProgram ? scaleProgramFaultDurations(hunt.timeLimitS) : CONTAINER_STORM_S,
+    }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   })
@@ -168,7 +170,7 @@ const drawForProgram = (
   const names =
     hunt.faults ??
     possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)
-  return drawProgramSchedule({
+  return generateProgramSchedule({
     faults: new Map(names.map((name) => [name, requirePlugIn('fault', catalog.faults, name)])),
     topology,
     timeLimitS: hunt.timeLimitS,
@@ -213,7 +215,7 @@ const fitContainers = (
  * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep the
  * workload and one in three also keeps the options, because the anomaly may depend on them.
  */
-export const drawSmallerRuns = function* (
+export const generateSmallerRuns = function* (
   hunt: Hunt,
   { seed: from, workload, options }: RunRecord,
   catalog: Catalog,
@@ -310,7 +312,7 @@ const drawScheduleKind = (
   if (kind !== 'template') return kind
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
-  const names = possibleTemplates(catalog.templates, faults, topology, chance.fork('usual'))
+  const names = listPossibleTemplates(catalog.templates, faults, topology, chance.fork('usual'))
   return names.length === 0 ? 'turns' : { template: chance.pick(names) }
 }
 

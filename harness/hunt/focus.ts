@@ -8,7 +8,7 @@ import { random } from '../random.ts'
 import type { Hunt } from './draw.ts'
 
 /** The parameters that a run inherits from an earlier run. Everything else is drawn from its own seed. */
-export type Focus = Required<Pick<Hunt, 'workload' | 'nodes' | 'faults'>>
+export type InheritedParameters = Required<Pick<Hunt, 'workload' | 'nodes' | 'faults'>>
 
 /** Nearly all early runs reach new situations, so novelty counts only after this many runs. */
 const FIRST_RUNS = 50
@@ -16,7 +16,7 @@ const FIRST_RUNS = 50
 const ONE_IN = 5
 
 export class FocusChooser {
-  private readonly promising: Focus[] = []
+  private readonly promising: InheritedParameters[] = []
   /**
    * The (fault, message type) pairs seen so far. Whole combinations of faults are not tracked, because nearly every run has
    * a new one.
@@ -25,12 +25,12 @@ export class FocusChooser {
   private runs = 0
 
   /** Returns the parameters that this seed's run inherits from an earlier run, or undefined if the run is fully random. */
-  choose(seed: number): Focus | undefined {
+  choose(seed: number): InheritedParameters | undefined {
     if (seed % ONE_IN !== 0 || this.promising.length === 0) return undefined
     return random(seed).fork('focus').pick(this.promising)
   }
 
-  learn(focus: Focus, situations: readonly string[]): void {
+  learn(focus: InheritedParameters, situations: readonly string[]): void {
     const before = this.seen.size
     for (const situation of situations)
       for (const fault of parseActiveFaults(situation))

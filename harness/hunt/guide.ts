@@ -15,7 +15,7 @@ import { roundSeconds } from '../schedule/times.ts'
 import { drawRun, type Hunt } from './draw.ts'
 import { withoutConflicts } from './schedules.ts'
 
-export class Guide {
+export class CoverageGuide {
   /** The runs that reached new coverage. Later runs mutate their schedules. */
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()

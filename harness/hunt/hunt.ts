@@ -3,10 +3,10 @@ import type { Reason } from '../../results/outcome.ts'
 import type { CombinedConclusion } from '../judge/conclusions.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { Coverage } from './coverage.ts'
-import { type Chooser, Search, type SearchOptions } from './search.ts'
+import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
-  readonly chooser: Chooser
+  readonly chooser: RunChooser
   /** Whether to stop at the first violation, or to count all of them. */
   readonly until: 'violation' | 'end'
   readonly expect?: string | undefined

@@ -19,13 +19,13 @@ const scale = ({ from, to }: Span, timeLimitS: number): Span => {
 }
 
 /** Returns the range of fault lengths for a Maelstrom program, s. */
-export const findProgramFaultS = (timeLimitS: number): Span => scale(FAULT_S, timeLimitS)
+export const scaleProgramFaultDurations = (timeLimitS: number): Span => scale(FAULT_S, timeLimitS)
 
 /**
  * Generates a schedule for a Maelstrom program. Returns undefined if this run should use a general schedule
  * (`schedules.ts`).
  */
-export const drawProgramSchedule = (request: ScheduleRequest): Schedule | undefined => {
+export const generateProgramSchedule = (request: ScheduleRequest): Schedule | undefined => {
   const { topology, random } = request
   const [best] = [...request.faults]
     .filter(([, fault]) => fault.acts === 'links' && hasPossiblePlan(fault, topology))
@@ -42,7 +42,7 @@ const drawSeries = ({ faults, topology, timeLimitS, random }: ScheduleRequest): 
     return roundSeconds(from + random.float() * (to - from))
   }
   const episodes: PlannedEpisode[] = []
-  for (let at = draw(PAUSE_S); at + findProgramFaultS(timeLimitS).from <= timeLimitS; ) {
+  for (let at = draw(PAUSE_S); at + scaleProgramFaultDurations(timeLimitS).from <= timeLimitS; ) {
     const length = Math.min(draw(FAULT_S), roundSeconds(timeLimitS - at))
     // The first plan of a fault is its most severe one.
     const plan = fault.plan(topology, random.fork(`plan ${episodes.length}`), 0)

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { random } from '../random.ts'
-import { drawSchedule } from './schedules.ts'
+import { generateHuntSchedule } from './schedules.ts'
 
 const { faults, templates } = await loadCatalog()
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 
 const draw = (kind: 'strikes' | 'relays', names: readonly string[], seed: number) => {
-  const { episodes } = drawSchedule({
+  const { episodes } = generateHuntSchedule({
     kind,
     faults: new Map(names.map((name) => [name, faults.get(name)!])),
     templates,

@@ -21,28 +21,29 @@ import type { Topology } from '../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../schedule/generate.ts'
 import { earliestStarts, roundSeconds } from '../schedule/times.ts'
 import {
-  type AimRequest,
-  drawFlickers,
-  drawRelays,
-  drawStrikes,
-  STORM_S,
+  type AimedScheduleRequest,
+  generateFlickerSchedule,
+  generateRelaySchedule,
+  generateStrikeSchedule,
+  STORM_DURATIONS_S,
 } from './aimed-schedules.ts'
 
 /** `turns`, `storm`, `strikes`, `relays`, `flickers`, or a template by its name. */
 export type ScheduleKind = 'turns' | keyof typeof overlapping | { readonly template: string }
 
-export interface DrawRequest extends AimRequest {
+export interface HuntScheduleRequest extends AimedScheduleRequest {
   readonly kind: ScheduleKind
   readonly templates: ReadonlyMap<string, Template>
 }
 
-export const drawSchedule = (request: DrawRequest): Schedule => {
+export const generateHuntSchedule = (request: HuntScheduleRequest): Schedule => {
   const { kind, templates } = request
   if (kind === 'turns') return generateSchedule(request)
   const disorder = withoutRefused(drawBackgroundFault(request), request).episodes
   // If there is a background fault, add no similar faults. Their effects could not be told apart, so they could not be
   // verified.
-  const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in BACKGROUND_FAULTS)
+  const isVerifiable = (name: string): boolean =>
+    disorder.length === 0 || !(name in BACKGROUND_FAULTS)
   const faults = new Map([...request.faults].filter(([name]) => isVerifiable(name)))
   const { episodes } =
     typeof kind === 'string'
@@ -53,7 +54,10 @@ export const drawSchedule = (request: DrawRequest): Schedule => {
 }
 
 /** Leaves out episodes that this cluster does not allow, such as a partition of a single node. */
-const withoutRefused = (episodes: readonly PlannedEpisode[], request: DrawRequest): Schedule => {
+const withoutRefused = (
+  episodes: readonly PlannedEpisode[],
+  request: HuntScheduleRequest,
+): Schedule => {
   const isAllowed = ({ fault, plan }: PlannedEpisode): boolean =>
     request.faults.get(fault)!.refuses?.(plan, request.topology) === undefined
   return limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request)
@@ -80,7 +84,11 @@ const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
  * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk is
  * slow. Many bugs appear only if a delay coincides with another fault.
  */
-const drawBackgroundFault = ({ faults, timeLimitS, random }: DrawRequest): readonly PlannedEpisode[] => {
+const drawBackgroundFault = ({
+  faults,
+  timeLimitS,
+  random,
+}: HuntScheduleRequest): readonly PlannedEpisode[] => {
   const chance = random.fork('disorder')
   const names = Object.keys(BACKGROUND_FAULTS).filter((name) => faults.has(name))
   if (names.length === 0 || chance.int(0, 1) === 0) return []
@@ -93,7 +101,7 @@ const KINDS = { from: 2, to: 4 }
 
 /** Chooses some of the faults. */
 const drawFaults = (
-  { faults, areFaultsEven }: DrawRequest,
+  { faults, areFaultsEven }: HuntScheduleRequest,
   chance: Random,
 ): ReadonlyMap<string, Fault> => {
   const left = new Map(faults)
@@ -113,8 +121,8 @@ const drawFaults = (
  * Generates a storm: many short, overlapping faults. Faults on the same resource (links, disks, clocks, nodes) never
  * overlap.
  */
-const drawStorm = (request: DrawRequest): Schedule => {
-  const { topology, timeLimitS, random, stormS: { from, to } = STORM_S } = request
+const drawStorm = (request: HuntScheduleRequest): Schedule => {
+  const { topology, timeLimitS, random, stormS: { from, to } = STORM_DURATIONS_S } = request
   const faults = drawFaults(request, random.fork('kinds'))
   const groups = new Map<string, string[]>()
   for (const [name, { acts }] of faults) {
@@ -141,9 +149,9 @@ const drawStorm = (request: DrawRequest): Schedule => {
 
 const overlapping = {
   storm: drawStorm,
-  strikes: drawStrikes,
-  relays: drawRelays,
-  flickers: drawFlickers,
+  strikes: generateStrikeSchedule,
+  relays: generateRelaySchedule,
+  flickers: generateFlickerSchedule,
 }
 
 /** Templates are designed for runs of about this length, s. */
@@ -152,7 +160,7 @@ const TEMPLATE_S = 60
 /** Scales a template to the run's length, with random parameters. Drops episodes that would end too late. */
 const drawFromTemplate = (
   { parameters, schedule }: Template,
-  { topology, timeLimitS, random }: DrawRequest,
+  { topology, timeLimitS, random }: HuntScheduleRequest,
 ): Schedule => {
   const values = Object.entries(parameters).map(
     ([name, parameter]) =>
@@ -189,7 +197,7 @@ const endingInTime = (
 }
 
 /** The templates that work on this cluster and use only these faults. */
-export const possibleTemplates = (
+export const listPossibleTemplates = (
   templates: ReadonlyMap<string, Template>,
   faults: readonly string[],
   topology: Topology,

@@ -11,15 +11,15 @@ import {
   describeResult,
   describeRun,
   type Executor,
+  makeSearchJob,
   type RunResult,
-  searchJob,
 } from '../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../judge/conclusions.ts'
 import { runConcurrently } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 
 /** Plans the runs of a search: `choosers.ts`, `seed-chooser.ts`. */
-export interface Chooser {
+export interface RunChooser {
   next(): RunRecord
   /** Called with the result of each run that `next` has planned. */
   learn(run: RunRecord, result: RunResult): void | Promise<void>
@@ -39,7 +39,7 @@ export interface SearchOptions {
 }
 
 /** Work that shares the loop with new runs, such as the repetitions of a campaign's findings. */
-export interface OtherWork {
+export interface InterleavedWork {
   /** Starts one task; undefined if there is none, or if a new run should go first. */
   start(hasRunsLeft: boolean): Promise<void> | undefined
   /** The number of tasks that are waiting, and so do not use a core. */
@@ -72,7 +72,7 @@ export class Search {
   }
 
   /** Executes the chooser's runs until the budget is used up. Errors from `chooser` and `other` propagate. */
-  async run(chooser: Chooser, other?: OtherWork): Promise<void> {
+  async run(chooser: RunChooser, other?: InterleavedWork): Promise<void> {
     const { executor, cluster, maxRuns, signal } = this.options
     await runConcurrently(
       () => executor.backlog(cluster) + (other?.countWaiting() ?? 0),
@@ -95,7 +95,7 @@ export class Search {
     const isSlow = !backends[run.cluster].isInMemory
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const result = await executor.run(searchJob(run), signal)
+    const result = await executor.run(makeSearchJob(run), signal)
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     this.tally.add(verdict, name)
@@ -124,7 +124,7 @@ export class Search {
     return [{ code: 'fault-without-effect', message }]
   }
 
-  private async runNext(chooser: Chooser): Promise<void> {
+  private async runNext(chooser: RunChooser): Promise<void> {
     this.started++
     const run = chooser.next()
     const result = await this.execute(run)

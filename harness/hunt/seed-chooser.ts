@@ -14,7 +14,7 @@ import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
 import { parseActiveFaults, parseMessageKind } from '../judge/situations.ts'
 
-export type Knowledge = Pick<CampaignRecord, 'nextSeed' | 'traits' | 'situations'>
+export type SeedChooserState = Pick<CampaignRecord, 'nextSeed' | 'traits' | 'situations'>
 
 /** The number of seeds that are compared for each run. */
 const CANDIDATES = 8
@@ -32,7 +32,7 @@ export class SeedChooser {
    * @param listTraitsOf the traits of a seed's run
    */
   constructor(
-    private readonly knowledge: Knowledge,
+    private readonly knowledge: SeedChooserState,
     private readonly listTraitsOf: (seed: number) => readonly string[],
   ) {
     this.situations = new Set(knowledge.situations)
@@ -85,7 +85,10 @@ export const listTraits = (run: RunRecord): readonly string[] => {
   const { workload, nodes, placement, rate, options, schedule } = run
   const { episodes } = schedule
   const setting = [
-    `workload ${workload}`, `${nodes} nodes`, `placement ${placement}`, `rate ${rate}`,
+    `workload ${workload}`,
+    `${nodes} nodes`,
+    `placement ${placement}`,
+    `rate ${rate}`,
     ...Object.entries(options).map(([name, value]) => `${name}=${value}`),
   ]
   const faults = episodes.flatMap((one, place) => [

@@ -19,7 +19,11 @@ import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { UsageError } from '../errors.ts'
-import { loadAllCheckers, sampleHistories, troubledRun } from '../testing/sample-histories.ts'
+import {
+  historyWithAllNemesisEvents,
+  loadAllCheckers,
+  sampleHistories,
+} from '../testing/sample-histories.ts'
 import { inferModel } from './infer-model.ts'
 import { makeVerdictRecord } from './record.ts'
 import { reportForeignHistory } from './report.ts'
@@ -96,15 +100,15 @@ test('a history with malformed nemesis records still gets a verdict', () => {
     }),
   ]
   fc.assert(
-    fc.property(oddEdits(), (edits) => void judge(troubledRun, edits, chosen)),
+    fc.property(oddEdits(), (edits) => void judge(historyWithAllNemesisEvents, edits, chosen)),
     { numRuns: propertyRuns(100) },
   )
 })
 
-/** `troubledRun`, with some fields overridden in the records of one kind or phase. */
+/** `historyWithAllNemesisEvents`, with some fields overridden in the records of one kind or phase. */
 const withFields = (name: string, fields: object): History =>
   read(
-    troubledRun.map((event) => {
+    historyWithAllNemesisEvents.map((event) => {
       const { value } = Object(event)
       const isMeant = (value?.kind ?? value?.phase) === name
       return isMeant ? { ...Object(event), value: { ...value, ...fields } } : event

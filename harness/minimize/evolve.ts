@@ -22,23 +22,23 @@ import { retarget } from '../schedule/targets.ts'
 import {
   fewerNodes,
   findProofCalls,
-  gatherAtFaults,
+  keepCallsNearFaults,
+  keepTimeSpan,
   replaceTriggers,
-  rounded,
+  roundToTenthMs,
   shorterGaps,
   smallerOptions,
   withCalls,
   withEpisodes,
-  withinSpan,
   withoutInitialDelay,
-  withSetUp,
+  withSetupCall,
 } from './reductions.ts'
-import { isSmall, measureExcess, SMALL } from './size.ts'
+import { isSmallEnough, measureExcessSize, TARGET_SIZE } from './size.ts'
 import type { Violation } from './violation.ts'
 
 export interface EvolveOptions {
   readonly system: System
-  /** The calls that initialize the workload, such as opening bank accounts (`findSetUp`). */
+  /** The calls that initialize the workload, such as opening bank accounts (`findSetupCalls`). */
   readonly setUp: readonly PlannedCall[]
   /** Executes runs until one shows the anomaly; undefined if the time is up. */
   readonly findViolation: (runs: Iterable<RunRecord>) => Promise<Violation | undefined>
@@ -47,7 +47,10 @@ export interface EvolveOptions {
 const POPULATION = 8
 
 /** Mutates a failing run until it is small enough or time runs out. Returns the smallest run that still shows the anomaly. */
-export const evolve = async (found: Violation, options: EvolveOptions): Promise<Violation> => {
+export const minimizeByMutation = async (
+  found: Violation,
+  options: EvolveOptions,
+): Promise<Violation> => {
   const chance = random(found.run.seed).fork('evolve')
   const population = [found]
   let best = found
@@ -55,10 +58,10 @@ export const evolve = async (found: Violation, options: EvolveOptions): Promise<
     for (;;)
       yield drawVariant(chance.int(1, 3) === 1 ? best : chance.pick(population), chance, options)
   }
-  while (!isSmall(best)) {
+  while (!isSmallEnough(best)) {
     const next = await options.findViolation(drawVariants())
     if (next === undefined) break
-    if (measureExcess(next) <= measureExcess(best)) best = next
+    if (measureExcessSize(next) <= measureExcessSize(best)) best = next
     if (population.push(next) > POPULATION) population.shift()
   }
   return best
@@ -76,7 +79,7 @@ const fixTimes = ({ run, executed, calls }: Violation, chance: Random): RunRecor
   withCalls(pickOrKeep(run, replaceTriggers(run, executed), chance), calls)
 
 /** Yields random mutations of a run forever. Each has the same size and a new seed. */
-export const drawNeighbours = function* (
+export const generateMutations = function* (
   parent: Violation,
   system: System,
   chance: Random,
@@ -92,8 +95,8 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
   const variation = { ...options, parent, chance }
   const same = fixTimes(parent, chance)
   const cuts = [
-    ...(parent.calls.length > SMALL.operations ? [dropCalls, dropCalls, gatherCalls] : []),
-    ...(same.schedule.episodes.length > SMALL.episodes ? [dropEpisode, mergeEpisodes] : []),
+    ...(parent.calls.length > TARGET_SIZE.operations ? [dropCalls, dropCalls, gatherCalls] : []),
+    ...(same.schedule.episodes.length > TARGET_SIZE.episodes ? [dropEpisode, mergeEpisodes] : []),
     dropBeginning,
   ]
   const isCut = chance.int(1, 3) > 1
@@ -105,7 +108,7 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
   // Sometimes keep the seed, so that the run stays identical up to the first change, lucky timing included. Otherwise use a
   // new seed, which favours runs that need less luck.
   const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, MAX_SEED)
-  return { ...withSetUp(run, options.setUp), seed }
+  return { ...withSetupCall(run, options.setUp), seed }
 }
 
 /** Removes a range of calls or a random subset. Usually keeps the calls of the proof. */
@@ -123,7 +126,12 @@ const dropCalls: Change = (run, { parent, chance }) => {
 }
 
 const gatherCalls: Change = (run, { parent, chance }) =>
-  gatherAtFaults(run, findProofCalls(parent), chance.int(SMALL.operations - 1, 20), chance)
+  keepCallsNearFaults(
+    run,
+    findProofCalls(parent),
+    chance.int(TARGET_SIZE.operations - 1, 20),
+    chance,
+  )
 
 const dropEpisode: Change = (run, { chance }) => {
   const { episodes } = run.schedule
@@ -137,17 +145,19 @@ const mergeEpisodes: Change = (run, { chance }) => {
   const [one, next] = episodes.slice(place) as [PlannedEpisode, PlannedEpisode]
   const at = Math.min(one.at!, next.at!)
   const end = Math.max(one.at! + one.for, next.at! + next.for)
-  const merged = { ...chance.pick([one, next]), at, for: rounded(end - at) }
+  const merged = { ...chance.pick([one, next]), at, for: roundToTenthMs(end - at) }
   return withEpisodes(run, episodes.toSpliced(place, 2, merged))
 }
 
 const dropBeginning: Change = (run, { chance }) =>
-  withoutInitialDelay(withinSpan(run, rounded(run.timeLimitS * chance.float() ** 2), Infinity))
+  withoutInitialDelay(
+    keepTimeSpan(run, roundToTenthMs(run.timeLimitS * chance.float() ** 2), Infinity),
+  )
 
 /** A log-uniform shift of 1 ms to 0.5 s in either direction; s. */
 const drawShift = (chance: Random): number => chance.pick([-0.001, 0.001]) * 500 ** chance.float()
 
-const shifted = (at: number, by: number): number => rounded(Math.max(0, at + by))
+const shifted = (at: number, by: number): number => roundToTenthMs(Math.max(0, at + by))
 
 const changeEpisode =
   (change: (episode: PlannedEpisode, run: RunRecord, chance: Random) => Partial<PlannedEpisode>) =>
@@ -179,7 +189,9 @@ const pickOrKeep = (run: RunRecord, variants: readonly RunRecord[], chance: Rand
 /** Changes that keep the number of operations and faults. */
 const CHANGES: readonly Change[] = [
   changeEpisode(({ at }, _, chance) => ({ at: shifted(at!, drawShift(chance)) })),
-  changeEpisode((one, _, chance) => ({ for: rounded(one.for * 3 ** (2 * chance.float() - 1)) })),
+  changeEpisode((one, _, chance) => ({
+    for: roundToTenthMs(one.for * 3 ** (2 * chance.float() - 1)),
+  })),
   changeEpisode(({ plan }, { members }, chance) => ({
     plan: retarget(plan, chance.int(0, 1) === 0 ? 'primary' : [chance.pick(members).name]),
   })),

@@ -21,11 +21,11 @@ import { EnvironmentError } from '../errors.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { version } from '../version.ts'
 import { computeDigest } from '../vm/cache.ts'
-import { measureRun } from './size.ts'
+import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
 /** The runs and the time, ms, that a search needed to find a violation. */
-export interface Effort {
+export interface SearchEffort {
   readonly runs: number
   readonly tookMs: number
 }
@@ -41,7 +41,7 @@ export interface Finding
 
 interface StoreOptions {
   readonly executor: Executor
-  readonly effort: Effort
+  readonly effort: SearchEffort
   readonly findings?: string | undefined
 }
 
@@ -69,8 +69,8 @@ export const storeFinding = async (
     huntS: Math.round(effort.tookMs / 100) / 10,
     shrinkS: Math.round(shrinkMs / 100) / 10,
     runsAMinute: Math.round((effort.runs / Math.max(1, effort.tookMs)) * 60_000),
-    before: measureRun(first),
-    after: measureRun(smallest),
+    before: measureRunSize(first),
+    after: measureRunSize(smallest),
   }
   writeAtomically(folder, findingFiles.plan, formatPlan(plan))
   writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
@@ -100,7 +100,7 @@ export const makeFinding = (
 }
 
 /** Whether the finding is from a build with a seeded bug, and not from a correct build that was fixed later. */
-export const isSeeded = ({ options }: FindingPlan): boolean =>
+export const hasSeededBug = ({ options }: FindingPlan): boolean =>
   options.bug !== undefined && options.bug !== 'none'
 
 /**
@@ -111,7 +111,7 @@ export const nameFinding = (plan: FindingPlan): string => {
   const name = `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
   if (plan.machine)
     return `${name}-${computeDigest(JSON.stringify([plan.options, plan.schedule])).slice(0, 4)}`
-  return isSeeded(plan) ? plan.options.bug! : name
+  return hasSeededBug(plan) ? plan.options.bug! : name
 }
 
 /** Formats JSON with one episode or call per line, so that it is easy to read and edit. */

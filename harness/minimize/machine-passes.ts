@@ -8,19 +8,19 @@ import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { roundSeconds } from '../schedule/times.ts'
-import type { Minimizer, Pass, Strategy } from './minimizer.ts'
+import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   findProofCalls,
-  findSetUp,
+  findSetupCalls,
   replaceTriggers,
   shorterFaults,
   shorterGaps,
   withCalls,
   withEpisodes,
   withoutInitialDelay,
-  withSetUp,
+  withSetupCall,
 } from './reductions.ts'
-import { measureRun, SMALL, sizeScore } from './size.ts'
+import { measureRunSize, sizeScore, TARGET_SIZE } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const MOST_EPISODES = 2
@@ -34,7 +34,11 @@ type CandidateGenerator = (found: Violation) => readonly RunRecord[]
  * Runs the candidates that `steps` generate, and keeps the first smaller one that reproduces the anomaly.
  * @param seedOffset is added to the seed, to change the timing
  */
-const keepFirstOf = (minimizer: Minimizer, steps: readonly CandidateGenerator[], seedOffset: number) => {
+const keepFirstOf = (
+  minimizer: Minimizer,
+  steps: readonly CandidateGenerator[],
+  seedOffset: number,
+) => {
   const scripted = toScript(minimizer.best)
   const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
   const runs = steps.flatMap((step) => step(seeded))
@@ -42,12 +46,12 @@ const keepFirstOf = (minimizer: Minimizer, steps: readonly CandidateGenerator[],
   return minimizer.keepFirst(distinct.values())
 }
 
-const removeCallsAndFaults: Pass = async (minimizer) => {
+const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
     keepProof(0),
     chaseWrite,
     isolateRace,
-    keepProof(SMALL.operations),
+    keepProof(TARGET_SIZE.operations),
     removeLaterCalls,
     keepProof(32, 128),
     removeEpisodes,
@@ -56,16 +60,16 @@ const removeCallsAndFaults: Pass = async (minimizer) => {
   ]
   for (let offset = 0; offset < MAX_SEEDS && !minimizer.isOver(); offset++) {
     while (await keepFirstOf(minimizer, steps, offset));
-    const { operations, episodes } = measureRun(minimizer.best)
-    if (operations <= SMALL.operations && episodes <= MOST_EPISODES) break
+    const { operations, episodes } = measureRunSize(minimizer.best)
+    if (operations <= TARGET_SIZE.operations && episodes <= MOST_EPISODES) break
   }
 }
 
-const shorten: Pass = async (minimizer) => {
+const shorten: MinimizerPass = async (minimizer) => {
   while (await keepFirstOf(minimizer, [shortenTimes], 0));
 }
 
-export const machineStrategy: Strategy = {
+export const machineStrategy: MinimizerStrategy = {
   passes: [removeCallsAndFaults, shorten],
   isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
@@ -101,7 +105,8 @@ const keepProof =
   (found) => {
     const { run, calls } = found
     const all = findProofCalls(found)
-    const proving = all.length > SMALL.operations ? all.slice(-SMALL.operations / 2) : all
+    const proving =
+      all.length > TARGET_SIZE.operations ? all.slice(-TARGET_SIZE.operations / 2) : all
     const distance = ({ at, key }: PlannedCall): number =>
       Math.min(...proving.map((one) => Math.abs(one.at - at) * (one.key === key ? 1 : 10)))
     const nearest = calls.toSorted((a, b) => distance(a) - distance(b))
@@ -116,7 +121,7 @@ const keepProof =
         )
         return [withoutInitialDelay(withEpisodes(fewer, during)), fewer]
       })
-      .map((candidate) => withSetUp(candidate, findSetUp(calls)))
+      .map((candidate) => withSetupCall(candidate, findSetupCalls(calls)))
   }
 
 /** Calls that begin within this many seconds of each other may race. Calls that are `APART_S` seconds apart do not. */
@@ -130,7 +135,8 @@ const APART_S = 0.1
 const isolateRace: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
-  if (calls.length <= SMALL.operations || proving.length > SMALL.operations - 2) return []
+  if (calls.length <= TARGET_SIZE.operations || proving.length > TARGET_SIZE.operations - 2)
+    return []
   const read = calls.find(({ f }) => f === 'read')
   return [0, 1].flatMap((kept) =>
     proving
@@ -150,7 +156,7 @@ const isolateRace: CandidateGenerator = (found) => {
           ? [first, second].map(({ thread }) => ({ ...read, thread, at: moved[0]!.at - APART_S }))
           : []
         const all = [...opening, ...moved].map((call) => ({ ...call, at: Math.max(0, call.at) }))
-        return [withSetUp(withoutInitialDelay(withCalls(run, all)), findSetUp(calls))]
+        return [withSetupCall(withoutInitialDelay(withCalls(run, all)), findSetupCalls(calls))]
       })
       .reverse(),
   )
@@ -169,7 +175,7 @@ const chaseWrite: CandidateGenerator = (found) => {
   const [read, write] = [proving.at(-1), proving.findLast(({ f }) => f === 'write')]
   const { machine, members, placement, concurrency, schedule } = run
   const disturbance = machine?.disturbance
-  if (calls.length <= SMALL.operations || schedule.episodes.length > 0) return []
+  if (calls.length <= TARGET_SIZE.operations || schedule.episodes.length > 0) return []
   if (!machine || !disturbance || read?.f !== 'read' || write === undefined) return []
   const serving = members.filter(({ serves }) => serves)
   const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!.name
@@ -177,7 +183,7 @@ const chaseWrite: CandidateGenerator = (found) => {
   const readers = new Map(threads.map((thread) => [nodeOf(thread), thread]))
   readers.delete(nodeOf(write.thread))
   return [...readers].map(([lagging, thread]) => {
-    const polls = SMALL.operations - 3
+    const polls = TARGET_SIZE.operations - 3
     const at = 5 * APART_S
     const chased = withCalls(run, [
       { ...read, thread: write.thread, at: 0 },
@@ -205,7 +211,7 @@ const reseedRace: CandidateGenerator = (found) => {
   const isolated = isolateRace(found)
   // Skip this step for runs with faults, where calls that are close together are probably a coincidence.
   if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
-  const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
+  const runs = [...isolated, ...keepProof(TARGET_SIZE.operations)(found).slice(0, 1)]
   return Array.from({ length: RACE_SEEDS }, (_, nth) =>
     runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MAX_SEEDS })),
   ).flat()
@@ -238,7 +244,7 @@ const removeCalls: CandidateGenerator = (found) => {
   const proving = findProofCalls(found)
   const needed = proving.length <= 3 ? proving : []
   const others = calls.filter((call) => !needed.includes(call))
-  return withoutParts(others, calls.length > SMALL.operations ? 8 : 4)
+  return withoutParts(others, calls.length > TARGET_SIZE.operations ? 8 : 4)
     .map((kept) => calls.filter((call) => kept.includes(call) || needed.includes(call)))
     .map((kept) => withCalls(run, kept))
 }

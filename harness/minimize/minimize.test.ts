@@ -6,7 +6,7 @@ import { INTERRUPTION } from '../../results/outcome.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { loadCatalog } from '../catalog.ts'
 import { type Executor, failedResult, type Job } from '../executor/executor.ts'
-import { ExecutedCandidates } from './minimize.ts'
+import { ExecutorCandidateRunner } from './minimize.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-minimize-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -22,7 +22,7 @@ const keep = async (kept: string): Promise<void> => {
   } as unknown as Executor
   const { signal } = new AbortController()
   const options = { executor, catalog, printLine: () => {}, signal }
-  const candidates = new ExecutedCandidates('lost', options)
+  const candidates = new ExecutorCandidateRunner('lost', options)
   await candidates.execute(
     [sampleRun('set').run],
     () => false,

@@ -13,20 +13,20 @@ import {
   describeRun,
   type Executor,
   type Job,
+  makeSearchJob,
   type RunResult,
-  searchJob,
 } from '../executor/executor.ts'
-import { measureReproduction, repetitionsOf, reproduces } from '../executor/reproduction.ts'
+import { measureReproduction, repeatJob, reproduces } from '../executor/reproduction.ts'
 import { backends } from '../run/backends.ts'
 import { checkSchedule } from '../schedule/check.ts'
 import { buildTopology } from '../schedule/topology.ts'
-import { type Effort, type Finding, storeFinding } from './finding.ts'
+import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
 import { machineStrategy } from './machine-passes.ts'
-import { type Candidates, Minimizer } from './minimizer.ts'
+import { type CandidateRunner, Minimizer } from './minimizer.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { simulationStrategy } from './simulation-passes.ts'
-import { describeSize, measureRun } from './size.ts'
+import { describeSize, measureRunSize } from './size.ts'
 import { findViolation, type Violation } from './violation.ts'
 
 export interface MinimizeOptions {
@@ -35,7 +35,7 @@ export interface MinimizeOptions {
   /** No run starts after this time, ms. */
   readonly limitMs: number
   /** How the violation was found. */
-  readonly effort: Effort
+  readonly effort: SearchEffort
   /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
   readonly similarRuns?: Iterable<RunRecord> | undefined
   /** A folder of findings to which to add this one. */
@@ -45,7 +45,7 @@ export interface MinimizeOptions {
   readonly signal: AbortSignal
 }
 
-export interface Minimized extends Finding {
+export interface MinimizedFinding extends Finding {
   /** The number of candidate runs that were executed. */
   readonly candidates: number
   /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
@@ -60,11 +60,14 @@ const MAX_FAILURES = 3
 const REPETITIONS = { runs: 5, share: 0.3 }
 
 /** Minimizes a violation, and stores the smallest run as a finding. @throws StoreError, EnvironmentError if storing fails */
-export const minimize = async (found: Violation, options: MinimizeOptions): Promise<Minimized> => {
+export const minimize = async (
+  found: Violation,
+  options: MinimizeOptions,
+): Promise<MinimizedFinding> => {
   const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
   const { isInMemory, isDeterministic } = backends[found.run.cluster]
   const begun = monotonicMs()
-  const candidates = new ExecutedCandidates(found.anomaly.type, options)
+  const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   const now = (): number =>
     signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
   const slowStrategy = isDeterministic ? machineStrategy : realTimeStrategy
@@ -74,7 +77,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     new Minimizer(withScheduleOnly(violation), strategy, { system, candidates, now, until })
   const announce = (violation: Violation): void =>
     printLine(
-      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRun(violation))}); minimizing`,
+      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,
     )
   const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
   if (!isInMemory) announce(found)
@@ -88,12 +91,12 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
       })
     : { first: found, smallest: await start(found, begun + reducingMs).run() }
   const isLate = monotonicMs() >= begun + reducingMs
-  printLine(`minimized to ${describeSize(measureRun(smallest))}`)
+  printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const repeated = isDeterministic
     ? undefined
     : await measureReproduction({
         executor,
-        jobs: repetitionsOf({ spec: smallest.run, keep: 'never' }, REPETITIONS.runs),
+        jobs: repeatJob({ spec: smallest.run, keep: 'never' }, REPETITIONS.runs),
         anomaly: found.anomaly.type,
         isEnough: () => now() >= begun + limitMs,
         signal,
@@ -117,7 +120,7 @@ const withScheduleOnly = (violation: Violation): Violation => {
 }
 
 /** Executes the candidates for one anomaly. */
-export class ExecutedCandidates implements Candidates {
+export class ExecutorCandidateRunner implements CandidateRunner {
   count = 0
   last: RunResult | undefined
   private failures = 0
@@ -135,14 +138,16 @@ export class ExecutedCandidates implements Candidates {
     return this.failures >= MAX_FAILURES
   }
 
-  async execute(...[runs, isEnough, onResult]: Parameters<Candidates['execute']>): Promise<void> {
+  async execute(
+    ...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>
+  ): Promise<void> {
     const { executor, signal } = this.options
     const { anomaly } = this
     const jobs = function* (): Generator<Job> {
       for (const run of runs)
         yield backends[run.cluster].isInMemory
-          ? { ...searchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
-          : searchJob(run)
+          ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
+          : makeSearchJob(run)
     }
     await measureReproduction({
       executor,
@@ -164,7 +169,7 @@ export class ExecutedCandidates implements Candidates {
   }
 
   isPossible(run: RunRecord): boolean {
-    return isPossible(run, this.options.catalog)
+    return hasValidSchedule(run, this.options.catalog)
   }
 
   /** Removes the stored candidates except `kept`, and marks `kept` as the latest run. */
@@ -190,7 +195,7 @@ export class ExecutedCandidates implements Candidates {
 }
 
 /** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
-export const isPossible = (run: RunRecord, { systems, faults }: Catalog): boolean => {
+export const hasValidSchedule = (run: RunRecord, { systems, faults }: Catalog): boolean => {
   const { system, schedule, nodes, timeLimitS } = run
   const topology = buildTopology(requirePlugIn('system', systems, system), nodes)
   try {

@@ -11,13 +11,13 @@ import type { System } from '../plugin/system.ts'
 import type { Violation } from './violation.ts'
 
 /** One step of minimizing. */
-export type Pass = (minimizer: Minimizer) => Promise<unknown>
+export type MinimizerPass = (minimizer: Minimizer) => Promise<unknown>
 
 /** Returns smaller variants of a run, the largest reduction first. */
 export type Reduction = (run: RunRecord) => readonly RunRecord[]
 
-export interface Strategy {
-  readonly passes: readonly Pass[]
+export interface MinimizerStrategy {
+  readonly passes: readonly MinimizerPass[]
   /** Whether to skip `candidate` because `failed` did not reproduce the anomaly. */
   isRuledOut?(candidate: RunRecord, failed: RunRecord): boolean
   /** Whether a candidate that shows the anomaly replaces the best one; absent: always. */
@@ -27,7 +27,7 @@ export interface Strategy {
 }
 
 /** Executes candidate runs for the minimizer. Tests use a fake implementation. */
-export interface Candidates {
+export interface CandidateRunner {
   /**
    * Executes runs in order, several at a time, until there are none left or `isEnough` says so.
    * @param onResult gets the violation if the run shows the anomaly, false if it is valid, and otherwise undefined
@@ -43,7 +43,7 @@ export interface Candidates {
 
 export interface MinimizerOptions {
   readonly system: System
-  readonly candidates: Candidates
+  readonly candidates: CandidateRunner
   /** Returns the current time, ms. No run starts once it has passed `until`. */
   readonly now: () => number
   readonly until: number
@@ -64,7 +64,7 @@ export class Minimizer {
 
   constructor(
     readonly first: Violation,
-    private readonly strategy: Strategy,
+    private readonly strategy: MinimizerStrategy,
     private readonly options: MinimizerOptions,
   ) {
     this.best = first
@@ -84,7 +84,7 @@ export class Minimizer {
   }
 
   /** Gives a pass a share of the remaining time. */
-  async withinShare(share: number, pass: Pass): Promise<void> {
+  async withinShare(share: number, pass: MinimizerPass): Promise<void> {
     const { until } = this
     const now = this.options.now()
     this.until = Math.min(until, now + (until - now) * share)

@@ -4,7 +4,7 @@ import { tally } from '../../results/tally.ts'
 import { loadCatalog } from '../catalog.ts'
 import { planRun } from '../run/plan.ts'
 import { minimizeWith } from '../testing/minimizer.ts'
-import { ROUNDS, realTimeStrategy } from './real-time-passes.ts'
+import { realTimeStrategy, TRIES_PER_CANDIDATE } from './real-time-passes.ts'
 import type { Violation } from './violation.ts'
 
 const catalog = await loadCatalog()
@@ -64,6 +64,6 @@ test('each candidate runs at most once per round, and none runs after the time l
   const keys = executed.map(({ schedule, timeLimitS, concurrency }) =>
     JSON.stringify([schedule, timeLimitS, concurrency]),
   )
-  expect(new Set(tally(keys).values())).toEqual(new Set([ROUNDS]))
+  expect(new Set(tally(keys).values())).toEqual(new Set([TRIES_PER_CANDIDATE]))
   expect((await minimize(() => false, 7)).executed).toHaveLength(7)
 })

@@ -5,14 +5,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../results/run.ts'
 import { roundSeconds } from '../schedule/times.ts'
-import type { Pass, Reduction, Strategy } from './minimizer.ts'
+import type { MinimizerPass, MinimizerStrategy, Reduction } from './minimizer.ts'
 import { withCalls, withEpisodes } from './reductions.ts'
 
 /**
  * How often each candidate is tried. With two rounds, a candidate that reproduces half of the time is missed with
  * probability 1/4.
  */
-export const ROUNDS = 2
+export const TRIES_PER_CANDIDATE = 2
 
 const MIN_TIME_LIMIT_S = 2
 const MIN_CLIENTS = 2
@@ -43,7 +43,7 @@ const withoutDelays = (run: RunRecord): RunRecord | undefined => {
 }
 
 /** Tries every reduction once. Retries wait for the next round, because an early success makes the other candidates shorter. */
-const reduceOnce: Pass = async (minimizer) => {
+const reduceOnce: MinimizerPass = async (minimizer) => {
   minimizer.forgetFailures()
   const { run } = minimizer.best
   if (run.schedule.episodes.length > 0) await minimizer.tryCandidate(withEpisodes(run, []))
@@ -61,8 +61,8 @@ const describe = ({ schedule, timeLimitS, concurrency }: RunRecord) => [
   concurrency,
 ]
 
-export const realTimeStrategy: Strategy = {
-  passes: Array(ROUNDS).fill(reduceOnce),
+export const realTimeStrategy: MinimizerStrategy = {
+  passes: Array(TRIES_PER_CANDIDATE).fill(reduceOnce),
   // Different reductions may produce the same candidate.
   isRuledOut: (candidate, failed) => isDeepStrictEqual(describe(candidate), describe(failed)),
 }

@@ -11,7 +11,7 @@ import {
   shorterFaults,
   shorterGaps,
   simplerTargets,
-  slowedDown,
+  slowDownRun,
   smallerOptions,
   withCalls,
   withEpisodes,
@@ -117,7 +117,7 @@ describe('when times are reduced', () => {
   })
 
   test('a run can be slowed down, and its faults even more', () => {
-    const slow = slowedDown(run, 2, 4)
+    const slow = slowDownRun(run, 2, 4)
     expect(times(slow)).toEqual([4, 5, 16])
     expect(slow.schedule.episodes[0]).toMatchObject({ at: 6, for: 16 })
   })

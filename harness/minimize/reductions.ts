@@ -56,14 +56,14 @@ export const findProofCalls = ({ calls, anomaly }: Violation): readonly PlannedC
   calls.filter(({ index }) => anomaly.ops.includes(index))
 
 /** Finds the setup calls, such as a bank's `open`: calls at the start of the run whose `f` never occurs later. */
-export const findSetUp = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
+export const findSetupCalls = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
   const count = calls.findLastIndex(({ f }) => f === calls[0]!.f) + 1
   const first = calls.slice(0, count)
   return count < calls.length && first.every(({ f }) => f === calls[0]!.f) ? first : []
 }
 
 /** Prepends the last setup call, unless the run still begins with one or has triggered episodes. */
-export const withSetUp = (run: RunRecord, setUp: readonly PlannedCall[]): RunRecord => {
+export const withSetupCall = (run: RunRecord, setUp: readonly PlannedCall[]): RunRecord => {
   const last = setUp.at(-1)
   if (last === undefined || run.schedule.calls?.[0]?.f === last.f) return run
   if (run.schedule.episodes.some(({ at }) => at === undefined)) return run
@@ -75,7 +75,7 @@ export const withSetUp = (run: RunRecord, setUp: readonly PlannedCall[]): RunRec
  * A variant that keeps only a few random calls near the start or end of a fault, or near a call of the proof. It may also
  * move them closer to those moments.
  */
-export const gatherAtFaults = (
+export const keepCallsNearFaults = (
   run: RunRecord,
   proving: readonly PlannedCall[],
   most: number,
@@ -93,7 +93,7 @@ export const gatherAtFaults = (
       const offset = moments
         .map((at) => call.at - at)
         .reduce((a, b) => (Math.abs(b) < Math.abs(a) ? b : a), call.at + SHORTEST_S)
-      const at = rounded(Math.max(0, call.at - offset * (1 - scale)))
+      const at = roundToTenthMs(Math.max(0, call.at - offset * (1 - scale)))
       return { ...call, at, distance: Math.abs(offset) * (0.2 + chance.float()) }
     })
     .sort((a, b) => a.distance - b.distance)
@@ -113,19 +113,19 @@ export const jitterFaults = (run: RunRecord, chance: Random): RunRecord => {
   const draw = (): number => (chance.int(0, 1) === 0 ? 0 : 2 * chance.float() - 1)
   const shaken = episodes.map((episode) => ({
     ...episode,
-    at: rounded(Math.max(0, episode.at! + 2 * SHORTEST_S * draw())),
-    for: rounded(episode.for * 3 ** draw()),
+    at: roundToTenthMs(Math.max(0, episode.at! + 2 * SHORTEST_S * draw())),
+    for: roundToTenthMs(episode.for * 3 ** draw()),
   }))
   return withEpisodes(run, shaken)
 }
 
 /** Keeps the calls within a span of time, s, and the episodes that overlap it. */
-export const withinSpan = (run: RunRecord, from: number, to: number): RunRecord => {
+export const keepTimeSpan = (run: RunRecord, from: number, to: number): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   const kept = episodes.flatMap((one) => {
     if (one.at === undefined) return [one]
     const at = Math.max(one.at, from)
-    const length = rounded(one.at + one.for - at)
+    const length = roundToTenthMs(one.at + one.for - at)
     return at <= to && length > 0 ? [{ ...one, at, for: length }] : []
   })
   return withCalls(
@@ -178,7 +178,7 @@ export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
 }
 
 /** Returns the run with the default placement, which spreads clients over the nodes. Empty if it already has that placement. */
-export const usualPlacement = (run: RunRecord): readonly RunRecord[] =>
+export const withDefaultPlacement = (run: RunRecord): readonly RunRecord[] =>
   run.placement === 'spread' ? [] : [{ ...run, placement: 'spread' }]
 
 /** Variants with fewer nodes, smallest first. */
@@ -224,8 +224,8 @@ export const replaceTriggers = (
     withEpisodes(
       run,
       done.map((episode) => ({
-        at: rounded(episode.at),
-        for: rounded(Math.min(episode.for, run.timeLimitS - episode.at)),
+        at: roundToTenthMs(episode.at),
+        for: roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
         fault: episode.fault,
         plan: planOf(episode),
       })),
@@ -308,11 +308,11 @@ export const withoutInitialDelay = (run: RunRecord): RunRecord => {
 
 /** Moves everything after the time `from` earlier by `by` s, or later if `by` is negative. */
 const startSooner = (run: RunRecord, from: number, by: number): RunRecord => {
-  const moved = (at: number): number => rounded(at > from ? at - by : at)
+  const moved = (at: number): number => roundToTenthMs(at > from ? at - by : at)
   const { episodes, calls = [] } = run.schedule
   const earlier = episodes.map((episode) => {
     const at = moved(episode.at!)
-    return { ...episode, at, for: rounded(moved(episode.at! + episode.for) - at) }
+    return { ...episode, at, for: roundToTenthMs(moved(episode.at! + episode.for) - at) }
   })
   const after = withEpisodes(run, earlier)
   return withCalls(
@@ -322,18 +322,18 @@ const startSooner = (run: RunRecord, from: number, by: number): RunRecord => {
 }
 
 /** Slows down the run: multiplies all times by `pace`, and the length of faults additionally by `stay`. */
-export const slowedDown = (run: RunRecord, pace: number, stay: number): RunRecord => {
+export const slowDownRun = (run: RunRecord, pace: number, stay: number): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   const longer = episodes.map((episode) => ({
     ...episode,
-    ...(episode.at === undefined ? {} : { at: rounded(episode.at * pace) }),
-    for: rounded(episode.for * pace * stay),
+    ...(episode.at === undefined ? {} : { at: roundToTenthMs(episode.at * pace) }),
+    for: roundToTenthMs(episode.for * pace * stay),
   }))
   return withCalls(
     withEpisodes(run, longer),
-    calls.map((call) => ({ ...call, at: rounded(call.at * pace) })),
+    calls.map((call) => ({ ...call, at: roundToTenthMs(call.at * pace) })),
   )
 }
 
 /** Rounds to a tenth of a millisecond. */
-export const rounded = (s: number): number => Math.round(s * 10_000) / 10_000
+export const roundToTenthMs = (s: number): number => Math.round(s * 10_000) / 10_000

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { huntFactory, simulateSeed } from '../testing/trials.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
-import { measureRun } from './size.ts'
+import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const hunt = huntFactory('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
@@ -44,7 +44,7 @@ test('if one run stays large, other runs with the same violation are minimized u
     findNext: following(),
     progress: (large) => tried.push(large),
   })
-  expect(measureRun(smallest)).toMatchObject({ operations: 8, episodes: 0, clients: 1 })
+  expect(measureRunSize(smallest)).toMatchObject({ operations: 8, episodes: 0, clients: 1 })
   expect(tried).toHaveLength(4)
   expect(first).toBe(tried[3])
   expect(tried[0]).toBe(found)
@@ -88,7 +88,7 @@ test('a run with few operations but many faults does not count as small', async 
     },
   })
   expect(nth).toBe(3)
-  expect(measureRun(smallest)).toMatchObject({ operations: 20, episodes: 0 })
+  expect(measureRunSize(smallest)).toMatchObject({ operations: 20, episodes: 0 })
 })
 
 test('if there is no other run, the first one gets the remaining time', async () => {

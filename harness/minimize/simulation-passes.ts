@@ -6,29 +6,29 @@
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { random } from '../random.ts'
-import { drawNeighbours, evolve } from './evolve.ts'
-import type { Minimizer, Pass, Strategy } from './minimizer.ts'
+import { generateMutations, minimizeByMutation } from './evolve.ts'
+import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   faultsOnAllPackets,
   fewerClients,
   fewerNodes,
   findProofCalls,
-  findSetUp,
+  findSetupCalls,
+  keepTimeSpan,
   replaceTriggers,
   shorterFaults,
   shorterGaps,
   simplerTargets,
-  slowedDown,
+  slowDownRun,
   smallerOptions,
-  usualPlacement,
   withCalls,
+  withDefaultPlacement,
   withEpisodes,
-  withinSpan,
   withoutInitialDelay,
   withoutOneFault,
-  withSetUp,
+  withSetupCall,
 } from './reductions.ts'
-import { isSmall } from './size.ts'
+import { isSmallEnough } from './size.ts'
 
 /** Seeds per candidate: few at first, and more once the run is small. */
 const MAX_SEEDS = 32
@@ -59,39 +59,39 @@ const THINNING_FACTORS = [64, 16, 4, 2]
 const TAIL_CALL_COUNTS = [8, 16, 32, 64]
 
 /** Replaces the workload with the recorded calls, so that later passes can remove single calls. */
-const useRecordedCalls: Pass = async (minimizer) => {
+const useRecordedCalls: MinimizerPass = async (minimizer) => {
   minimizer.seeds = MIN_SEEDS
   await minimizer.tryCandidate(withCalls(minimizer.best.run, minimizer.best.calls), MAX_SEEDS)
   await minimizer.applyWhilePossible((run) => replaceTriggers(run, minimizer.best.executed))
 }
 
-const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetUp(first.calls)
+const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetupCalls(first.calls)
 
 /**
  * Finds the earliest end of the run by binary search, then cuts its beginning, so that all later candidates are fast. Ending
  * earlier changes nothing before the end, so one seed is enough for that search.
  */
-const cutTime: Pass = async (minimizer) => {
+const cutTime: MinimizerPass = async (minimizer) => {
   let [tooEarly, end] = [0, minimizer.best.run.schedule.calls?.at(-1)?.at ?? 0]
   while (end - tooEarly > END_PRECISION_S) {
     const middle = (tooEarly + end) / 2
-    if (await minimizer.tryCandidate(withinSpan(minimizer.best.run, 0, middle), 1)) end = middle
+    if (await minimizer.tryCandidate(keepTimeSpan(minimizer.best.run, 0, middle), 1)) end = middle
     else tooEarly = middle
   }
   for (const tailS of TAILS_S.filter((length) => length < end)) {
-    const tail = withoutInitialDelay(withinSpan(minimizer.best.run, end - tailS, end))
-    if (await minimizer.tryCandidate(withSetUp(tail, setUpOf(minimizer)), MAX_SEEDS)) return
+    const tail = withoutInitialDelay(keepTimeSpan(minimizer.best.run, end - tailS, end))
+    if (await minimizer.tryCandidate(withSetupCall(tail, setUpOf(minimizer)), MAX_SEEDS)) return
   }
 }
 
-const simplifySettings: Pass = async (minimizer) => {
-  await minimizer.applyWhilePossible(usualPlacement)
+const simplifySettings: MinimizerPass = async (minimizer) => {
+  await minimizer.applyWhilePossible(withDefaultPlacement)
   await minimizer.applyWhilePossible((run) => smallerOptions(run, minimizer.system))
   await minimizer.applyWhilePossible(faultsOnAllPackets)
 }
 
 /** Drops all calls after the last operation of the proof, because they cannot matter. */
-const dropLaterCalls: Pass = async (minimizer) => {
+const dropLaterCalls: MinimizerPass = async (minimizer) => {
   const { run, calls } = minimizer.best
   const last = Math.max(...findProofCalls(minimizer.best).map(({ at }) => at))
   const before = calls.filter(({ at }) => at <= last)
@@ -102,7 +102,7 @@ const dropLaterCalls: Pass = async (minimizer) => {
  * Tries small subsets: only the calls of the proof, calls near them, the last calls, or some of all calls, on the same
  * keys or on all. Small subsets are cheap to run but need more seeds.
  */
-const keepRelevantCalls: Pass = async (minimizer) => {
+const keepRelevantCalls: MinimizerPass = async (minimizer) => {
   const { run, calls } = minimizer.best
   const proving = findProofCalls(minimizer.best)
   const keys = new Set(proving.map(({ key }) => key))
@@ -114,7 +114,7 @@ const keepRelevantCalls: Pass = async (minimizer) => {
     calls.filter((call, nth) => nth % one === 0 || proving.includes(call)),
   )
   for (const some of [proving, near, ...recent, ...thinned, related].filter(isLess)) {
-    const candidate = withSetUp(withoutInitialDelay(withCalls(run, some)), setUpOf(minimizer))
+    const candidate = withSetupCall(withoutInitialDelay(withCalls(run, some)), setUpOf(minimizer))
     if (candidate.schedule.calls!.length >= calls.length) continue
     const patienceS = some.length <= FEW.calls ? FEW.patienceS : PATIENCE_S
     const seeds = Math.round(patienceS / candidate.timeLimitS)
@@ -122,7 +122,7 @@ const keepRelevantCalls: Pass = async (minimizer) => {
   }
 }
 
-const reduceUntilStable: Pass = async (minimizer) => {
+const reduceUntilStable: MinimizerPass = async (minimizer) => {
   for (let before = -1; before < minimizer.improvements && !minimizer.isOver(); ) {
     before = minimizer.improvements
     // Try the largest reductions first.
@@ -140,15 +140,15 @@ const reduceUntilStable: Pass = async (minimizer) => {
   }
 }
 
-const tryRandomVariants: Pass = async (minimizer) => {
-  minimizer.best = await evolve(minimizer.best, {
+const tryRandomVariants: MinimizerPass = async (minimizer) => {
+  minimizer.best = await minimizeByMutation(minimizer.best, {
     system: minimizer.system,
     setUp: setUpOf(minimizer),
     findViolation: (runs) => minimizer.find(runs),
   })
 }
 
-const polish: Pass = (minimizer) => {
+const polish: MinimizerPass = (minimizer) => {
   minimizer.seeds = MAX_SEEDS
   return minimizer.withinShare(POLISH_SHARE, reduceUntilStable)
 }
@@ -157,7 +157,7 @@ const polish: Pass = (minimizer) => {
  * A violation that depends on single milliseconds is hard to understand and does not reproduce elsewhere. Runs the same
  * operations and faults at several speeds, then with random changes, and keeps the variant that most seeds reproduce.
  */
-const chooseMostReliable: Pass = async (minimizer) => {
+const chooseMostReliable: MinimizerPass = async (minimizer) => {
   const { run } = minimizer.best
   let most = 0
   const measure = async (candidate: RunRecord): Promise<void> => {
@@ -168,16 +168,16 @@ const chooseMostReliable: Pass = async (minimizer) => {
   }
   for (const stay of STRETCHES)
     for (const pace of STRETCHES)
-      if (most < STEADY_SEEDS) await measure(slowedDown(run, pace, stay))
+      if (most < STEADY_SEEDS) await measure(slowDownRun(run, pace, stay))
   const chance = random(run.seed).fork('neighbours')
-  while (most < RELIABLE_SEEDS && isSmall(minimizer.best)) {
-    const next = await minimizer.find(drawNeighbours(minimizer.best, minimizer.system, chance))
+  while (most < RELIABLE_SEEDS && isSmallEnough(minimizer.best)) {
+    const next = await minimizer.find(generateMutations(minimizer.best, minimizer.system, chance))
     if (next === undefined) return
     await measure(next.run)
   }
 }
 
-export const simulationStrategy: Strategy = {
+export const simulationStrategy: MinimizerStrategy = {
   passes: [
     useRecordedCalls,
     cutTime,

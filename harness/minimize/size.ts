@@ -3,7 +3,7 @@ import type { RunSize } from '../../results/finding.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { Violation } from './violation.ts'
 
-export const measureRun = ({ run, calls }: Violation): RunSize => ({
+export const measureRunSize = ({ run, calls }: Violation): RunSize => ({
   operations: calls.length,
   episodes: run.schedule.episodes.length,
   nodes: run.nodes,
@@ -20,18 +20,19 @@ export const describeSize = ({ operations, episodes, nodes, clients }: RunSize):
   ].join(', ')
 
 /** The minimizer's goal: a run of at most this size is easy to understand. */
-export const SMALL: Pick<RunSize, 'operations' | 'episodes'> = { operations: 10, episodes: 3 }
+export const TARGET_SIZE: Pick<RunSize, 'operations' | 'episodes'> = { operations: 10, episodes: 3 }
 
-export const isSmall = (violation: Violation): boolean => {
-  const { operations, episodes } = measureRun(violation)
-  return operations <= SMALL.operations && episodes <= SMALL.episodes
+export const isSmallEnough = (violation: Violation): boolean => {
+  const { operations, episodes } = measureRunSize(violation)
+  return operations <= TARGET_SIZE.operations && episodes <= TARGET_SIZE.episodes
 }
 
-/** Measures by how many operations a run exceeds `SMALL`. An extra fault episode counts as about three operations. */
-export const measureExcess = (violation: Violation): number => {
-  const { operations, episodes } = measureRun(violation)
-  const faults = (Math.max(0, episodes - SMALL.episodes) * SMALL.operations) / SMALL.episodes
-  return Math.max(0, operations - SMALL.operations) + faults
+/** Measures by how many operations a run exceeds `TARGET_SIZE`. An extra fault episode counts as about three operations. */
+export const measureExcessSize = (violation: Violation): number => {
+  const { operations, episodes } = measureRunSize(violation)
+  const faults =
+    (Math.max(0, episodes - TARGET_SIZE.episodes) * TARGET_SIZE.operations) / TARGET_SIZE.episodes
+  return Math.max(0, operations - TARGET_SIZE.operations) + faults
 }
 
 /** A size for ranking runs. A fault episode counts as five operations, and earlier calls and faults break ties. */

@@ -9,9 +9,9 @@ import { commandIn } from '../testing/command.ts'
 import { queueEnv, startQueue, type TestQueue } from '../testing/queue.ts'
 import { packDelivery, unpackDelivery } from './delivery.ts'
 import { signJob } from './jobs.ts'
-import { NO_PERMISSION } from './permission.ts'
+import { NO_PERMISSION_MESSAGE } from './permission.ts'
 import { type Delivery, deliveryKey, JOINED, type Session } from './protocol.ts'
-import { connect, openQueue, sessionsIn, workersIn } from './redis.ts'
+import { connect, openQueue, openSessionRegistry, openWorkerRegistry } from './redis.ts'
 import { Signer } from './signer.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-attacks-'))
@@ -52,8 +52,8 @@ const markingJob = (mark: string): Job => programJob(`touch ran-${mark}`)
 
 /** Builds a fresh session entry, as a coordinator would. */
 const describeSession = async (id: string, more: Partial<Session> = {}): Promise<Session> => {
-  await expect.poll(() => workersIn(channel).list()).toHaveLength(1)
-  const worker = (await workersIn(channel).list())[0]!
+  await expect.poll(() => openWorkerRegistry(channel).list()).toHaveLength(1)
+  const worker = (await openWorkerRegistry(channel).list())[0]!
   return {
     id,
     title: id,
@@ -74,11 +74,13 @@ const describeSession = async (id: string, more: Partial<Session> = {}): Promise
 
 /** Acts as a coordinator that knows the secret, and waits until the worker has joined. */
 const openSession = async (id: string, more: Partial<Session> = {}) => {
-  const announce = async () => sessionsIn(channel).publish(await describeSession(id, more))
+  const announce = async () => openSessionRegistry(channel).publish(await describeSession(id, more))
   const timer = setInterval(() => void announce().catch(() => {}), 300)
   const jobs = openQueue(redis, id, 'sim')
   onTestFinished(() => clearInterval(timer))
-  await expect.poll(async () => (await workersIn(channel).list())[0]?.sessions[id]).toBe(JOINED)
+  await expect
+    .poll(async () => (await openWorkerRegistry(channel).list())[0]?.sessions[id])
+    .toBe(JOINED)
   const add = (jobId: string, data: unknown) => jobs.add('x', data, { jobId })
   const sign = (jobId: string, job: Job, by = signer) => signJob(by, jobs.name, jobId, job)
   const run = async (jobId: string, job: Job): Promise<Delivery> => {
@@ -97,9 +99,13 @@ test('a worker ignores jobs and sessions that are unsigned, tampered with, copie
     await redis.sadd('schism:sessions', id)
   }
   await put('unsigned', JSON.stringify(await describeSession('unsigned')))
-  await sessionsIn({ ...channel, signer: stranger }).publish(await describeSession('foreign'))
+  await openSessionRegistry({ ...channel, signer: stranger }).publish(
+    await describeSession('foreign'),
+  )
   await put('moved', signer.seal('schism:sessions:x', JSON.stringify(await describeSession('x'))))
-  await sessionsIn(channel).publish(await describeSession('old', { workerClocks: { earlier: 1 } }))
+  await openSessionRegistry(channel).publish(
+    await describeSession('old', { workerClocks: { earlier: 1 } }),
+  )
 
   const { add, sign, run } = await openSession('s', { sentJobs: 1 })
   await add('run-1', sign('run-1', markingJob('finished')))
@@ -137,12 +143,12 @@ test('without --allow-code, a worker runs no program, file or image, even if the
   ]
   for (const [nth, job] of jobs.entries())
     expect((await run(`run-${nth + 1}`, job)).result.verdict.reasons).toEqual([
-      { code: 'usage', message: NO_PERMISSION },
+      { code: 'usage', message: NO_PERMISSION_MESSAGE },
     ])
   expect(listMarks()).toEqual([])
   const program = ['--program', 'touch ran-hunt', '-w', 'echo', '--faults', 'none']
   const { stderr } = await schism('hunt', ...program, '--budget=2s', '--queue', queue.address)
-  expect(stderr).toContain(`worker w takes no runs: ${NO_PERMISSION}`)
+  expect(stderr).toContain(`worker w takes no runs: ${NO_PERMISSION_MESSAGE}`)
 })
 
 test('malformed entries and forged results neither stop a hunt nor change what it finds', {
@@ -157,7 +163,7 @@ test('malformed entries and forged results neither stop a hunt nor change what i
   const hunt = ['hunt', 'outbox', '--time-limit', '1', '--seeds', '1..6', '--json']
   const hunting = schism(...hunt, '--queue', queue.address)
   await expect.poll(() => redis.keys('schism:*-sim:run-1')).toHaveLength(1)
-  const { id } = (await sessionsIn(channel).list())[0]!
+  const { id } = (await openSessionRegistry(channel).list())[0]!
 
   await redis.set('schism:workers:broken', 'null')
   await redis.sadd('schism:workers', 'broken')

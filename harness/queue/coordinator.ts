@@ -24,7 +24,7 @@ import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { unpackDelivery, writeFiles } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
-import type { Inputs } from './inputs.ts'
+import type { RunInputs } from './inputs.ts'
 import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'
 import {
   type Delivery,
@@ -36,25 +36,25 @@ import {
   type Session,
 } from './protocol.ts'
 import {
-  type Channel,
   hidePassword,
+  makeBlockingConnectionOptions,
   openQueue,
+  openSessionRegistry,
+  openWorkerRegistry,
   registerQueues,
   removeQueues,
-  sessionsIn,
+  type SignedConnection,
   waitAtMost,
-  waitingConnection,
-  workersIn,
 } from './redis.ts'
 import type { Signer } from './signer.ts'
-import { type Failure, WorkerFailures } from './worker-failures.ts'
+import { type WorkerFailure, WorkerFailures } from './worker-failures.ts'
 
 export interface CoordinatorOptions extends ExecutorOptions {
   readonly address: string
   readonly redis: Redis
   readonly signer: Signer
   readonly title: string
-  readonly inputs: Inputs
+  readonly inputs: RunInputs
   readonly needsPermission: boolean
   readonly clusters: readonly ClusterName[]
   /** Shows progress. */
@@ -95,7 +95,7 @@ export class Coordinator implements Executor {
   private readonly listeners: { close(): Promise<void> }[] = []
   private readonly open = new Map<string, OpenJob>()
   private readonly failures = new WorkerFailures()
-  private readonly channel: Channel
+  private readonly channel: SignedConnection
   private jobs = 0
   private announcements = 0
   private withdrawAtMs = Number.POSITIVE_INFINITY
@@ -115,7 +115,7 @@ export class Coordinator implements Executor {
     for (const cluster of options.clusters) {
       this.queues.set(cluster, openQueue(options.redis, this.id, cluster))
       const listener = new QueueEvents(nameQueue(this.id, cluster), {
-        ...waitingConnection(options.address),
+        ...makeBlockingConnectionOptions(options.address),
         lastEventId: '0',
       })
       listener.on('completed', ({ jobId }) => void succeeds(this.collect(jobId)))
@@ -175,7 +175,7 @@ export class Coordinator implements Executor {
   async run(job: Job, signal: AbortSignal): Promise<RunResult> {
     signal.addEventListener('abort', this.stop)
     if (signal.aborted) this.stop()
-    const failures: Failure[] = []
+    const failures: WorkerFailure[] = []
     for (;;) {
       const ended = this.isWithdrawing ? 'withdrawn' : await this.send(job)
       if (ended === 'withdrawn') return failedResult(job, signal.aborted ? INTERRUPTION : NOT_RUN)
@@ -315,7 +315,7 @@ export class Coordinator implements Executor {
 
   private announce(): Promise<void> {
     const { title, inputs, clusters, store, needsPermission } = this.options
-    return sessionsIn(this.channel).publish({
+    return openSessionRegistry(this.channel).publish({
       ...inputs,
       id: this.id,
       title,
@@ -335,7 +335,7 @@ export class Coordinator implements Executor {
     const { warn, clusters } = this.options
     const { signal } = this.ending
     const tick = async (nth: number): Promise<void> => {
-      this.noteWorkers(await workersIn(this.channel).list())
+      this.noteWorkers(await openWorkerRegistry(this.channel).list())
       await this.announce()
       if (nth % TICKS_PER_SWEEP === 1) await registerQueues(this.channel, { id: this.id, clusters })
       if (this.isWithdrawing || nth % TICKS_PER_CHECK === 0)

@@ -8,7 +8,7 @@ import { updateLatestLink, withFileError } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { BadEntry, parseEntry } from './entries.ts'
-import { type Delivery, deliveryShape } from './protocol.ts'
+import { type Delivery, deliverySchema } from './protocol.ts'
 import type { Signer } from './signer.ts'
 
 /** If a run's files exceed this size, the largest are omitted. A Node string holds at most 512 MB. */
@@ -85,5 +85,5 @@ export const unpackDelivery = async (
   if (packed === undefined) return new BadEntry('result', 'signature')
   const isPlain = packed[0] === '{'.charCodeAt(0)
   const text = isPlain ? packed : await promisify(gunzip)(packed).catch(() => '')
-  return parseEntry<Delivery>('result', deliveryShape, text.toString())
+  return parseEntry<Delivery>('result', deliverySchema, text.toString())
 }

@@ -8,7 +8,7 @@ import { explainVariable, listReferences } from '../secret-references.ts'
 import { version } from '../version.ts'
 import { computeDigest } from '../vm/cache.ts'
 
-export interface Inputs {
+export interface RunInputs {
   /** schism's version, with a digest of its code. */
   readonly schism: string
   /** Path → digest, for the files that runs read. */
@@ -87,7 +87,7 @@ const readCommit = (): string | undefined =>
  * Identifies the schism build and the user files that workers must match. @param paths entries that are not files are
  * ignored
  */
-export const readInputs = (paths: readonly string[]): Inputs => {
+export const readInputs = (paths: readonly string[]): RunInputs => {
   const files = [...new Set(paths)].flatMap((path) => {
     const digest = digestFile(path)
     return digest === undefined ? [] : [[path, digest] as const]
@@ -97,7 +97,7 @@ export const readInputs = (paths: readonly string[]): Inputs => {
 }
 
 /** Says how this process differs from the coordinator, and what to do; undefined if it does not. */
-export const findDifference = (inputs: Inputs): string | undefined => {
+export const describeInputMismatch = (inputs: RunInputs): string | undefined => {
   const { schism, files, commit, variables = [] } = inputs
   if (schism !== identifyBuild())
     return `it has schism ${identifyBuild()}, expected ${schism}; install that version and start it again`

@@ -3,8 +3,8 @@ import type { Queue } from 'bullmq'
 import { z } from 'zod'
 import { describeRun, type Job } from '../executor/executor.ts'
 import { BadEntry, parseEntry } from './entries.ts'
-import { jobKey, jobShape } from './protocol.ts'
-import type { Channel } from './redis.ts'
+import { jobKey, jobSchema } from './protocol.ts'
+import type { SignedConnection } from './redis.ts'
 import type { Signer } from './signer.ts'
 
 export const describeJob = ({ spec }: Job): string =>
@@ -28,7 +28,7 @@ export const readJob = (
     const { job, signature } = signedJob.parse(data)
     const text = JSON.stringify(job)
     if (signer.verify(jobKey(queue, id), text, Buffer.from(signature)))
-      return parseEntry<Job>('job', jobShape, text)
+      return parseEntry<Job>('job', jobSchema, text)
   } catch {
     // The data has no signature, or is nested too deeply to be written as text.
   }
@@ -36,7 +36,11 @@ export const readJob = (
 }
 
 /** Fetches and verifies one of the coordinator's own jobs. @returns undefined if Redis does not have it */
-export const findStoredJob = async ({ signer }: Channel, queue: Queue<unknown>, id: string) => {
+export const findStoredJob = async (
+  { signer }: SignedConnection,
+  queue: Queue<unknown>,
+  id: string,
+) => {
   try {
     const stored = await queue.getJob(id)
     const job = stored && readJob(signer, queue.name, id, stored.data)
@@ -49,10 +53,12 @@ export const findStoredJob = async ({ signer }: Channel, queue: Queue<unknown>, 
   }
 }
 
-export const NO_ROOM = 'Redis has no room for the result of the run: raise its maxmemory'
+export const REDIS_FULL_MESSAGE = 'Redis has no room for the result of the run: raise its maxmemory'
 
 /** Explains why BullMQ failed a job. The stored reason is unsigned, so it only selects one of our own messages. */
 export const explainFailure = (reason = ''): string => {
   if (reason.includes('stalled')) return 'every worker that took the run died'
-  return reason === NO_ROOM ? NO_ROOM : 'the queue has marked the run as failed'
+  return reason === REDIS_FULL_MESSAGE
+    ? REDIS_FULL_MESSAGE
+    : 'the queue has marked the run as failed'
 }

@@ -2,7 +2,7 @@
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 
-export const NO_PERMISSION =
+export const NO_PERMISSION_MESSAGE =
   'it may not run your programs, files or images; start it with --allow-code'
 
 /** This workload sends arbitrary statements to a server, and some statements can start programs. */

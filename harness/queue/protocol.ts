@@ -9,9 +9,9 @@ import { type WorkerState, workerState } from '../../results/campaign.ts'
 import { outcomes } from '../../results/outcome.ts'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import type { RunResult } from '../executor/executor.ts'
-import type { Inputs } from './inputs.ts'
+import type { RunInputs } from './inputs.ts'
 
-export interface Session extends Inputs {
+export interface Session extends RunInputs {
   readonly id: string
   /** The coordinator's command, as shown in messages. */
   readonly title: string
@@ -36,7 +36,7 @@ export interface Session extends Inputs {
 
 const texts = z.record(z.string(), z.string())
 
-export const sessionShape = z.object({
+export const sessionSchema = z.object({
   id: z.string().regex(/^\w+$/),
   title: z.string(),
   schism: z.string(),
@@ -68,7 +68,7 @@ export interface Heartbeat extends WorkerState {
   readonly clockMs: number
 }
 
-export const presenceShape = workerState.extend({
+export const heartbeatSchema = workerState.extend({
   capacity: z.record(z.string(), z.int().positive()),
   abilities: z.array(z.string()),
   jobs: z.array(z.string()),
@@ -79,7 +79,7 @@ export const presenceShape = workerState.extend({
 /** The time to live of a session or worker entry that is not refreshed, in ms. */
 export const ENTRY_TTL_MS = 15_000
 
-export const jobShape = z.object({
+export const jobSchema = z.object({
   spec: z.object({
     system: z.string(),
     cluster: z.enum(clusterNames),
@@ -98,7 +98,7 @@ export interface Delivery {
   readonly worker?: string
 }
 
-export const deliveryShape = z.object({
+export const deliverySchema = z.object({
   result: z.object({
     verdict: z
       .object({
@@ -113,19 +113,19 @@ export const deliveryShape = z.object({
 })
 
 /** The prefix of all Redis keys. */
-export const PREFIX = 'schism'
+export const REDIS_KEY_PREFIX = 'schism'
 
 export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
 
 export const nameJob = (number: number): string => `run-${number}`
-export const numberOfJob = (id: string): number => Number(id.replace('run-', ''))
+export const parseJobNumber = (id: string): number => Number(id.replace('run-', ''))
 
 /** The Redis key under which BullMQ stores a job. */
-export const jobKey = (queue: string, job: string): string => `${PREFIX}:${queue}:${job}`
+export const jobKey = (queue: string, job: string): string => `${REDIS_KEY_PREFIX}:${queue}:${job}`
 
 /**
  * The key of a job's `Delivery`. A BullMQ return value would be copied into the event stream, and files are too big for
  * that.
  */
 export const deliveryKey = (session: string, job: string): string =>
-  `${PREFIX}:delivery:${session}:${job}`
+  `${REDIS_KEY_PREFIX}:delivery:${session}:${job}`

@@ -15,11 +15,11 @@ import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
 import {
   ENTRY_TTL_MS,
   type Heartbeat,
+  heartbeatSchema,
   nameQueue,
-  PREFIX,
-  presenceShape,
+  REDIS_KEY_PREFIX,
   type Session,
-  sessionShape,
+  sessionSchema,
 } from './protocol.ts'
 import type { Signer } from './signer.ts'
 
@@ -99,9 +99,9 @@ export const awaitRedis = async (
 }
 
 /** Options for BullMQ's workers and listeners, whose commands wait until the server is back. */
-export const waitingConnection = (url: string) => ({
+export const makeBlockingConnectionOptions = (url: string) => ({
   connection: { url, maxRetriesPerRequest: null, retryStrategy: () => RECONNECT_MS },
-  prefix: PREFIX,
+  prefix: REDIS_KEY_PREFIX,
   skipVersionCheck: true,
 })
 
@@ -110,7 +110,7 @@ export const waitAtMost = (work: Promise<unknown>, ms = 2000): Promise<unknown> 
   Promise.race([succeeds(work), delay(ms, undefined, { ref: false })])
 
 /** A Redis connection, with the signer that verifies its entries and a callback for rejected ones. */
-export interface Channel {
+export interface SignedConnection {
   readonly redis: Redis
   readonly signer: Signer
   readonly report: ReportBadEntry
@@ -129,11 +129,11 @@ class Roster<Entry extends { readonly id: string }> {
   private readonly key: string
 
   constructor(
-    private readonly channel: Channel,
+    private readonly channel: SignedConnection,
     private readonly kind: 'session' | 'worker',
     private readonly shape: z.ZodType,
   ) {
-    this.key = `${PREFIX}:${kind}s`
+    this.key = `${REDIS_KEY_PREFIX}:${kind}s`
   }
 
   async publish(entry: Entry): Promise<void> {
@@ -180,10 +180,10 @@ class Roster<Entry extends { readonly id: string }> {
   }
 }
 
-export const sessionsIn = (channel: Channel) =>
-  new Roster<Session>(channel, 'session', sessionShape)
-export const workersIn = (channel: Channel) =>
-  new Roster<Heartbeat>(channel, 'worker', presenceShape)
+export const openSessionRegistry = (channel: SignedConnection) =>
+  new Roster<Session>(channel, 'session', sessionSchema)
+export const openWorkerRegistry = (channel: SignedConnection) =>
+  new Roster<Heartbeat>(channel, 'worker', heartbeatSchema)
 
 /** Removes the queues of a session with all their jobs. */
 export const removeQueues = async (
@@ -199,17 +199,17 @@ export const removeQueues = async (
 }
 
 /** A hash from session id to backends. Unlike the session's entry, it does not expire when the command is killed. */
-const QUEUES = `${PREFIX}:queues`
+const QUEUES = `${REDIS_KEY_PREFIX}:queues`
 
 /** Registers the queues of an announced session, and removes queues left behind by killed commands. */
 export const registerQueues = async (
-  channel: Channel,
+  channel: SignedConnection,
   { id, clusters }: Pick<Session, 'id' | 'clusters'>,
 ) => {
   const { redis } = channel
   await withRepair(redis, QUEUES, () => redis.hset(QUEUES, id, clusters.join()))
   for (const [session, names] of Object.entries(await redis.hgetall(QUEUES))) {
-    if (await sessionsIn(channel).has(session)) continue
+    if (await openSessionRegistry(channel).has(session)) continue
     const known = clusterNames.filter((name) => names.split(',').includes(name))
     // If BullMQ rejects the queue's name, delete the entry anyway, so that it does not stay forever.
     await removeQueues(redis, session, known).catch(() => redis.hdel(QUEUES, session))
@@ -220,7 +220,7 @@ export const registerQueues = async (
 export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
   new Queue<unknown>(nameQueue(session, cluster), {
     connection: redis,
-    prefix: PREFIX,
+    prefix: REDIS_KEY_PREFIX,
     skipVersionCheck: true,
     streams: { events: { maxLen: 1000 } },
   }).on('error', () => {})

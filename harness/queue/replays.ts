@@ -9,7 +9,7 @@
  * finds no echo of its clock and always rejects it.
  */
 import { monotonicMs } from '../clock.ts'
-import { ENTRY_TTL_MS, numberOfJob, type Session } from './protocol.ts'
+import { ENTRY_TTL_MS, parseJobNumber, type Session } from './protocol.ts'
 
 export class ReplayFilter {
   /** For each session, the highest sequence number seen so far, and when it was seen. */
@@ -32,5 +32,5 @@ export class ReplayFilter {
 }
 
 /** Whether the coordinator has sent this job, and no longer waits for its result. */
-export const isFinished = ({ sentJobs, openJobs }: Session, id: string): boolean =>
-  numberOfJob(id) <= sentJobs && !openJobs.includes(id)
+export const isJobFinished = ({ sentJobs, openJobs }: Session, id: string): boolean =>
+  parseJobNumber(id) <= sentJobs && !openJobs.includes(id)

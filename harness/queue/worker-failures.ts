@@ -12,7 +12,7 @@
 
 const MAX_FAILURES = 3
 
-export interface Failure {
+export interface WorkerFailure {
   readonly worker: string
   readonly reason: string
   /** Whether the run's process was killed. If so, a retry may succeed even on the same worker. */
@@ -35,7 +35,7 @@ export class WorkerFailures {
    * @param failures all failures of one run so far, oldest first
    * @param workers the workers that support the run's backend
    */
-  shouldRetry(failures: readonly Failure[], workers: readonly string[]): boolean {
+  shouldRetry(failures: readonly WorkerFailure[], workers: readonly string[]): boolean {
     const { worker, reason, isCrash } = failures.at(-1)!
     const tried = new Set(failures.map((one) => one.worker))
     const isAnyLeft = workers.some((one) => !tried.has(one) && !this.excluded.has(one))

@@ -16,15 +16,15 @@ import { cleanTempFolders, withTempFolder } from '../cluster/docker/temp-folder.
 import { Interrupted, messageOf } from '../errors.ts'
 import { failedResult, type Job } from '../executor/executor.ts'
 import { LocalExecutor } from '../executor/local.ts'
-import { Slots } from '../executor/slots.ts'
+import { CoreSemaphore } from '../executor/slots.ts'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { collectFiles, packDelivery } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
-import { findDifference, identifyBuild, listUserFiles } from './inputs.ts'
-import { describeJob, NO_ROOM, readJob } from './jobs.ts'
-import { NO_PERMISSION, needsPermission } from './permission.ts'
+import { describeInputMismatch, identifyBuild, listUserFiles } from './inputs.ts'
+import { describeJob, REDIS_FULL_MESSAGE, readJob } from './jobs.ts'
+import { NO_PERMISSION_MESSAGE, needsPermission } from './permission.ts'
 import {
   type Delivery,
   deliveryKey,
@@ -34,14 +34,14 @@ import {
   type Session,
 } from './protocol.ts'
 import {
-  type Channel,
+  makeBlockingConnectionOptions,
+  openSessionRegistry,
+  openWorkerRegistry,
   removeQueues,
-  sessionsIn,
+  type SignedConnection,
   waitAtMost,
-  waitingConnection,
-  workersIn,
 } from './redis.ts'
-import { isFinished, ReplayFilter } from './replays.ts'
+import { isJobFinished, ReplayFilter } from './replays.ts'
 import type { Signer } from './signer.ts'
 
 export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'> {
@@ -94,9 +94,9 @@ export class QueueWorker {
   readonly name: string
   /** The number of runs that this worker has finished. */
   runs = 0
-  private readonly channel: Channel
+  private readonly channel: SignedConnection
   private readonly replays = new ReplayFilter(this.id)
-  private readonly slots: Slots
+  private readonly slots: CoreSemaphore
   private readonly cores: number
   private readonly joined = new Map<string, JoinedSession>()
   private readonly leaving = new Map<string, Promise<void>>()
@@ -114,7 +114,7 @@ export class QueueWorker {
   constructor(private readonly options: WorkerOptions) {
     this.name = options.name ?? `${hostname()}-${process.pid}`
     this.cores = Math.max(...Object.values(options.capacity))
-    this.slots = new Slots(this.cores)
+    this.slots = new CoreSemaphore(this.cores)
     const { redis, signer, printLine } = options
     this.channel = { redis, signer, report: reportOnce(printLine) }
   }
@@ -147,11 +147,11 @@ export class QueueWorker {
     for (const one of [...this.joined.values()]) this.leave(one, 'to others')
     await Promise.all(this.leaving.values())
     await this.warm?.close()
-    await waitAtMost(workersIn(this.channel).remove(this.id))
+    await waitAtMost(openWorkerRegistry(this.channel).remove(this.id))
   }
 
   private async tick(): Promise<void> {
-    const sessions = this.replays.keepCurrent(await sessionsIn(this.channel).list())
+    const sessions = this.replays.keepCurrent(await openSessionRegistry(this.channel).list())
     if (this.options.signal.aborted) return
     this.checkDisk()
     for (const session of sessions) this.follow(session)
@@ -161,7 +161,7 @@ export class QueueWorker {
       else if (this.trouble || this.id in one.session.excluded) this.leave(one, 'to others')
     for (const id of this.refused.keys())
       if (sessions.every((session) => session.id !== id)) this.refused.delete(id)
-    await workersIn(this.channel).publish(this.describe())
+    await openWorkerRegistry(this.channel).publish(this.describe())
   }
 
   private describe(): Heartbeat {
@@ -188,10 +188,7 @@ export class QueueWorker {
     if (this.trouble !== undefined && monotonicMs() < this.trouble.untilMs) return
     const { bavail, bsize } = statfsSync(tmpdir())
     if (bavail * bsize < MIN_FREE_BYTES)
-      this.rest(
-        `${tmpdir()} has less than ${MIN_FREE_BYTES / 2 ** 20} MB free; make room there`,
-        0,
-      )
+      this.rest(`${tmpdir()} has less than ${MIN_FREE_BYTES / 2 ** 20} MB free; make room there`, 0)
     else if (this.trouble !== undefined) {
       this.trouble = undefined
       this.options.printLine('taking runs again')
@@ -229,11 +226,11 @@ export class QueueWorker {
   }
 
   private findObstacle(session: Session, clusters: readonly ClusterName[]): string | undefined {
-    if (session.needsPermission && !this.options.allowsCode) return NO_PERMISSION
+    if (session.needsPermission && !this.options.allowsCode) return NO_PERMISSION_MESSAGE
     if (clusters.length === 0)
       return `it cannot run ${session.clusters.map((cluster) => backends[cluster].label).join(' or ')}`
     try {
-      return session.excluded[this.id] ?? findDifference(session)
+      return session.excluded[this.id] ?? describeInputMismatch(session)
     } catch (error) {
       return `it cannot compare its files: ${messageOf(error)}`
     }
@@ -256,7 +253,7 @@ export class QueueWorker {
           })
         },
         {
-          ...waitingConnection(address),
+          ...makeBlockingConnectionOptions(address),
           concurrency: capacity[cluster]!,
           maxStalledCount: MAX_DEATHS,
           lockDuration: LOCK_MS,
@@ -316,7 +313,7 @@ export class QueueWorker {
       this.channel.report(job)
       return job.message
     }
-    if (isFinished(one.session, queued.id!)) return 'ignored: the command no longer waits for it'
+    if (isJobFinished(one.session, queued.id!)) return 'ignored: the command no longer waits for it'
     const canStart = !one.isLeaving && !this.trouble
     const isWanted = one.session.state === 'running'
     const delivery = !isWanted
@@ -351,14 +348,18 @@ export class QueueWorker {
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
       const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
-      if (error.message.startsWith('OOM') && ++refusals >= MAX_STORE_ATTEMPTS) throw new Error(NO_ROOM)
+      if (error.message.startsWith('OOM') && ++refusals >= MAX_STORE_ATTEMPTS)
+        throw new Error(REDIS_FULL_MESSAGE)
     }
   }
 
   private async execute(one: JoinedSession, job: Job, queued: QueuedJob): Promise<Delivery> {
     // Check the job itself, because the session's `needsPermission` flag does not prove what will run.
     if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
-      return { result: failedResult(job, { code: 'usage', message: NO_PERMISSION }), files: {} }
+      return {
+        result: failedResult(job, { code: 'usage', message: NO_PERMISSION_MESSAGE }),
+        files: {},
+      }
     const { isInMemory } = backends[job.spec.cluster]
     this.running.add(job)
     if (!isInMemory) {

@@ -11,7 +11,7 @@ import { readHistory } from '../../results/formats/read.ts'
 import { files } from '../../results/store.ts'
 import { loadCatalog, requirePlugIn } from '../catalog.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
-import { isSeeded } from '../minimize/finding.ts'
+import { hasSeededBug } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
 import { findingToRequest, readFinding } from '../run/request.ts'
 import { runInMemory } from '../run/simulate.ts'
@@ -60,7 +60,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
   })
 
   // A finding without a seeded bug records a real bug that has since been fixed.
-  if (isSeeded(plan))
+  if (hasSeededBug(plan))
     test('the plan reproduces exactly the recorded anomaly types', async () => {
       const { anomaly, others = [] } = plan.violates
       const expected = [anomaly, ...others].toSorted().join()
@@ -72,8 +72,8 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
     })
 
   test('the correct build is valid', async () => {
-    const options = isSeeded(plan) ? { bug: 'none' } : {}
-    for (let nth = 0; nth < (isSeeded(plan) ? 4 : SEEDS); nth++)
+    const options = hasSeededBug(plan) ? { bug: 'none' } : {}
+    for (let nth = 0; nth < (hasSeededBug(plan) ? 4 : SEEDS); nth++)
       expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
   })
 })

@@ -17,7 +17,7 @@ const MARGIN_S = 1
 const WIDTHS = [1, 1, 2, 1, 3, Number.POSITIVE_INFINITY]
 
 /** Yields variants forever. */
-export const listNearbyRuns = function* (found: Violation): Generator<RunRecord, never> {
+export const generateNearbyRuns = function* (found: Violation): Generator<RunRecord, never> {
   const { run } = found
   for (let nth = 0; ; nth++) {
     const seed = run.seed + nth

@@ -40,7 +40,7 @@ export interface ReplayOverrides {
 }
 
 /** Code that the user names on the command line. It replaces the code named in the recorded run. */
-export interface NamedCode {
+export interface UserNamedCode {
   /** The command line without the code arguments, for the message that asks the user to add them. Absent outside the CLI. */
   readonly command?: string
   /**
@@ -53,7 +53,7 @@ export interface NamedCode {
   readonly image?: string
 }
 
-export interface Recorded {
+export interface RecordedRun {
   readonly found: ResolvedSystem
   /** The plan for the replay, with the user's overrides applied. */
   readonly run: RunRecord
@@ -73,11 +73,11 @@ export interface Recorded {
  * Loads the run and its system.
  * @throws UsageError, also if the run names code that the user has not trusted; StoreError
  */
-export const loadRecorded = async (
+export const loadRecordedRun = async (
   stored: FoundRun,
   changes: ReplayOverrides,
-  named: NamedCode,
-): Promise<Recorded> => {
+  named: UserNamedCode,
+): Promise<RecordedRun> => {
   const { options = {}, isControl = false, cluster: asked, ...parameters } = changes
   if (isControl && !('knownBug' in stored))
     throw new UsageError('--control: only works with a known bug')
@@ -129,7 +129,7 @@ export const loadRecorded = async (
 }
 
 /** Chooses the system and the plug-in files. Those that the user names override those of the run. @throws UsageError */
-const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
+const chooseSystem = (code: Source['code'], named: UserNamedCode): SystemSpec => {
   const { system, workload = '' } = code
   if (
     named.workload !== undefined &&

@@ -21,13 +21,14 @@ const always: Readonly<Record<string, string>> = {
   'X-Frame-Options': 'DENY',
 }
 
-export const json = (body: object, status = 200): HttpResponse => ({
+export const jsonResponse = (body: object, status = 200): HttpResponse => ({
   status,
   type: 'application/json; charset=utf-8',
   body: `${JSON.stringify({ version: 1, ...body })}\n`,
 })
 
-export const failure = (status: number, error: string): HttpResponse => json({ error }, status)
+export const errorResponse = (status: number, error: string): HttpResponse =>
+  jsonResponse({ error }, status)
 
 /** Sends a response, omitting the body for HEAD. */
 export const respond = (

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { collectBrowserErrors, launchChromium } from '../../results/report/testing/chromium.ts'
-import { type Started, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
+import { type SchismProcess, startQueue, startSchism, type TestQueue } from '../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
 const options = [
@@ -22,8 +22,8 @@ const options = [
 ]
 let queue: TestQueue
 let browser: Browser
-let campaign: Started
-let server: Started
+let campaign: SchismProcess
+let server: SchismProcess
 
 beforeAll(async () => {
   queue = await startQueue()

@@ -1,9 +1,10 @@
 /** Prepares the records of campaigns for the page. */
 import { type CampaignRecord, listCampaignFolders, readCampaign } from '../../results/campaign.ts'
-import { countRuns, isLive } from '../campaign/record.ts'
+import { countRuns, isCampaignRunning } from '../campaign/record.ts'
 import { catchMessages } from '../errors.ts'
 
-export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
+export interface CampaignOverview
+  extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
   readonly runs: number
   readonly situations: number
   /** The run traits (such as a workload or a pair of faults) that found the most per run, best first. */
@@ -13,9 +14,9 @@ export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situatio
   })[]
 }
 
-export interface CampaignsAnswer {
+export interface CampaignsResponse {
   /** Most recently active first. */
-  readonly campaigns: readonly ShownCampaign[]
+  readonly campaigns: readonly CampaignOverview[]
   /** Errors for records that could not be read. */
   readonly problems: readonly string[]
   readonly hasDashboard: boolean
@@ -25,9 +26,9 @@ const FAVOURED = 8
 /** A trait is listed only after this many runs, because with fewer it may just have been lucky. */
 const MIN_RUNS = 5
 
-const showCampaign = (record: CampaignRecord): ShownCampaign => {
+const showCampaign = (record: CampaignRecord): CampaignOverview => {
   const { traits, situations, findings, ...rest } = record
-  const isRunning = isLive(record)
+  const isRunning = isCampaignRunning(record)
   return {
     ...rest,
     isRunning,
@@ -43,8 +44,8 @@ const showCampaign = (record: CampaignRecord): ShownCampaign => {
   }
 }
 
-export const showCampaigns = (store: string): Omit<CampaignsAnswer, 'hasDashboard'> => {
-  const campaigns: ShownCampaign[] = []
+export const listCampaignOverviews = (store: string): Omit<CampaignsResponse, 'hasDashboard'> => {
+  const campaigns: CampaignOverview[] = []
   const problems = listCampaignFolders(store).flatMap((folder) =>
     catchMessages(() => {
       const record = readCampaign(folder)
@@ -52,7 +53,7 @@ export const showCampaigns = (store: string): Omit<CampaignsAnswer, 'hasDashboar
     }),
   )
   // Give all running campaigns the same sort key, so that their order does not change whenever one of them saves.
-  const timeOf = ({ isRunning, updatedAt }: ShownCampaign): string =>
+  const timeOf = ({ isRunning, updatedAt }: CampaignOverview): string =>
     isRunning ? 'now' : updatedAt
   return { campaigns: campaigns.sort((a, b) => timeOf(b).localeCompare(timeOf(a))), problems }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { files, runFolder, StoreError } from '../../results/store.ts'
 
 /** The real path of a run's folder; undefined if there is no such run. Only the store itself may be a link. */
-export const confinedRun = (store: string, id: string): string | undefined => {
+export const resolveRunInStore = (store: string, id: string): string | undefined => {
   try {
     const folder = runFolder(store, id)
     if (!lstatSync(folder).isDirectory()) return undefined
@@ -27,8 +27,8 @@ const isPlainOrAbsent = (path: string): boolean => {
   return stats === undefined || stats.isFile() || stats.isDirectory()
 }
 
-/** Resolves a file in a folder from `confinedRun`. Returns undefined unless it is a regular file reached without symlinks. */
-export const confinedFile = (folder: string, path: string): string | undefined => {
+/** Resolves a file in a folder from `resolveRunInStore`. Returns undefined unless it is a regular file reached without symlinks. */
+export const resolveFileInRun = (folder: string, path: string): string | undefined => {
   const parts = path.split('/')
   const isOdd = (part: string): boolean =>
     part === '' || part === '.' || part === '..' || /[\\\0]/.test(part)

@@ -7,7 +7,7 @@ import { ExpressAdapter } from '@bull-board/express'
 import { succeeds } from '../promises.ts'
 import { reportOnce } from '../queue/entries.ts'
 import { nameQueue } from '../queue/protocol.ts'
-import { connect, openQueue, sessionsIn } from '../queue/redis.ts'
+import { connect, openQueue, openSessionRegistry } from '../queue/redis.ts'
 import { readSigner } from '../queue/signer.ts'
 import { backends } from '../run/backends.ts'
 
@@ -30,7 +30,9 @@ export const openDashboard = async (address: string, warn: (line: string) => voi
   })
   const shown = new Map<string, ReturnType<typeof openQueue>>()
   const followSessions = async (): Promise<void> => {
-    const sessions = (await sessionsIn(channel).list()).filter(({ state }) => state !== 'ended')
+    const sessions = (await openSessionRegistry(channel).list()).filter(
+      ({ state }) => state !== 'ended',
+    )
     const current = new Set<string>()
     for (const { id, title, clusters } of sessions)
       for (const cluster of clusters) {

@@ -20,18 +20,18 @@ export interface RunProgress extends Progress {
   readonly ended?: RunRow
 }
 
-export type Watcher = (progress: RunProgress) => void
+export type ProgressListener = (progress: RunProgress) => void
 
 const REPORT_MS = 500
 const CHUNK_BYTES = 1 << 20
 /** An event with a longer line is dropped. */
 const MAX_LINE_BYTES = 64 << 20
 
-export class Followers {
+export class HistoryFollowers {
   private readonly followers = new Map<string, Follower>()
 
   /** Reports the progress of the run in a folder until there is a verdict or the returned function is called. */
-  watch(folder: string, watcher: Watcher): () => void {
+  watch(folder: string, watcher: ProgressListener): () => void {
     const follower = this.followers.get(folder) ?? new Follower(folder)
     this.followers.set(folder, follower)
     follower.watchers.add(watcher)
@@ -51,7 +51,7 @@ export class Followers {
 }
 
 class Follower {
-  readonly watchers = new Set<Watcher>()
+  readonly watchers = new Set<ProgressListener>()
   private readonly counter = new ProgressCounter()
   private file: FileHandle | undefined
   private timer: NodeJS.Timeout | undefined

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { admit, type Gate, isLoopback, type RequestFields } from './guard.ts'
+import { authorizeRequest, isLoopback, type RequestFields, type ServerIdentity } from './guard.ts'
 
-const gate: Gate = { token: 'right-token', host: '127.0.0.1', port: 8008 }
+const gate: ServerIdentity = { token: 'right-token', host: '127.0.0.1', port: 8008 }
 const inside = { cookie: 'a=b; schism-8008=right-token; c=d' }
 const own: RequestFields = {
   method: 'GET',
@@ -10,7 +10,8 @@ const own: RequestFields = {
   origin: undefined,
   cookie: undefined,
 }
-const asked = (change: Partial<RequestFields>, at = gate) => admit({ ...own, ...change }, at)
+const asked = (change: Partial<RequestFields>, at = gate) =>
+  authorizeRequest({ ...own, ...change }, at)
 const status = (change: Partial<RequestFields>, at = gate) => {
   const admission = asked(change, at)
   return admission.kind === 'refused' ? admission.status : admission.kind
@@ -52,7 +53,7 @@ describe('the access token', () => {
 })
 
 describe('the Host header', () => {
-  const hosts = (at: Gate, ...names: readonly string[]) =>
+  const hosts = (at: ServerIdentity, ...names: readonly string[]) =>
     names.map((host) => status({ ...inside, host }, at))
 
   test('must be a loopback name with the right port if the server listens on loopback', () => {

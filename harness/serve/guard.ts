@@ -7,14 +7,14 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { isIP } from 'node:net'
 
-export interface Gate {
+export interface ServerIdentity {
   readonly token: string
   readonly port: number
   /** The address that the server listens on. */
   readonly host: string
 }
 
-/** The request fields that `admit` checks. */
+/** The request fields that `authorizeRequest` checks. */
 export interface RequestFields {
   readonly method: string
   readonly url: string
@@ -23,7 +23,7 @@ export interface RequestFields {
   readonly cookie: string | undefined
 }
 
-export type Admission =
+export type AccessDecision =
   | { readonly kind: 'admitted'; readonly path: string; readonly query: URLSearchParams }
   /** The URL had the right token: set the cookie and redirect to the same URL without the token. */
   | { readonly kind: 'welcome'; readonly location: string; readonly cookie: string }
@@ -31,7 +31,7 @@ export type Admission =
 
 const methods = ['GET', 'HEAD', 'POST']
 
-export const admit = (asking: RequestFields, gate: Gate): Admission => {
+export const authorizeRequest = (asking: RequestFields, gate: ServerIdentity): AccessDecision => {
   const { method, url, host } = asking
   if (host === undefined || !isOwnHost(host, gate))
     return refused(403, 'unrecognized Host header: open the address that "schism serve" printed')
@@ -57,7 +57,7 @@ export const admit = (asking: RequestFields, gate: Gate): Admission => {
   return { kind: 'admitted', path: pathname, query: searchParams }
 }
 
-const refused = (status: 400 | 401 | 403 | 405, says: string): Admission => ({
+const refused = (status: 400 | 401 | 403 | 405, says: string): AccessDecision => ({
   kind: 'refused',
   status,
   says,
@@ -74,22 +74,22 @@ const parsed = (url: string): URL | undefined => {
 }
 
 /** The cookie's name includes the port, because browsers share cookies among all ports of a host. */
-const cookieName = ({ port }: Gate): string => `schism-${port}`
+const cookieName = ({ port }: ServerIdentity): string => `schism-${port}`
 
-const cookieOf = (header: string | undefined, gate: Gate): string => {
+const cookieOf = (header: string | undefined, gate: ServerIdentity): string => {
   const name = `${cookieName(gate)}=`
   const pairs = (header ?? '').split(';').map((pair) => pair.trim())
   return pairs.find((pair) => pair.startsWith(name))?.slice(name.length) ?? ''
 }
 
 /** Compares in constant time, so that timing reveals nothing about the token. */
-const isToken = (given: string, { token }: Gate): boolean =>
+const isToken = (given: string, { token }: ServerIdentity): boolean =>
   timingSafeEqual(digest(given), digest(token))
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
 /** Whether a Host header names this server, and no other site could have made that name resolve to it. */
-const isOwnHost = (header: string, { host, port }: Gate): boolean => {
+const isOwnHost = (header: string, { host, port }: ServerIdentity): boolean => {
   const [, name, given] = /^(\[[\da-f:.]+\]|[^:/?#@\s]+)(?::(\d+))?$/i.exec(header) ?? []
   if (name === undefined || Number(given ?? 80) !== port) return false
   const plain = name.replace(/^\[|\]$/g, '').toLowerCase()

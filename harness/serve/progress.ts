@@ -96,7 +96,7 @@ export class ProgressCounter {
     if (value.kind === 'primaries') this.leaders = names(value.primaries)
     if (value.kind === 'warning')
       this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(
-        -WARNINGS_MAX,
+        -MAX_WARNINGS,
       )
   }
 }

@@ -16,12 +16,12 @@ const orders = {
 } as const
 type Order = keyof typeof orders
 
-export type TablePage = ReturnType<typeof tablePage>
+export type TablePage = ReturnType<typeof selectTablePage>
 
 const PAGE = 100
 
 /** Returns the page of the table that the query selects. Ignores invalid parameters. */
-export const tablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
+export const selectTablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
   const matched = selectRuns(rows, selectionOf(query))
   const sorted = inOrder(matched, query.get('sort') ?? '')
   const asked = Math.floor(Number(query.get('from') ?? 0))

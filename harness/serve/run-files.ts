@@ -13,7 +13,7 @@ export interface RunFile {
 }
 
 /** All files of a run, sorted, without links. */
-export const filesOf = (folder: string): readonly RunFile[] =>
+export const listRunFiles = (folder: string): readonly RunFile[] =>
   pathsIn(folder)
     .map((path) => ({
       path: relativePath(folder, path),
@@ -29,7 +29,7 @@ const pathsIn = (folder: string): readonly string[] =>
   })
 
 /** A file as plain text, so that browsers do not execute it. */
-export const fileAnswer = (path: string): HttpResponse => ({
+export const fileResponse = (path: string): HttpResponse => ({
   type: 'text/plain; charset=utf-8',
   body: (response) => {
     const bytes = createReadStream(path)
@@ -40,7 +40,7 @@ export const fileAnswer = (path: string): HttpResponse => ({
 })
 
 /** Streams the run as a zip archive, without holding it in memory. */
-export const zipAnswer = (folder: string, id: string): HttpResponse => ({
+export const zipResponse = (folder: string, id: string): HttpResponse => ({
   type: 'application/zip',
   headers: { 'Content-Disposition': `attachment; filename="${id}.zip"` },
   body: (response) => sendZip(folder, id, response),
@@ -51,7 +51,7 @@ const sendZip = (folder: string, id: string, response: ServerResponse): void => 
   let reading: ReadStream | undefined
   zip.on('error', (error) => response.destroy(error as Error))
   response.on('close', () => reading?.destroy())
-  for (const { path, bytes } of filesOf(folder)) {
+  for (const { path, bytes } of listRunFiles(folder)) {
     const full = join(folder, path)
     const options = { mtime: statSync(full).mtime, size: bytes }
     if (bytes === 0) zip.addBuffer(Buffer.alloc(0), `${id}/${path}`)

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { EnvironmentError, messageOf } from '../errors.ts'
-import { failure, respond } from './answer.ts'
-import { admit, type Gate } from './guard.ts'
+import { errorResponse, respond } from './answer.ts'
+import { authorizeRequest, type ServerIdentity } from './guard.ts'
 import { Site, type SiteOptions } from './site.ts'
 
 export interface ServeOptions extends SiteOptions {
@@ -27,7 +27,7 @@ export const serve = async (options: ServeOptions): Promise<RunningServer> => {
   const { host } = options
   const token = randomBytes(24).toString('base64url')
   const site = new Site(options)
-  let gate: Gate = { token, host, port: options.port }
+  let gate: ServerIdentity = { token, host, port: options.port }
   const server = createServer((request, response) => {
     void handle(request, response, { ...options, site, gate })
   })
@@ -67,7 +67,7 @@ const listening = (server: Server, { host, port }: ServeOptions): Promise<number
 
 interface Handling extends Pick<ServeOptions, 'failed' | 'dashboard'> {
   readonly site: Site
-  readonly gate: Gate
+  readonly gate: ServerIdentity
 }
 
 const handle = async (
@@ -79,14 +79,14 @@ const handle = async (
   // No request needs a body.
   request.resume()
   const { host, origin, cookie } = headers
-  const admission = admit({ method, url, host, origin, cookie }, gate)
+  const admission = authorizeRequest({ method, url, host, origin, cookie }, gate)
   try {
     if (admission.kind === 'refused')
-      respond(response, method, failure(admission.status, admission.says))
+      respond(response, method, errorResponse(admission.status, admission.says))
     else if (admission.kind === 'welcome') {
       response.setHeader('Set-Cookie', admission.cookie)
       response.setHeader('Location', admission.location)
-      respond(response, method, failure(303, 'token accepted'))
+      respond(response, method, errorResponse(303, 'token accepted'))
     } else if (dashboard && method !== 'POST' && /^\/queue(\/|$)/.test(admission.path))
       dashboard(request, response)
     else {
@@ -96,6 +96,6 @@ const handle = async (
   } catch (error) {
     failed(error)
     if (response.headersSent) response.destroy()
-    else respond(response, method, failure(500, messageOf(error)))
+    else respond(response, method, errorResponse(500, messageOf(error)))
   }
 }

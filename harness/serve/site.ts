@@ -21,12 +21,12 @@ import { messageOf } from '../errors.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { workerPool } from '../worker-pool.ts'
-import { failure, type HttpResponse, json } from './answer.ts'
-import { type CampaignsAnswer, showCampaigns } from './campaigns.ts'
-import { confinedFile, confinedRun } from './confine.ts'
-import { Followers } from './follow.ts'
-import { tablePage } from './query.ts'
-import { fileAnswer, filesOf, zipAnswer } from './run-files.ts'
+import { errorResponse, type HttpResponse, jsonResponse } from './answer.ts'
+import { type CampaignsResponse, listCampaignOverviews } from './campaigns.ts'
+import { resolveFileInRun, resolveRunInStore } from './confine.ts'
+import { HistoryFollowers } from './follow.ts'
+import { selectTablePage } from './query.ts'
+import { fileResponse, listRunFiles, zipResponse } from './run-files.ts'
 
 export interface SiteOptions {
   readonly store: string
@@ -51,7 +51,7 @@ const MAX_HISTORY_RUNS = 300
 const CACHE_MS = 1000
 
 export class Site {
-  private readonly followers = new Followers()
+  private readonly followers = new HistoryFollowers()
   private readonly pool: JudgePool
   /** Runs the functions of `thread.ts`, one at a time. */
   private readonly background = workerPool<unknown, unknown>(
@@ -67,12 +67,13 @@ export class Site {
 
   async answer({ method, path, query }: Request): Promise<HttpResponse> {
     const parts = path.split('/').slice(1).map(decodePart)
-    if (parts.includes(undefined)) return failure(400, 'invalid address: wrong percent-encoding')
+    if (parts.includes(undefined))
+      return errorResponse(400, 'invalid address: wrong percent-encoding')
     const [first, second, id = '', ...rest] = parts as string[]
     if (method === 'POST') return this.checkAgain(path, id)
     if (path === '/') return indexPage()
-    if (path === '/api/runs') return json(tablePage(this.knownRows(), query))
-    if (path === '/api/campaigns') return json(this.campaigns())
+    if (path === '/api/runs') return jsonResponse(selectTablePage(this.knownRows(), query))
+    if (path === '/api/campaigns') return jsonResponse(this.campaigns())
     if (path === '/api/diff') return this.compare(query)
     if (first === 'api' && second === 'history') return this.configurationHistory(id)
     if (first === 'api' && second === 'runs') return this.runDetails(id, rest.join('/'))
@@ -85,9 +86,9 @@ export class Site {
     await this.background.destroy()
   }
 
-  private campaigns(): CampaignsAnswer {
+  private campaigns(): CampaignsResponse {
     return {
-      ...showCampaigns(this.options.store),
+      ...listCampaignOverviews(this.options.store),
       hasDashboard: this.options.dashboard !== undefined,
     }
   }
@@ -109,27 +110,27 @@ export class Site {
   }
 
   private runDetails(id: string, what: string): HttpResponse {
-    const folder = confinedRun(this.options.store, id)
+    const folder = resolveRunInStore(this.options.store, id)
     const row = this.rowOf(id)
     if (folder === undefined || row === undefined) return noRun
     if (what === 'live') return this.progress(folder)
     if (what !== '') return notFound
     const { run, verdict, missing } = readStoredRun(folder)
     const { changes } = this.options
-    return json({ row, run, verdict, missing, files: filesOf(folder), changes })
+    return jsonResponse({ row, run, verdict, missing, files: listRunFiles(folder), changes })
   }
 
   private runFile(
     id: string,
     [what = '', ...rest]: readonly string[],
   ): HttpResponse | Promise<HttpResponse> {
-    const folder = confinedRun(this.options.store, id)
+    const folder = resolveRunInStore(this.options.store, id)
     if (folder === undefined || !existsSync(join(folder, files.run))) return noRun
     if (what === 'report' && rest.length === 0) return this.report(folder)
-    if (what === 'zip' && rest.length === 0) return zipAnswer(folder, id)
+    if (what === 'zip' && rest.length === 0) return zipResponse(folder, id)
     if (what !== 'files') return notFound
-    const path = confinedFile(folder, rest.join('/'))
-    return path === undefined ? failure(404, 'no such file in this run') : fileAnswer(path)
+    const path = resolveFileInRun(folder, rest.join('/'))
+    return path === undefined ? errorResponse(404, 'no such file in this run') : fileResponse(path)
   }
 
   /** Summarizes the runs with the same configuration as run `id`: the violation count and the latest runs, oldest first. */
@@ -140,7 +141,7 @@ export class Site {
     const runs = this.knownRows().filter((one) => configurationKey(one) === configuration)
     const count = (...outcomes: readonly RunRow['outcome'][]) =>
       runs.filter(({ outcome }) => outcomes.includes(outcome)).length
-    return json({
+    return jsonResponse({
       row,
       total: runs.length,
       judged: count('valid', 'violation', 'unknown'),
@@ -165,10 +166,14 @@ export class Site {
   }
 
   private async compare(query: URLSearchParams): Promise<HttpResponse> {
-    const folders = ['a', 'b'].map((name) => confinedRun(this.options.store, query.get(name) ?? ''))
+    const folders = ['a', 'b'].map((name) =>
+      resolveRunInStore(this.options.store, query.get(name) ?? ''),
+    )
     const [one, other] = folders
     if (one === undefined || other === undefined) return noRun
-    return this.inBackground('compareRuns', [one, other], (found) => json(found as RunDifference))
+    return this.inBackground('compareRuns', [one, other], (found) =>
+      jsonResponse(found as RunDifference),
+    )
   }
 
   /** Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict. */
@@ -190,14 +195,18 @@ export class Site {
 
   /** Reruns the checkers on a run. This is the only POST route. */
   private async checkAgain(path: string, id: string): Promise<HttpResponse> {
-    if (path !== `/api/runs/${id}/check`) return failure(405, 'method not allowed: expected GET')
+    if (path !== `/api/runs/${id}/check`)
+      return errorResponse(405, 'method not allowed: expected GET')
     if (this.options.changes === 'refused')
-      return failure(403, 'read-only: start "schism serve --allow-changes" to check runs again')
-    const folder = confinedRun(this.options.store, id)
+      return errorResponse(
+        403,
+        'read-only: start "schism serve --allow-changes" to check runs again',
+      )
+    const folder = resolveRunInStore(this.options.store, id)
     if (folder === undefined) return noRun
     const { verdict } = await this.pool.judge({ path: folder })
     this.readMs = Number.NEGATIVE_INFINITY
-    return json({ verdict, row: this.rowOf(id) })
+    return jsonResponse({ verdict, row: this.rowOf(id) })
   }
 
   /** Runs a task on the worker thread. If the thread runs out of memory, only this request fails. */
@@ -208,12 +217,12 @@ export class Site {
   ): Promise<HttpResponse> {
     return this.background
       .run(task, { name })
-      .then(answer, (error: unknown) => failure(500, messageOf(error)))
+      .then(answer, (error: unknown) => errorResponse(500, messageOf(error)))
   }
 }
 
-const notFound = failure(404, 'no such page')
-const noRun = failure(404, 'no such run in this store')
+const notFound = errorResponse(404, 'no such page')
+const noRun = errorResponse(404, 'no such run in this store')
 
 const htmlAnswer = (body: string | Buffer, policy: string): HttpResponse => ({
   type: 'text/html; charset=utf-8',

@@ -12,7 +12,7 @@ import { runInMemory } from '../run/simulate.ts'
 const TIME_LIMIT_S = 2
 
 /** Returns the digests of every `step`th seed from `from` to `to`. The seed also selects the simulated system. */
-export const digestsOf = async (
+export const computeRunDigests = async (
   from: number,
   to: number,
   step: number,
@@ -34,5 +34,5 @@ export const digestsOf = async (
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [from, to, step] = process.argv.slice(2).map(Number)
-  console.log(JSON.stringify(await digestsOf(from!, to!, step!)))
+  console.log(JSON.stringify(await computeRunDigests(from!, to!, step!)))
 }

@@ -7,7 +7,7 @@ import { commandIn } from './command.ts'
 export const event = (process: number, type: string, f: string, value: string): string =>
   `{:type :${type}, :f :${f}, :value ${value}, :process ${process}}`
 
-export const ednFolder = () => {
+export const createEdnFolder = () => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-check-'))
   const schism = commandIn({ cwd: folder })
   return {

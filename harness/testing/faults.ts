@@ -7,12 +7,12 @@ import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { resolveTargets, targets } from '../schedule/targets.ts'
-import { clusterOf } from './loopback.ts'
+import { makeStubCluster } from './loopback.ts'
 
 const schema = z.strictObject({ targets })
 
 /** How a test fault behaves. */
-export interface Behaviour {
+export interface FakeFaultBehaviour {
   readonly acts?: NonNullable<Fault['acts']>
   readonly replaces?: true
   /** How many seconds injecting and healing take. With `hang`, they never finish. */
@@ -28,7 +28,7 @@ export interface Behaviour {
   readonly spares?: string
 }
 
-export const testFault = (clock: Clock, behaviour: Behaviour = {}): Fault => {
+export const testFault = (clock: Clock, behaviour: FakeFaultBehaviour = {}): Fault => {
   const { acts, replaces, holds = () => true, heals = () => true, spares } = behaviour
   let injections = 0
   let held = true
@@ -72,7 +72,7 @@ export const testTopology = (size = 3): Topology => ({
 
 /** A cluster of nodes that do nothing; `n1` is the primary. */
 export const testCluster = (size = 3): Cluster => ({
-  ...clusterOf(
+  ...makeStubCluster(
     testTopology(size).members.map((member) => ({
       ...member,
       address: '',

@@ -58,11 +58,11 @@ export const onLoopback = (port: number, options: OptionValues = {}): ClientCont
     address: '127.0.0.1',
     endpoint: () => ({ host: '127.0.0.1', port }),
   }
-  return { cluster: clusterOf([node]), node, options }
+  return { cluster: makeStubCluster([node]), node, options }
 }
 
 /** A stub cluster with the given nodes and no capabilities. */
-export const clusterOf = (nodes: readonly ClusterNode[]): ClientContext['cluster'] => ({
+export const makeStubCluster = (nodes: readonly ClusterNode[]): ClientContext['cluster'] => ({
   nodes,
   uptimeMs: () => 0,
   sleep: async () => {},

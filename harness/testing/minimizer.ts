@@ -1,8 +1,8 @@
 /** Runs the minimizer against a fake system defined by a function. Time is measured in executed runs. */
 import type { RunRecord } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'
-import { isPossible } from '../minimize/minimize.ts'
-import { Minimizer, type Strategy } from '../minimize/minimizer.ts'
+import { hasValidSchedule } from '../minimize/minimize.ts'
+import { Minimizer, type MinimizerStrategy } from '../minimize/minimizer.ts'
 import type { Violation } from '../minimize/violation.ts'
 
 export interface FakeSystem {
@@ -12,14 +12,18 @@ export interface FakeSystem {
   show(run: RunRecord, nth: number): Violation | undefined | Promise<Violation | undefined>
 }
 
-export const minimizeWith = async (strategy: Strategy, found: Violation, fake: FakeSystem) => {
+export const minimizeWith = async (
+  strategy: MinimizerStrategy,
+  found: Violation,
+  fake: FakeSystem,
+) => {
   const executed: RunRecord[] = []
   const smallest = await new Minimizer(found, strategy, {
     system: fake.catalog.systems.get(found.run.system)!,
     now: () => executed.length,
     until: fake.maxRuns,
     candidates: {
-      isPossible: (run) => isPossible(run, fake.catalog),
+      isPossible: (run) => hasValidSchedule(run, fake.catalog),
       execute: async (runs, isEnough, onResult) => {
         for (const run of runs) {
           onResult(run, await fake.show(run, executed.push(run)))

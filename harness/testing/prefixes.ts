@@ -5,7 +5,7 @@ import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
 import { restrictToSettledAnomalies } from '../judge/growing/settled.ts'
 
 /** Checks `count` evenly spaced prefixes, and lists the anomalies that would stop a run as `length: checker type`. */
-export const findStops = (
+export const listPrefixAnomalies = (
   history: History,
   checkers: Readonly<Record<string, Checker>>,
   count = history.length,

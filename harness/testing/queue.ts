@@ -39,7 +39,7 @@ export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }:
   return { child, awaitText, printed: () => printed }
 }
 
-export type Started = ReturnType<typeof startSchism>
+export type SchismProcess = ReturnType<typeof startSchism>
 
 /** Starts a Redis that keeps nothing on disk, so that a restart loses all its jobs. */
 export const startQueue = async () => {
@@ -53,7 +53,7 @@ export const startQueue = async () => {
     (await execa('redis-cli', ['-p', `${port}`, ...words], { reject: false })).stdout
   let server = start()
   while ((await ask('ping')) !== 'PONG') await delay(20)
-  const workers: Started[] = []
+  const workers: SchismProcess[] = []
   const kill = async (): Promise<void> => {
     server.kill('SIGKILL')
     await server

@@ -6,7 +6,7 @@ import type { Fault } from '../plugin/fault.ts'
 import { random } from '../random.ts'
 import { Injector } from '../schedule/injector.ts'
 import { Triggers } from '../schedule/triggers.ts'
-import { type Behaviour, TestRecorder, testCluster, testFault } from './faults.ts'
+import { type FakeFaultBehaviour, TestRecorder, testCluster, testFault } from './faults.ts'
 
 const plan = { targets: ['n1'] }
 /** Builds an episode that by default lasts 2 s and targets n1. */
@@ -18,7 +18,7 @@ export const episode = (fault: string, changes: Partial<PlannedEpisode> = {}): P
 })
 
 export interface RunScheduleOptions {
-  readonly faults?: Readonly<Record<string, Behaviour>>
+  readonly faults?: Readonly<Record<string, FakeFaultBehaviour>>
   readonly lenientFaults?: boolean
   /** The length of the main phase, in seconds. */
   readonly limitS?: number

@@ -9,7 +9,7 @@ import {
   Refused,
   type Target,
 } from '../../harness/index.ts'
-import { clusterOf, Loopback } from '../../harness/testing/loopback.ts'
+import { Loopback, makeStubCluster } from '../../harness/testing/loopback.ts'
 import http from './http.ts'
 
 const loopback = new Loopback()
@@ -25,7 +25,14 @@ const targetOf = async (answer: RequestListener, argument = ''): Promise<Target>
     address: '198.18.0.10',
     endpoint: () => ({ host: '127.0.0.1', port }),
   }
-  return { cluster: clusterOf([node]), node, options: {}, environment: {}, command: [], argument }
+  return {
+    cluster: makeStubCluster([node]),
+    node,
+    options: {},
+    environment: {},
+    command: [],
+    argument,
+  }
 }
 
 /** A server that implements the REST protocol under a path prefix. */

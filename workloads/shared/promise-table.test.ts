@@ -21,7 +21,7 @@ import {
 import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
 import { canJudge, findLevel } from '../../harness/judge/promise.ts'
 import { simulate } from '../../harness/run/simulate-calls.ts'
-import { findStops } from '../../harness/testing/prefixes.ts'
+import { listPrefixAnomalies } from '../../harness/testing/prefixes.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
 import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
 import type { StoresByPromise } from '../testing/store.ts'
@@ -197,9 +197,10 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
           expect(isViolation(all), label).toBe(false)
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
-            expect(findStops(history, checkers, propertyRuns(8)), `prefixes of ${label}`).toEqual(
-              [],
-            )
+            expect(
+              listPrefixAnomalies(history, checkers, propertyRuns(8)),
+              `prefixes of ${label}`,
+            ).toEqual([])
           }
           // If a verdict is not valid, record a new history for this promise: a weaker promise may need later final reads.
           const finalVerdicts = all.every(isValid)

@@ -12,7 +12,7 @@ const planned = planRun(
   await loadCatalog(),
 )
 
-export const caseOf = (
+export const makeCase = (
   name: string,
   run: Partial<RunRecord> = {},
   more: Partial<Case> = {},
@@ -25,7 +25,9 @@ export const caseOf = (
 })
 
 /** Builds a run result with these reason codes. If the first argument is `violation`, the verdict contains a stale read. */
-export const resultOf = (...words: readonly ('valid' | 'violation' | ReasonCode)[]): RunResult => {
+export const makeResult = (
+  ...words: readonly ('valid' | 'violation' | ReasonCode)[]
+): RunResult => {
   const anomalies = [{ type: 'stale-read', summary: 'stale', ops: [1, 2] }] as const
   const linearizable =
     words[0] === 'violation' ? ({ valid: false, anomalies } as const) : ({ valid: true } as const)

@@ -10,7 +10,7 @@ import { logChecker } from '../../../checkers/data-types/log/index.ts'
 import { correctLogHistories, logHistories } from '../../../checkers/testing/log.ts'
 import { propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../catalog.ts'
-import { findStops } from '../../testing/prefixes.ts'
+import { listPrefixAnomalies } from '../../testing/prefixes.ts'
 import { drawRun, huntFactory, simulateRun } from '../../testing/trials.ts'
 import type { CheckerChoice } from '../input.ts'
 import { planWorkload } from '../plan-workload.ts'
@@ -62,7 +62,7 @@ test.each(pairs)(
       const { simulated, outcome } = await simulateRun(run)
       expect(outcome).not.toBe('violation')
       const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
-      expect(findStops(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
+      expect(listPrefixAnomalies(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
     }
   },
 )
@@ -71,7 +71,7 @@ test('a log run is stopped early only if its full history is a violation', () =>
   fc.assert(
     fc.property(fc.oneof(correctLogHistories, logHistories), (history) => {
       if (logChecker(history, unlimited).valid !== false)
-        expect(findStops(history, { log: logChecker })).toEqual([])
+        expect(listPrefixAnomalies(history, { log: logChecker })).toEqual([])
     }),
     { numRuns: propertyRuns(200) },
   )
@@ -120,7 +120,7 @@ test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
   const checkers = await selectCheckers({ path: '-', choice })
   const [prefix, whole] = [History.from(start.flat()), History.from([...start.flat(), ...rest])]
   expect([isViolation(checkers, prefix), isViolation(checkers, whole)]).toEqual([true, false])
-  expect(findStops(whole, checkers)).toEqual([])
+  expect(listPrefixAnomalies(whole, checkers)).toEqual([])
 })
 
 test.each<[string, CheckerChoice, EventInput[][]]>([
@@ -159,6 +159,6 @@ test.each<[string, CheckerChoice, EventInput[][]]>([
   ],
 ])('%s stops a run as soon as the violating operation completes', async (_, choice, operations) => {
   const history = History.from(operations.flat())
-  const stops = findStops(history, await selectCheckers({ path: '-', choice }))
+  const stops = listPrefixAnomalies(history, await selectCheckers({ path: '-', choice }))
   expect(Number.parseInt(stops[0] ?? '', 10)).toBe(history.length)
 })

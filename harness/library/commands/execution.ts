@@ -7,7 +7,7 @@ import type { ClusterName } from '../../../results/run-parameters.ts'
 import { openStore } from '../../../results/store.ts'
 import { UsageError } from '../../errors.ts'
 import type { Executor } from '../../executor/executor.ts'
-import { type LocalOptions, withLocalExecutor } from '../../executor/local.ts'
+import { type LocalExecutorOptions, withLocalExecutor } from '../../executor/local.ts'
 import type { Violation } from '../../minimize/violation.ts'
 import type { Coordinator } from '../../queue/coordinator.ts'
 import type { Progress } from '../../run/progress.ts'
@@ -15,7 +15,7 @@ import { rememberCode } from '../../run/trust.ts'
 
 /** Where a command executes its runs, and where it reports progress. */
 export interface CommandContext
-  extends Pick<LocalOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
+  extends Pick<LocalExecutorOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
   /** The address of the job queue. An empty string starts a new queue on this machine; undefined uses no queue. */
   readonly queueAddress?: string | undefined
   /** Displays the live progress of a single run. If it is set, that run executes in this process. */

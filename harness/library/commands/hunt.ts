@@ -3,11 +3,11 @@ import chalk from 'chalk'
 import { classifyError } from '../../classify-error.ts'
 import { monotonicMs } from '../../clock.ts'
 import { messageOf, UsageError } from '../../errors.ts'
-import { chooseBySeed, chooseGuided } from '../../hunt/choosers.ts'
+import { createGuidedChooser, createSeedOrderChooser } from '../../hunt/choosers.ts'
 import { describeCounts, describeCoverage } from '../../hunt/coverage.ts'
 import type { Hunt } from '../../hunt/draw.ts'
 import { type HuntResult, runHunt } from '../../hunt/hunt.ts'
-import type { Minimized } from '../../minimize/minimize.ts'
+import type { MinimizedFinding } from '../../minimize/minimize.ts'
 import type { CommandContext } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
 import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
@@ -27,7 +27,7 @@ export interface SingleHuntRequest extends HuntRequest {
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
   /** The minimized run. Undefined if there was no violation, or if the minimized run could not be stored. */
-  readonly minimized: Minimized | undefined
+  readonly minimized: MinimizedFinding | undefined
 }
 
 /** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
@@ -46,7 +46,9 @@ export const executeHunt = async (
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
-      chooser: seeds ? chooseBySeed(hunt, seeds.first, catalog) : chooseGuided(hunt, seed, catalog),
+      chooser: seeds
+        ? createSeedOrderChooser(hunt, seeds.first, catalog)
+        : createGuidedChooser(hunt, seed, catalog),
       until: request.all ? 'end' : 'violation',
       expect,
       onProgress: (coverage) => {
@@ -64,7 +66,7 @@ const minimizeFound = async (
   { coverage, violation }: HuntResult,
   opened: OpenedHunt,
   { onMinimize, warn }: CommandContext,
-): Promise<Minimized | undefined> => {
+): Promise<MinimizedFinding | undefined> => {
   opened.queue?.withdrawAfter(opened.shrinkMs)
   if (violation === undefined) return undefined
   onMinimize?.(violation)

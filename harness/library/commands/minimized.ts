@@ -1,9 +1,14 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
 import { describeViolationShare } from '../../../results/violation-share.ts'
-import type { Minimized } from '../../minimize/minimize.ts'
+import type { MinimizedFinding } from '../../minimize/minimize.ts'
 import { describeSize } from '../../minimize/size.ts'
 
-export const describeMinimizedRun = ({ report, record, repeated, savedTo }: Minimized): string =>
+export const describeMinimizedRun = ({
+  report,
+  record,
+  repeated,
+  savedTo,
+}: MinimizedFinding): string =>
   [
     report.text,
     '',
@@ -13,7 +18,7 @@ export const describeMinimizedRun = ({ report, record, repeated, savedTo }: Mini
   ].join('\n')
 
 /** Returns the fields that describe a minimized run in the `--json` output. */
-export const minimizedRunToJson = (minimized: Minimized): object => {
+export const minimizedRunToJson = (minimized: MinimizedFinding): object => {
   const { folder, record, verdict, candidates, savedTo, repeated } = minimized
   return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated }
 }

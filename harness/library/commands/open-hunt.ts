@@ -5,10 +5,10 @@ import { defined } from '../../../results/defined.ts'
 import type { Catalog } from '../../catalog.ts'
 import { monotonicMs } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
-import { drawRun, drawSmallerRuns, type Hunt } from '../../hunt/draw.ts'
+import { drawRun, generateSmallerRuns, type Hunt } from '../../hunt/draw.ts'
 import type { SearchOptions } from '../../hunt/search.ts'
-import type { Effort } from '../../minimize/finding.ts'
-import { type Minimized, minimize } from '../../minimize/minimize.ts'
+import type { SearchEffort } from '../../minimize/finding.ts'
+import { type MinimizedFinding, minimize } from '../../minimize/minimize.ts'
 import type { Violation } from '../../minimize/violation.ts'
 import { backends } from '../../run/backends.ts'
 import { resolveFileNames } from '../../run/own-files.ts'
@@ -26,7 +26,7 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly store: string
   /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
-  minimize(violation: Violation, effort: Effort, limitMs: number): Promise<Minimized>
+  minimize(violation: Violation, effort: SearchEffort, limitMs: number): Promise<MinimizedFinding>
 }
 
 export interface HuntRequest extends SystemRequest {
@@ -80,7 +80,7 @@ export const withHunt = async <T>(
           catalog,
           limitMs,
           effort,
-          similarRuns: drawSmallerRuns(hunt, violation.run, catalog),
+          similarRuns: generateSmallerRuns(hunt, violation.run, catalog),
           findings: keep && resolve(keep),
           printLine,
           signal,

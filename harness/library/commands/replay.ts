@@ -8,7 +8,7 @@ import { UsageError } from '../../errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import { withSeeds } from '../../executor/reproduction.ts'
 import { describeDivergence } from '../../replay/divergence.ts'
-import type { Recorded } from '../../replay/recorded.ts'
+import type { RecordedRun } from '../../replay/recorded.ts'
 import { backends } from '../../run/backends.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { parseSeeds } from './ranges.ts'
@@ -24,7 +24,7 @@ export interface ReplayRequest {
 }
 
 /** Plans the batch of runs for `schism replay`. @throws UsageError */
-export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch => {
+export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch => {
   const { expect, runs, budgetMs } = request
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
   if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
@@ -49,7 +49,7 @@ export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch =>
  * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
  * code has changed.
  */
-const compareHistories = (recorded: Recorded, results: readonly RunResult[]): BatchReview => {
+const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]): BatchReview => {
   // A replay that failed or was interrupted has no history to compare.
   const ended = results.filter(
     ({ verdict, folder }) =>

@@ -19,11 +19,15 @@ import { UsageError } from '../../errors.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { judgeRun } from '../../judge/judge.ts'
 import type { CheckLimits } from '../../judge/limits.ts'
-import { ExecutedCandidates, type Minimized, minimize } from '../../minimize/minimize.ts'
+import {
+  ExecutorCandidateRunner,
+  type MinimizedFinding,
+  minimize,
+} from '../../minimize/minimize.ts'
 import { withNextSeeds } from '../../minimize/minimizer.ts'
 import { findViolation, type Violation } from '../../minimize/violation.ts'
-import { listNearbyRuns } from '../../replay/nearby-runs.ts'
-import type { Recorded } from '../../replay/recorded.ts'
+import { generateNearbyRuns } from '../../replay/nearby-runs.ts'
+import type { RecordedRun } from '../../replay/recorded.ts'
 import { backends } from '../../run/backends.ts'
 import { type CommandContext, withExecutors } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
@@ -34,7 +38,7 @@ export interface ShrinkResult {
   /** The number of runs needed to reproduce the violation. */
   readonly runs: number
   /** The minimized run; absent if no run reproduced the violation. */
-  readonly minimized?: Minimized
+  readonly minimized?: MinimizedFinding
 }
 
 /**
@@ -42,7 +46,7 @@ export interface ShrinkResult {
  * @throws UsageError if the run has no violation; StoreError, EnvironmentError if the result cannot be stored
  */
 export const executeShrink = async (
-  recorded: Recorded,
+  recorded: RecordedRun,
   { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,
   context: CommandContext,
 ): Promise<ShrinkResult> => {
@@ -82,7 +86,7 @@ export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): s
 
 /** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
 const readViolation = async (
-  { folder, cluster, run: trusted }: Recorded,
+  { folder, cluster, run: trusted }: RecordedRun,
   anomaly: string,
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
@@ -100,7 +104,7 @@ const readViolation = async (
 /** How many seeds to try before the violation counts as not reproduced. */
 const ATTEMPTS = { inMemory: 48, otherwise: 5 }
 
-type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
+type SearchOptions = ConstructorParameters<typeof ExecutorCandidateRunner>[1] & {
   readonly anomaly: string
   /** No run starts after this time, ms. */
   readonly end: number
@@ -111,12 +115,12 @@ type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
  * stored run instead.
  */
 const searchViolation = async (
-  { run }: Recorded,
+  { run }: RecordedRun,
   stored: Violation | undefined,
   options: SearchOptions,
 ) => {
   const { anomaly, end, printLine } = options
-  const candidates = new ExecutedCandidates(anomaly, options)
+  const candidates = new ExecutorCandidateRunner(anomaly, options)
   const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
   const isMoved = stored !== undefined && run.cluster === 'vm'
   if (isMoved)
@@ -125,7 +129,7 @@ const searchViolation = async (
     )
   let first: Violation | undefined
   await candidates.execute(
-    isMoved ? listNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
+    isMoved ? generateNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
     () => first !== undefined || monotonicMs() >= end,
     (_, shown) => {
       if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown

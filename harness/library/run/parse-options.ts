@@ -13,13 +13,13 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
-import { entrySystem, parsedAs, parseSettings, plugInOptions } from '../../ci/config.ts'
+import { entrySystem, parseSettings, plugInOptions, schemaFromParser } from '../../ci/config.ts'
 import { optionRanges } from '../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
 /** Like `parsedAs`, but the error message quotes the invalid value, because the caller may have computed it. */
-const parsedWithQuotedValue: typeof parsedAs = (parse) =>
-  parsedAs((text) => {
+const parsedWithQuotedValue: typeof schemaFromParser = (parse) =>
+  schemaFromParser((text) => {
     const parsed = parse(text)
     return 'value' in parsed || text === ''
       ? parsed

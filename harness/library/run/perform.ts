@@ -7,9 +7,9 @@ import { DEFAULT_STORE, files } from '../../../results/store.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
-import type { Minimized } from '../../minimize/minimize.ts'
+import type { MinimizedFinding } from '../../minimize/minimize.ts'
 import { findRunArgument } from '../../replay/find-run.ts'
-import { loadRecorded, type Recorded, type ReplayOverrides } from '../../replay/recorded.ts'
+import { loadRecordedRun, type RecordedRun, type ReplayOverrides } from '../../replay/recorded.ts'
 import { type Batch, executeBatch } from '../commands/batch.ts'
 import type { CommandContext } from '../commands/execution.ts'
 import { describeHuntReport, executeHunt } from '../commands/hunt.ts'
@@ -118,8 +118,8 @@ const openRecorded = async (
   { system, workload, plugIns, options, parameters }: ReturnType<typeof parseShrinkOptions>,
   changes: ReplayOverrides,
   { store, warn }: CommandContext,
-): Promise<Recorded> => {
-  const recorded = await loadRecorded(
+): Promise<RecordedRun> => {
+  const recorded = await loadRecordedRun(
     findRunArgument(store, run),
     { ...changes, options },
     {
@@ -162,7 +162,7 @@ const fromRun = (run: Pick<RunResult, 'verdict' | 'folder'> | undefined) => {
   }
 }
 
-const fromMinimized = (minimized: Minimized) => {
+const fromMinimized = (minimized: MinimizedFinding) => {
   const { folder, savedTo = folder, plan, record } = minimized
   const { before, after } = record
   return {

@@ -14,7 +14,7 @@ export interface RunDetails {
 }
 
 /** The runs with the same configuration. */
-export interface Configuration {
+export interface ConfigurationHistory {
   readonly row: RunRow
   readonly total: number
   /** Runs with a verdict, and how many of them are violations. */
@@ -24,7 +24,7 @@ export interface Configuration {
   readonly runs: readonly RunRow[]
 }
 
-export type Response<T> =
+export type RequestState<T> =
   | { readonly state: 'waiting' }
   | { readonly state: 'answered'; readonly answer: T }
   | { readonly state: 'failed'; readonly error: string }
@@ -40,15 +40,15 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
 }
 
 /** Fetches `path` whenever it changes, and polls if `everyMs` is given. Keeps the last response until the next arrives. */
-export const useRequest = <T>(path: string, everyMs?: number): Response<T> => {
-  const [response, setResponse] = useState<Response<T>>({ state: 'waiting' })
+export const useRequest = <T>(path: string, everyMs?: number): RequestState<T> => {
+  const [response, setResponse] = useState<RequestState<T>>({ state: 'waiting' })
   useEffect(() => {
     let isCurrent = true
     let timer: ReturnType<typeof setTimeout> | undefined
     const send = async (): Promise<void> => {
       const next = await request<T>(path).then(
-        (answer): Response<T> => ({ state: 'answered', answer }),
-        (error: Error): Response<T> => ({ state: 'failed', error: error.message }),
+        (answer): RequestState<T> => ({ state: 'answered', answer }),
+        (error: Error): RequestState<T> => ({ state: 'failed', error: error.message }),
       )
       if (!isCurrent) return
       setResponse(next)

@@ -1,12 +1,12 @@
 /** Live view of all campaigns: findings by cause, coverage over time, workers, and current runs. */
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
 import { duration, pluralize } from '../../../results/report/text.ts'
-import type { CampaignsAnswer, ShownCampaign } from '../campaigns.ts'
+import type { CampaignOverview, CampaignsResponse } from '../campaigns.ts'
 import { useRequest } from './api.ts'
-import { Awaited, number } from './elements.tsx'
+import { formatNumber, WhenLoaded } from './elements.tsx'
 
-export const Campaigns = () => (
-  <Awaited response={useRequest<CampaignsAnswer>('/api/campaigns', 1000)}>
+export const CampaignsView = () => (
+  <WhenLoaded response={useRequest<CampaignsResponse>('/api/campaigns', 1000)}>
     {({ campaigns, problems, hasDashboard }) => (
       <>
         {campaigns.length === 0 ? (
@@ -20,11 +20,11 @@ export const Campaigns = () => (
         ))}
       </>
     )}
-  </Awaited>
+  </WhenLoaded>
 )
 
 interface CampaignProps {
-  readonly campaign: ShownCampaign
+  readonly campaign: CampaignOverview
   readonly hasDashboard: boolean
 }
 
@@ -40,10 +40,11 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
       </h1>
       <p class="quiet">{configuration.join(', ')}</p>
       <p class="campaign-counts">
-        <strong>{number(campaign.runs)}</strong> runs in {duration(campaign.tookMs)},{' '}
-        <strong>{number(campaign.runsAnHour)}</strong> runs per hour: {number(outcomes.valid)}{' '}
-        valid, {number(outcomes.violation)} violations, {number(outcomes.unknown)} unknown,{' '}
-        {number(outcomes.error)} failed. {number(campaign.repeats)} further runs repeated findings.
+        <strong>{formatNumber(campaign.runs)}</strong> runs in {duration(campaign.tookMs)},{' '}
+        <strong>{formatNumber(campaign.runsAnHour)}</strong> runs per hour:{' '}
+        {formatNumber(outcomes.valid)} valid, {formatNumber(outcomes.violation)} violations,{' '}
+        {formatNumber(outcomes.unknown)} unknown, {formatNumber(outcomes.error)} failed.{' '}
+        {formatNumber(campaign.repeats)} further runs repeated findings.
       </p>
       <h2>Findings by cause</h2>
       {findings.length === 0 ? <p>None so far.</p> : null}
@@ -67,7 +68,9 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
                 id={`workers-${name}`}
                 heads={['worker', 'schism', 'runs since its start', 'now']}
                 rows={workers.map((one) => [
-                  one.name, one.schism, number(one.runs),
+                  one.name,
+                  one.schism,
+                  formatNumber(one.runs),
                   one.trouble ? `takes no runs: ${one.trouble}` : one.running.join('; ') || 'idle',
                 ])}
               />
@@ -99,7 +102,7 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
   )
 }
 
-const Finding = ({ finding }: { readonly finding: ShownCampaign['findings'][0] }) => {
+const Finding = ({ finding }: { readonly finding: CampaignOverview['findings'][0] }) => {
   const { id, state, anomalies, faults, count, says, summary, run, history } = finding
   return (
     <details class="finding">
@@ -123,7 +126,7 @@ const Finding = ({ finding }: { readonly finding: ShownCampaign['findings'][0] }
 const [WIDTH, HEIGHT] = [300, 80]
 
 interface CurveProps {
-  readonly timeline: ShownCampaign['timeline']
+  readonly timeline: CampaignOverview['timeline']
   readonly of: 'situations' | 'findings' | 'runs'
 }
 

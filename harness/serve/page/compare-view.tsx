@@ -3,20 +3,20 @@ import type { RunDifference } from '../../../results/archive/difference.ts'
 import { differenceTables } from '../../../results/report/difference-tables.ts'
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
 import { useRequest } from './api.ts'
-import { Awaited, Outcome } from './elements.tsx'
+import { OutcomeBadge, WhenLoaded } from './elements.tsx'
 
-export const Compare = ({ a, b }: { readonly a: string; readonly b: string }) => {
+export const CompareView = ({ a, b }: { readonly a: string; readonly b: string }) => {
   const response = useRequest<RunDifference>(`/api/diff?${new URLSearchParams({ a, b })}`)
   return (
     <>
       <h1>Two runs compared</h1>
-      <Awaited response={response}>
+      <WhenLoaded response={response}>
         {(found) => (
           <>
             <ul class="sides">
               {found.runs.map(({ id, outcome, missing }, at) => (
                 <li key={at}>
-                  <strong>{'AB'[at]}</strong> <Outcome of={outcome} />{' '}
+                  <strong>{'AB'[at]}</strong> <OutcomeBadge of={outcome} />{' '}
                   <a href={`#/run/${id}`}>{id}</a>
                   <LineList class="quiet" texts={missing} />
                 </li>
@@ -30,7 +30,7 @@ export const Compare = ({ a, b }: { readonly a: string; readonly b: string }) =>
             ))}
           </>
         )}
-      </Awaited>
+      </WhenLoaded>
     </>
   )
 }

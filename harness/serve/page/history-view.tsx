@@ -1,15 +1,22 @@
 /** All runs with the same configuration over time: verdicts, number of violations, latencies. */
 import type { RunRow } from '../../../results/archive/row.ts'
 import { Table } from '../../../results/report/page/elements.tsx'
-import { type Configuration, useRequest } from './api.ts'
-import { Awaited, milliseconds, number, Outcome, outcomeSigns, startTime } from './elements.tsx'
+import { type ConfigurationHistory, useRequest } from './api.ts'
+import {
+  formatMilliseconds,
+  formatNumber,
+  formatStartTime,
+  OutcomeBadge,
+  outcomeSigns,
+  WhenLoaded,
+} from './elements.tsx'
 
-export const History = ({ id }: { readonly id: string }) => {
-  const response = useRequest<Configuration>(`/api/history/${encodeURIComponent(id)}`)
+export const HistoryView = ({ id }: { readonly id: string }) => {
+  const response = useRequest<ConfigurationHistory>(`/api/history/${encodeURIComponent(id)}`)
   return (
     <>
       <h1>Runs with the same configuration</h1>
-      <Awaited response={response}>
+      <WhenLoaded response={response}>
         {({ row, total, judged, violations, runs }) => (
           <>
             <p>
@@ -17,8 +24,8 @@ export const History = ({ id }: { readonly id: string }) => {
               nodes, {row.cluster}
             </p>
             <p id="shares">
-              {number(violations)} violations in {number(judged)} runs with a verdict
-              {runs.length < total ? `; the last ${number(runs.length)} are shown` : ''}
+              {formatNumber(violations)} violations in {formatNumber(judged)} runs with a verdict
+              {runs.length < total ? `; the last ${formatNumber(runs.length)} are shown` : ''}
             </p>
             <Chart runs={runs} />
             <Table
@@ -27,15 +34,19 @@ export const History = ({ id }: { readonly id: string }) => {
               rows={runs
                 .toReversed()
                 .map((run) => [
-                  <a href={`#/run/${run.id}`}>{startTime(run)}</a>,
-                  <Outcome of={run.outcome} />,
-                  String(run.seed), run.systemVersion, number(run.counts?.ok),
-                  milliseconds(run.counts?.p50Ms), milliseconds(run.counts?.p99Ms), run.says,
+                  <a href={`#/run/${run.id}`}>{formatStartTime(run)}</a>,
+                  <OutcomeBadge of={run.outcome} />,
+                  String(run.seed),
+                  run.systemVersion,
+                  formatNumber(run.counts?.ok),
+                  formatMilliseconds(run.counts?.p50Ms),
+                  formatMilliseconds(run.counts?.p99Ms),
+                  run.says,
                 ])}
             />
           </>
         )}
-      </Awaited>
+      </WhenLoaded>
     </>
   )
 }
@@ -70,7 +81,7 @@ const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
       >
         {runs.map((row, at) => (
           <a key={row.id} href={`#/run/${row.id}`}>
-            <title>{`${startTime(row)} seed ${row.seed}: ${row.outcome}`}</title>
+            <title>{`${formatStartTime(row)} seed ${row.seed}: ${row.outcome}`}</title>
             <text class={`sign ${row.outcome}`} x={x(at)} y={22} text-anchor="middle">
               {outcomeSigns[row.outcome]}
             </text>
@@ -80,8 +91,8 @@ const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
         <polyline class="p50" points={points('p50Ms')} />
       </svg>
       <figcaption>
-        Oldest to newest. Latencies from {milliseconds(low)} to {milliseconds(high)} on a
-        logarithmic axis: <span class="key p99">p99</span> above <span class="key p50">p50</span>.
+        Oldest to newest. Latencies from {formatMilliseconds(low)} to {formatMilliseconds(high)} on
+        a logarithmic axis: <span class="key p99">p99</span> above <span class="key p50">p50</span>.
       </figcaption>
     </figure>
   )

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
 import { duration } from '../../../results/report/text.ts'
 import type { RunProgress } from '../follow.ts'
-import { number } from './elements.tsx'
+import { formatNumber } from './elements.tsx'
 
 /** A run that records nothing for this many seconds may have been killed. */
 const QUIET_S = 30
@@ -13,7 +13,7 @@ interface LiveProps {
   readonly onEnd: () => void
 }
 
-export const Live = ({ id, onEnd }: LiveProps) => {
+export const LiveView = ({ id, onEnd }: LiveProps) => {
   const [progress, setProgress] = useState<RunProgress>()
   useEffect(() => {
     const source = new EventSource(`/api/runs/${encodeURIComponent(id)}/live`)
@@ -47,11 +47,16 @@ export const Live = ({ id, onEnd }: LiveProps) => {
       <Table
         id="live-kinds"
         heads={['f', 'ok', 'fail', 'info']}
-        rows={kinds.map(({ f, ok, fail, info }) => [f, number(ok), number(fail), number(info)])}
+        rows={kinds.map(({ f, ok, fail, info }) => [
+          f,
+          formatNumber(ok),
+          formatNumber(fail),
+          formatNumber(info),
+        ])}
       />
       <p>
-        {number(open)} operations in flight. Active faults:{' '}
-        <span id="live-faults">{active.join('; ') || 'none'}</span>; {number(healed)} healed.
+        {formatNumber(open)} operations in flight. Active faults:{' '}
+        <span id="live-faults">{active.join('; ') || 'none'}</span>; {formatNumber(healed)} healed.
       </p>
       {warnings.length === 0 ? null : <LineList class="missing" texts={warnings} />}
     </section>
@@ -76,8 +81,8 @@ const Rate = ({ okPerSecond }: Pick<RunProgress, 'okPerSecond'>) => {
         })}
       </svg>
       <figcaption>
-        <span id="live-rate">{number(complete.at(-1) ?? 0)}</span> ok operations in the last second,
-        at most {number(most)}
+        <span id="live-rate">{formatNumber(complete.at(-1) ?? 0)}</span> ok operations in the last
+        second, at most {formatNumber(most)}
       </figcaption>
     </figure>
   )

@@ -3,10 +3,10 @@ import '../../../results/report/page/style.css'
 import './style.css'
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { Campaigns } from './campaign-view.tsx'
-import { Compare } from './compare-view.tsx'
-import { History } from './history-view.tsx'
-import { Run } from './run-view.tsx'
+import { CampaignsView } from './campaign-view.tsx'
+import { CompareView } from './compare-view.tsx'
+import { HistoryView } from './history-view.tsx'
+import { RunView } from './run-view.tsx'
 import { RunTable } from './table-view.tsx'
 
 /** Parses the URL fragment as a path and a query. */
@@ -30,12 +30,12 @@ const App = () => {
         <a href="#/">schism: all runs</a> · <a href="#/campaigns">campaigns</a>
       </nav>
       <main>
-        {view === 'run' ? <Run id={id} key={id} /> : null}
+        {view === 'run' ? <RunView id={id} key={id} /> : null}
         {view === 'compare' ? (
-          <Compare a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} />
+          <CompareView a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} />
         ) : null}
-        {view === 'campaigns' ? <Campaigns /> : null}
-        {view === 'history' ? <History id={id} /> : null}
+        {view === 'campaigns' ? <CampaignsView /> : null}
+        {view === 'history' ? <HistoryView id={id} /> : null}
         {view === '' ? <RunTable query={searchParams} /> : null}
       </main>
     </>

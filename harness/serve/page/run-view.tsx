@@ -5,18 +5,18 @@ import { listErrorReasons } from '../../../results/outcome.ts'
 import { FactList, LineList } from '../../../results/report/page/elements.tsx'
 import { formatCount } from '../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
-import { Awaited, Outcome, startTime } from './elements.tsx'
-import { Live } from './live-view.tsx'
+import { formatStartTime, OutcomeBadge, WhenLoaded } from './elements.tsx'
+import { LiveView } from './live-view.tsx'
 
-export const Run = ({ id }: { readonly id: string }) => {
+export const RunView = ({ id }: { readonly id: string }) => {
   // Incrementing this changes the URL, which fetches the run again.
   const [version, setVersion] = useState(0)
   const response = useRequest<RunDetails>(`/api/runs/${encodeURIComponent(id)}?${version}`)
   const reload = () => setVersion(version + 1)
   return (
-    <Awaited response={response}>
+    <WhenLoaded response={response}>
       {(details) => <Details details={details} reload={reload} />}
-    </Awaited>
+    </WhenLoaded>
   )
 }
 
@@ -36,12 +36,12 @@ const Details = ({ details, reload }: DetailsProps) => {
   return (
     <>
       <h1>
-        <Outcome of={row.outcome} /> {row.system} {row.workload}
+        <OutcomeBadge of={row.outcome} /> {row.system} {row.workload}
       </h1>
       <p class="id">
         <code>{row.id}</code>
       </p>
-      {isUnfinished ? <Live id={row.id} onEnd={reload} /> : null}
+      {isUnfinished ? <LiveView id={row.id} onEnd={reload} /> : null}
       {row.says === '' || isUnfinished ? null : (
         <p id="says">
           <bdi>{row.says}</bdi>
@@ -102,7 +102,7 @@ const factsOf = ({ row, run }: RunDetails) => {
     cluster: `${row.nodes} nodes, ${row.cluster}`,
     clients: `${row.concurrency}, ${row.rate} operations per second, ${row.timeLimitS} s`,
     seed: String(row.seed),
-    started: `${startTime(row)} UTC`,
+    started: `${formatStartTime(row)} UTC`,
     schism: row.schism,
   }
   return Object.entries(facts).map(([name, text]) => ({ name, text }))

@@ -3,7 +3,13 @@ import { useState } from 'preact/hooks'
 import { SearchField, Select, Table } from '../../../results/report/page/elements.tsx'
 import type { TablePage } from '../query.ts'
 import { useRequest } from './api.ts'
-import { Awaited, milliseconds, number, Outcome, startTime } from './elements.tsx'
+import {
+  formatMilliseconds,
+  formatNumber,
+  formatStartTime,
+  OutcomeBadge,
+  WhenLoaded,
+} from './elements.tsx'
 
 /** How often to poll for new runs. */
 const REFRESH_MS = 5000
@@ -24,13 +30,13 @@ export const RunTable = ({ query }: QueryProps) => {
   return (
     <>
       <h1>Runs</h1>
-      <Awaited response={response}>
+      <WhenLoaded response={response}>
         {(page) => (
           <>
             <Filters query={query} page={page} />
             <p class="bar">
               <span id="counts">
-                {number(page.matched)} of {number(page.total)} runs
+                {formatNumber(page.matched)} of {formatNumber(page.total)} runs
               </span>
               <PageLinks query={query} page={page} />
               {chosen.length === 2 ? (
@@ -44,7 +50,7 @@ export const RunTable = ({ query }: QueryProps) => {
             <Rows query={query} page={page} chosen={chosen} toggle={toggle} />
           </>
         )}
-      </Awaited>
+      </WhenLoaded>
     </>
   )
 }
@@ -138,13 +144,17 @@ const Rows = ({ query, page, chosen, toggle }: RowsProps) => (
         checked={chosen.includes(row.id)}
         onChange={() => toggle(row.id)}
       />,
-      <a href={`#/run/${row.id}`}>{startTime(row) || row.id}</a>,
-      <Outcome of={row.outcome} />,
+      <a href={`#/run/${row.id}`}>{formatStartTime(row) || row.id}</a>,
+      <OutcomeBadge of={row.outcome} />,
       <>
         {row.system} <span class="quiet">{row.systemVersion}</span>
       </>,
-      row.workload, row.faults.join(', '), String(row.seed),
-      number(row.counts?.ok), milliseconds(row.counts?.p99Ms), row.says,
+      row.workload,
+      row.faults.join(', '),
+      String(row.seed),
+      formatNumber(row.counts?.ok),
+      formatMilliseconds(row.counts?.p99Ms),
+      row.says,
     ])}
   />
 )

@@ -12,7 +12,7 @@ import {
   type Target,
   UsageError,
 } from '../../../harness/index.ts'
-import { clusterOf } from '../../../harness/testing/loopback.ts'
+import { makeStubCluster } from '../../../harness/testing/loopback.ts'
 import stdio from './index.ts'
 
 const never = new AbortController().signal
@@ -26,7 +26,7 @@ const targetOf = (argument: string, timeoutMs = 200): Target => {
     endpoint: () => ({ host: '127.0.0.1', port: 7 }),
   }
   return {
-    cluster: clusterOf([node]),
+    cluster: makeStubCluster([node]),
     node,
     options: {},
     environment: {},

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { collectDefaults } from '../../../harness/define.ts'
 import { type ClusterNode, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
-import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
+import { failureOf, Loopback, makeStubCluster } from '../../../harness/testing/loopback.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
 import { type RedisClientContext, serverOptions } from '../redis-sentinel/options.ts'
 import { replyWith, startScriptedServer } from '../testing/scripted-server.ts'
@@ -39,7 +39,7 @@ const serve = async (
     endpoint: (port) => ({ host: HOST, port: port === SERVER_PORT ? other.port : port }),
   }
   return {
-    context: { cluster: clusterOf([node]), node, options: collectDefaults(serverOptions) },
+    context: { cluster: makeStubCluster([node]), node, options: collectDefaults(serverOptions) },
     commands: [other.commands, owner.commands],
   }
 }

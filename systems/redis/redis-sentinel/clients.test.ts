@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { collectDefaults } from '../../../harness/define.ts'
 import { DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
-import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
+import { failureOf, Loopback, makeStubCluster } from '../../../harness/testing/loopback.ts'
 import { type CommandHandlers, replyWith, startScriptedServer } from '../testing/scripted-server.ts'
 import { openRegister } from './clients.ts'
 import { type RedisClientContext, serverOptions } from './options.ts'
@@ -103,7 +103,7 @@ const serve = async (
   const { port, commands } = await startScriptedServer(loopback, { ...defaults, ...behaviour })
   const endpoint = (): { host: string; port: number } => ({ host: '127.0.0.1', port })
   const node = { name: 'r1', role: 'server', serves: true, address: '198.18.0.10', endpoint }
-  const cluster = clusterOf([node, { ...node, name: 's1', role: 'sentinel', serves: false }])
+  const cluster = makeStubCluster([node, { ...node, name: 's1', role: 'sentinel', serves: false }])
   const all = { ...collectDefaults(serverOptions), ...options }
   return { context: { cluster, node, options: all }, commands, sockets: loopback.sockets }
 }
