@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { share } from './checkers/testing/runs.ts'
-import { plainExportsPlugin } from './scripts/suite/plain-exports.ts'
+import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
 import {
   findMissingTools,
@@ -46,7 +46,7 @@ const tags = [
 ]
 
 const unit = {
-  plugins: [plainExportsPlugin],
+  plugins: [replaceExportGettersPlugin],
   test: {
     name: 'unit',
     setupFiles: ['./scripts/suite/sample.ts'],
@@ -86,7 +86,7 @@ const docker = {
 }
 
 const browser = {
-  plugins: [plainExportsPlugin],
+  plugins: [replaceExportGettersPlugin],
   test: {
     name: 'browser',
     include: ['**/*.browser.test.ts'],

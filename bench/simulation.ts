@@ -21,8 +21,9 @@ const ROUNDS = 5
 /** The length of a fixed-rate run and of a hunt's run, in simulated seconds. */
 const RUN_S = 60
 const HUNT_S = 10
-/** The number of fixed-rate runs and of hunt runs in each round. */
+/** The number of runs at a fixed request rate in each round of measurement. */
 const RUNS = 6
+/** The number of runs with random faults, as `schism hunt` makes them, in each round. */
 const TRIALS = 60
 /** The number of pending events in the bare loop, about the same as in a real run. */
 const PENDING_EVENTS = 30

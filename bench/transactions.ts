@@ -7,7 +7,7 @@
  * for the best of ten (of three for long histories). Rows with `file` first read the history from JSON lines.
  *
  * `Elle s` is Elle's time, recorded on a similar machine, in a warm JVM for up to 100,000 transactions. Where Elle gave up,
- * it is the time until then. The baseline in the same run only converts the history into columns.
+ * it is the time until then. Each row also times a baseline, which only converts the history into columns.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'

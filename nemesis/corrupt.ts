@@ -9,7 +9,7 @@ import {
   isPlausibleCount,
   lossRate,
   measureRoundTrips,
-  roundTripPercent,
+  percentOfRoundTripsAffected,
   TOLERATED_LOSS_RATE,
 } from './shared/round-trips.ts'
 
@@ -38,7 +38,11 @@ export default defineLinkFault({
     const others = trips.filter(({ ways, replies }) => ways === 0 && replies.length > 0)
     const worstOtherLoss = Math.max(0, ...others.map(lossRate))
     const isAsPlanned = damaged.every((trip) =>
-      isPlausibleCount(lossRate(trip) * trip.sent, trip.sent, roundTripPercent(percent, trip.ways)),
+      isPlausibleCount(
+        lossRate(trip) * trip.sent,
+        trip.sent,
+        percentOfRoundTripsAffected(percent, trip.ways),
+      ),
     )
     const hitsNode = shaped.some(({ to }) => to !== CLIENTS)
     return {

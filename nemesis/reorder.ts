@@ -7,8 +7,8 @@ import { defineLinkFault, linksSchema, planLinks } from './shared/links.ts'
 import {
   compareRoundTrips,
   isPlausibleCount,
+  percentOfRoundTripsAffected,
   type RoundTrip,
-  roundTripPercent,
 } from './shared/round-trips.ts'
 
 export default defineLinkFault({
@@ -42,7 +42,7 @@ export default defineLinkFault({
     const lateElsewhere = countLate(others.map(keepOvertakenReplies))
     const isAsPlanned = within.every((trip) => {
       const { length } = trip.replies
-      const expected = roundTripPercent(percent, trip.ways)
+      const expected = percentOfRoundTripsAffected(percent, trip.ways)
       const late = countLate([trip])
       const latePercent = (100 * late) / length
       // A busy host adds delays of its own, so allow up to 10 percentage points more.

@@ -64,7 +64,7 @@ const bankStore = (usesStaleBalances: boolean) => {
   }
 }
 
-/** A store for the predicate workload. If `blind`, inserts and the first scan of a transaction miss existing rows. */
+/** A store for the predicate workload. If `missesRows`, inserts and the first scan of a transaction miss existing rows. */
 const predicateStore = (missesRows: boolean) => {
   const found = new Map<unknown, number[]>()
   return ({ f, key, value }: Call): unknown => {

@@ -88,7 +88,7 @@ describe('a linearizable history stays linearizable when operations are dropped 
     })
 })
 
-describe('a proof is minimal: dropping any group, or any operation that no other depends on, makes it linearizable for a', () => {
+describe('a proof becomes linearizable without any independent operation or group of dependent operations, for the model', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let proofs = 0

@@ -14,7 +14,7 @@ import { inferListVersionOrders } from './isolation/append/versions.ts'
 import {
   type AnomalySearch,
   createIsolationChecker,
-  defineIsolationSupport,
+  definePlugInIsolationLevels,
 } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 
@@ -38,7 +38,7 @@ export const createListAppendChecker = (level: string, choice: IsolationOptions 
 export default {
   summary: 'isolation levels for transactions that append to lists (as Elle)',
   check: createListAppendChecker('strict-serializable'),
-  isolation: defineIsolationSupport('list-append', [], (level, _, choice) =>
+  isolation: definePlugInIsolationLevels('list-append', [], (level, _, choice) =>
     createListAppendChecker(level, choice),
   ),
 } satisfies CheckerPlugin

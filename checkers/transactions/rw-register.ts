@@ -8,7 +8,7 @@ import type { AnomalyTally } from './isolation/anomaly-tally.ts'
 import {
   type AnomalySearch,
   createIsolationChecker,
-  defineIsolationSupport,
+  definePlugInIsolationLevels,
 } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 import { formatKey, formatValue, toInvocationIndexes } from './isolation/describe.ts'
@@ -84,5 +84,9 @@ export const createRwRegisterChecker = (
 export default {
   summary: 'isolation levels for transactions that read and write registers (as Elle)',
   check: createRwRegisterChecker('strict-serializable'),
-  isolation: defineIsolationSupport('rw-register', versionOrderSources, createRwRegisterChecker),
+  isolation: definePlugInIsolationLevels(
+    'rw-register',
+    versionOrderSources,
+    createRwRegisterChecker,
+  ),
 } satisfies CheckerPlugin

@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { isPlausibleCount, lossRate, medianRoundTripMs, roundTripPercent } from './round-trips.ts'
+import {
+  isPlausibleCount,
+  lossRate,
+  medianRoundTripMs,
+  percentOfRoundTripsAffected,
+} from './round-trips.ts'
 
 describe('round-trip statistics', () => {
   const echo = (...sequences: number[]) => ({
@@ -21,7 +26,7 @@ describe('round-trip statistics', () => {
     expect(isPlausibleCount(90, 100, 100)).toBe(false)
   })
   test('a 20 % packet fault affects 20 % of round trips in one direction, and 36 % in both', () => {
-    expect(roundTripPercent(20, 1)).toBeCloseTo(20)
-    expect(roundTripPercent(20, 2)).toBeCloseTo(36)
+    expect(percentOfRoundTripsAffected(20, 1)).toBeCloseTo(20)
+    expect(percentOfRoundTripsAffected(20, 2)).toBeCloseTo(36)
   })
 })

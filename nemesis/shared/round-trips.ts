@@ -96,5 +96,5 @@ export const isPlausibleCount = (
 }
 
 /** The percentage of round trips affected when each shaped direction affects `percent` of its packets. */
-export const roundTripPercent = (percent: number, ways: number): number =>
+export const percentOfRoundTripsAffected = (percent: number, ways: number): number =>
   100 * (1 - (1 - percent / 100) ** ways)

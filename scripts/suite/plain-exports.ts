@@ -15,7 +15,7 @@ const replaceGetters = `
   for (let turn = 0; turn < 20; turn++) heir.absent
 })(__vite_ssr_exports__)`
 
-export const plainExportsPlugin: Plugin = {
+export const replaceExportGettersPlugin: Plugin = {
   name: 'plain-exports',
   enforce: 'post',
   transform: (code, file) =>

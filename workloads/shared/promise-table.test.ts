@@ -186,7 +186,7 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
   const accepted = listAccepted(workload)
   const levels = listLevels(workload)
 
-  test('passes each store at every promise that the store keeps; failing a promise implies failing all stronger ones', async () => {
+  test('accepts a store that keeps a promise, and rejects a store that breaks it at all stronger promises too', async () => {
     for (const [seed, [kept, store]] of Object.entries(stores).entries()) {
       const strongest = accepted.find((promise) => implies(kept, promise)) ?? accepted.at(-1)!
       const history = await recordHistory(workload, strongest, store, seed)

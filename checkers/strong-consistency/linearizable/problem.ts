@@ -20,13 +20,13 @@ export interface SearchProblem<S, O> {
   readonly machine: InternedModel<S, O>
 }
 
-export type ClassifiedPart<O> = Pick<SearchProblem<never, O>, 'part' | 'classes'>
+export type SubhistoryWithOperationClasses<O> = Pick<SearchProblem<never, O>, 'part' | 'classes'>
 
 export const createProblem = <S, O>(part: Part<O>, model: Model<S, O>): SearchProblem<S, O> =>
   createClassifiedProblem({ part, classes: classifyOperations(part, model) }, model)
 
 export const createClassifiedProblem = <S, O>(
-  { part, classes }: ClassifiedPart<O>,
+  { part, classes }: SubhistoryWithOperationClasses<O>,
   baseModel: Model<S, O>,
 ): SearchProblem<S, O> => {
   const model = getObjectModel(baseModel, part.key)

@@ -5,7 +5,7 @@ import type { Model, Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses, readOperation } from '../../shared/part.ts'
 import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import type { ClassifiedPart } from './problem.ts'
+import type { SubhistoryWithOperationClasses } from './problem.ts'
 
 /** The operation numbers of one key. `returns` lists the completed operations, as indices into `ops`, in completion order. */
 export interface KeyOperations {
@@ -43,7 +43,7 @@ export const buildKeyPart = <S, O>(
   registers: RegisterColumns,
   model: Model<S, O>,
   { key, ops, returns }: KeyOperations,
-): ClassifiedPart<O> => {
+): SubhistoryWithOperationClasses<O> => {
   const { start, end } = registers
   const all = classifyVersions(registers, model, ops)
   const part: Part<O> = {

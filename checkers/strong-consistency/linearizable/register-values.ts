@@ -20,11 +20,11 @@ export class RegisterValues {
   readonly observed: Int32Array
   readonly installed: Int32Array
   /** The completed operations that observe each value, and those that install it. */
-  readonly observers: RanksByValue
-  readonly producers: RanksByValue
+  readonly observers: OperationsByRegisterValue
+  readonly producers: OperationsByRegisterValue
   /** The indeterminate operations that observe each value, and those that install it. They are numbered from 0. */
-  readonly optionalObservers: RanksByValue
-  readonly optionalProducers: RanksByValue
+  readonly optionalObservers: OperationsByRegisterValue
+  readonly optionalProducers: OperationsByRegisterValue
   readonly bytes: number
   /** Whether the search may hide unobserved writes behind other writes (rule R7). */
   readonly canHideWrites: boolean
@@ -46,10 +46,10 @@ export class RegisterValues {
     const { cls, required } = plan
     const done = cls.subarray(0, required)
     const optional = cls.subarray(required)
-    this.observers = new RanksByValue(done, this.observed, count)
-    this.producers = new RanksByValue(done, this.installed, count)
-    this.optionalObservers = new RanksByValue(optional, this.observed, count)
-    this.optionalProducers = new RanksByValue(optional, this.installed, count)
+    this.observers = new OperationsByRegisterValue(done, this.observed, count)
+    this.producers = new OperationsByRegisterValue(done, this.installed, count)
+    this.optionalObservers = new OperationsByRegisterValue(optional, this.observed, count)
+    this.optionalProducers = new OperationsByRegisterValue(optional, this.installed, count)
     this.bytes = cls.length * 8 + count * 16 + classes.ops.length * 8
     this.canHideWrites = done.every(
       (one) => this.observed[one] !== NO_VALUE || classes.pure[one] === 0,
@@ -67,7 +67,7 @@ export class RegisterValues {
 }
 
 /** Lists, for each register value, the ranks of the operations that observe or install it. */
-export class RanksByValue {
+export class OperationsByRegisterValue {
   private readonly ranks: Buckets
 
   constructor(cls: Int32Array, of: Int32Array, values: number) {

@@ -5,16 +5,16 @@
 import type { Limits } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'
 import {
-  type ClassifiedPart,
   createClassifiedProblem,
   createSearch,
   type SearchProblem,
+  type SubhistoryWithOperationClasses,
 } from './problem.ts'
 import type { LinearizationSearch } from './search.ts'
 import { countOpenEntries } from './search-plan.ts'
 
 /** A function that builds the operations of an undecided key. It is called only when the search reaches that key. */
-export type UndecidedPart<O> = () => ClassifiedPart<O>
+export type UndecidedPart<O> = () => SubhistoryWithOperationClasses<O>
 
 /** The result of searching all keys. If neither `violation` nor `reason` is set, every key is linearizable. */
 export interface SearchResult<S, O> {

@@ -22,7 +22,7 @@
 import { growArray } from '../../core/history/typed-arrays.ts'
 import { CANNOT_REACH_READ, IMPOSSIBLE, type InternedModel } from './machine.ts'
 import { VisitedConfigurations } from './memo.ts'
-import type { RanksByValue, RegisterValues } from './register-values.ts'
+import type { OperationsByRegisterValue, RegisterValues } from './register-values.ts'
 import type { SearchPlan } from './search-plan.ts'
 
 export type SearchOutcome = 'linearizable' | 'violation' | 'undecided'
@@ -259,7 +259,12 @@ export class LinearizationSearch {
     return this.hasRemaining(this.values!.observers, base, value, except)
   }
 
-  private hasRemaining(ranks: RanksByValue, base: number, value: number, except: number): boolean {
+  private hasRemaining(
+    ranks: OperationsByRegisterValue,
+    base: number,
+    value: number,
+    except: number,
+  ): boolean {
     const k = this.stack[base + K]!
     const last = ranks.last(value)
     if (last < k) return false

@@ -72,7 +72,7 @@ export const createIsolationChecker = (
   })
 
 /** Builds the `isolation` field of a plug-in. @param sources the supported sources of version order */
-export const defineIsolationSupport = <S extends string>(
+export const definePlugInIsolationLevels = <S extends string>(
   type: DataType,
   sources: readonly S[],
   make: (level: string, chosen: readonly S[], choice: IsolationOptions) => Checker,
