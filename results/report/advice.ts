@@ -9,7 +9,7 @@ export const adviceFor = ({
   verdict,
 }: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
   if (verdict.outcome === 'violation') return []
-  // After an error or an interrupt, the checkers are bound to have too few operations, so skip those reasons.
+  // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
@@ -32,7 +32,7 @@ const NO_EFFECT =
   'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
   'evidence; schism doctor lists the faults that this machine supports.'
 
-/** `RUN` is replaced by the run's ID. Undefined means that the reason's own message is enough. */
+/** The advice for each reason code. `RUN` is replaced by the run's ID. Codes whose message is enough have no advice. */
 const advice: AdviceTable = {
   vacuous: TOO_FEW_OPERATIONS,
   'too-few-operations': TOO_FEW_OPERATIONS,

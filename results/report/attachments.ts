@@ -5,14 +5,14 @@
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 
-/** Pieces by name (lower-case letters and dashes). */
+/** Maps each attachment's name (lower-case letters and dashes) to its pieces of data. */
 export type Attachments = Readonly<
   Record<string, Iterable<string | Uint8Array, unknown, number | undefined>>
 >
 
 /**
- * Level 4 takes half the time of the default for a few percent more bytes. With less memory, gzip adapts its codes more
- * often, which suits columns of different kinds.
+ * The gzip options. Level 4 takes half the time of the default for a few percent more bytes. A low `memLevel` makes gzip
+ * rebuild its Huffman codes more often, which helps when one block holds different kinds of data.
  */
 const OPTIONS = { level: 4, memLevel: 7 }
 

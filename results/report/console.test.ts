@@ -100,7 +100,7 @@ test('an unknown run gets advice, and a violation gets its consistency levels', 
   expect(report(set, { placement })).toMatch(/\nlevel {6}keeps sequential; breaks linearizable/)
 })
 
-test('the headline says so if only a stronger level than the promised one was broken', () => {
+test('the headline notes when the violated level is stronger than the promised level', () => {
   const run = { ...set.run, claim: { model: 'sequential', says: '' } } as const
   const headline = (strongest: string, weakestBroken: string) =>
     report({ ...set, run }, { placement: { strongest, weakestBroken, anomalies: [] } })
@@ -112,7 +112,7 @@ test('the headline says so if only a stronger level than the promised one was br
   expect(headline('causal', 'sequential')).toMatch(/\(promised: sequential\)$/)
 })
 
-test('the headline says that the vendor documents a loss, but not an invented element', () => {
+test('the headline calls a lost element vendor-documented, but never an invented element', () => {
   const headline = (type: string) =>
     report(set, { anomalies: [{ ...set.verdict.anomalies[0]!, type }] })
       .split('\n\n')[0]!

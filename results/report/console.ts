@@ -270,7 +270,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
   ]
 }
 
-/** ` (kill 2, pause)`. */
+/** Formats how often each kind of fault occurred, for example ` (kill 2, pause)`. */
 const countNames = (faults: readonly FaultView[]): string => {
   const counts = tally(faults.map(({ name }) => name.replace(/ #\d+$/, '')))
   const texts = [...counts].map(([name, times]) => (times === 1 ? name : `${name} ${times}`))
@@ -318,7 +318,7 @@ const noteTexts = (findings: ReportInput): readonly string[] => {
     const isFound = verdict.anomalies.some(({ type }) => expect === '' || type === expect)
     notes.unshift(`expected ${wanted}: ${isFound ? 'found' : 'not found'}`)
   }
-  // A simulation must never be taken for the real system.
+  // Put the note about the kind of cluster first, so that nobody mistakes a simulation for the real system.
   const cluster = run?.environment.cluster
   if (cluster !== undefined) notes.unshift(`the cluster was ${printableLine(cluster, 60)}`)
   const more = notes.length - NOTES_MAX

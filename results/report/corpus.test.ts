@@ -48,7 +48,7 @@ test('every lane of a drawing names its node, and no fault is listed twice', () 
   }
 })
 
-test('a truncated proof keeps the wrong operation', () => {
+test('a truncated proof keeps the contradicting operation', () => {
   for (const { history, verdict, folder } of findings) {
     const [anomaly] = verdict.anomalies
     if (anomaly === undefined || anomaly.ops.length === 0) continue

@@ -13,13 +13,16 @@ import type { OperationView, Proof } from './proof.ts'
 import { describeLeaderChange } from './run-events.ts'
 import { printableLine, seconds } from './text.ts'
 
-/** Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
+/** The layout of a proof's operations on a time axis. Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
 export type Drawing = NonNullable<ReturnType<typeof drawing>>
 
 /** A proof edge between two drawn operations. `from` and `to` are positions in the list of drawn operations. */
 export type DrawnEdge = ReturnType<typeof drawnEdges>[number]
 
-/** @param contradicting the `index` of the operation that contradicts the others */
+/**
+ * Lays out a proof for drawing.
+ * @param contradicting the `index` of the operation that contradicts the others
+ */
 export const drawing = (found: Proof, contradicting?: number) => {
   const { anomaly, operations, active, leaderChanges, digits } = found
   if (operations.length === 0) return undefined
@@ -54,13 +57,13 @@ export const drawing = (found: Proof, contradicting?: number) => {
         label: hasKeys ? `${key}: ${label}` : label,
       }
     }),
-    /** Faults. */
+    /** One background band for each fault that was active during the proof. */
     bands: active.map(({ name, targets, fromNs, toNs }) => ({
       from: fromNs <= first ? 0 : place(fromNs),
       to: toNs >= last ? 1 : place(toNs),
       label: `${name} on ${targets}`,
     })),
-    /** Leader changes. */
+    /** One marker for each leader change. */
     marks: changes.map((change) => ({
       at: place(change.timeNs),
       name: `leader: ${change.to.join(' + ')}`,
@@ -97,7 +100,7 @@ const laneOf = ({ node, process }: OperationView): string =>
 /** A longer label would run across the drawing. The table of operations has more of the value. */
 const LABEL_MAX = 56
 
-/** `add 7`, `read without 7`, `append x 1: fail, 40001: …`. */
+/** Returns the label of an operation's bar, such as `add 7` or `read without 7`. */
 const labelOf = ({ f, value, outcome, error }: OperationView): string => {
   const call = value.startsWith(`${f} `)
     ? value

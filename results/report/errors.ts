@@ -20,12 +20,12 @@ interface OperationPlace {
   readonly fromNs: number
 }
 
-/** Caps the number of groups, because every error of a system may contain a different word. */
+/** Caps the number of groups, because a system may word every error differently. */
 const GROUPS_MAX = 500
 
 const VARIABLE_PARTS = /0x[\da-f]+|\b[\da-f]{8,}\b|\d+(?:[.:]\d+)*/gi
 
-/** The most frequent errors first. O(events). */
+/** Groups the history's errors and returns the most frequent group first. O(events). */
 export const groupErrors = (history: History): readonly ErrorGroup[] => {
   const { index, time, type, process, f, partner } = history.columns
   const groups = new Map<string, { -readonly [K in keyof ErrorGroup]: ErrorGroup[K] }>()

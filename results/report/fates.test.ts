@@ -78,7 +78,7 @@ describe('in a set workload', () => {
     expect(fateOf(fatePlot(history, ofSet)!, 1)).toBe('divergent')
   })
 
-  test('elements are listed worst fate first, without failed adds that were never read', () => {
+  test('lost elements are listed before kept ones, and failed adds that were never read are omitted', () => {
     const plot = fatePlot(history, ofSet)!
     expect(plot.rows.map(({ element, fate }) => [element, fate])).toEqual([
       ['9', 'wrong'],

@@ -52,7 +52,7 @@ export type FatePlot = NonNullable<ReturnType<typeof fatePlot>>
 
 const BINS_MAX = 240
 const ROWS_MAX = 500
-/** Above this size only sets are plotted, because only the set checker's tables are compact enough. */
+/** The maximum number of elements to plot for workloads other than sets. Sets use compact tables and need no limit. */
 const ELEMENTS_MAX = 200_000
 
 /** Counts the elements by fate and time of add. Returns undefined for a history without elements. */
@@ -88,7 +88,7 @@ export const fatePlot = (history: History, verdict: VerdictRecord) => {
   }
 }
 
-/** The numbers are event positions in the history, or NEVER if the event did not occur. */
+/** An element and its fate. Each number is an event's position in the history, or NEVER if the event did not occur. */
 interface Element {
   readonly name: string
   readonly fate: Fate
@@ -98,7 +98,7 @@ interface Element {
   readonly lastSeen: number
 }
 
-/** Times are in seconds, and absent for events that did not occur. */
+/** Builds an element's table row. Times are in seconds, and absent for events that did not occur. */
 const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   const { name, fate, add, acked, firstSeen, lastSeen } = element
   const [addedS, acknowledgedS, firstSeenS, lastSeenS] = [add, acked, firstSeen, lastSeen].map(
@@ -146,7 +146,7 @@ const elementsOfPart = ({ key, history, positions }: KeyHistory): readonly Eleme
   })
 }
 
-/** Follows the rules of the `set` checker. Undefined if the element was never read and all its adds failed. */
+/** Classifies an element as the `set` checker does. Returns undefined if it was never read and all its adds failed. */
 const fateInSet = (fates: SetFates, at: number): Fate | undefined => {
   const [missing, seen] = [fates.missing[at]!, fates.lastSeen[at]!]
   if (fates.unexpected[at] !== NEVER || fates.doubled[at] !== NEVER) return 'wrong'
@@ -247,7 +247,7 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
   if (outcome === FAIL) draft.hasFailed = true
 }
 
-/** Collects the elements that the anomalies of these types name, formatted by `show`. */
+/** Collects, as text, the elements that appear in anomalies of the given types. */
 const reportedElements = (
   { anomalies }: VerdictRecord,
   types: readonly string[],

@@ -14,7 +14,7 @@ export interface ReportInput {
   readonly events: RunEvents
 }
 
-/** O(events). */
+/** Measures the history and reads its cluster events. O(events). */
 export const buildReportInput = (
   run: RunRecord | undefined,
   verdict: VerdictRecord,
@@ -43,7 +43,7 @@ export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
 export const knowsFaults = ({ run, events }: ReportInput): boolean =>
   run !== undefined || events.isRecorded
 
-/** `the register test of etcd`, or the name of the history file that was checked. */
+/** Names what was checked: `the register test of etcd`, or the name of the history file. */
 export const subject = ({ run, verdict }: ReportInput): string =>
   run === undefined
     ? printableLine(verdict.input, 120)
@@ -52,7 +52,10 @@ export const subject = ({ run, verdict }: ReportInput): string =>
 /** Systems without a known version record one of these words in its place. */
 const PLACEHOLDER_VERSIONS = ['own', 'custom-image', 'program', 'reference']
 
-/** `etcd 3.4.23`, or only the name if the version is unknown. A compose project records an image's tag, which is not its version. */
+/**
+ * Returns the system's name and, if known, its version: `etcd 3.4.23`. The image tag of a compose project does not count as
+ * a version.
+ */
 export const describeSystem = ({ system, systemVersion, userSystem }: RunRecord): string => {
   const isCompose = typeof userSystem === 'object' && 'compose' in userSystem
   const hasVersion = !isCompose && !PLACEHOLDER_VERSIONS.includes(systemVersion)

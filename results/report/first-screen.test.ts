@@ -31,7 +31,7 @@ describe('advice', () => {
     expect(adviceFor(code).join('\n')).toMatch(advice)
   })
 
-  test('depends on the reason code and not on the message, as does the headline word', () => {
+  test('depends on the reason code, not on the message, and so does the verdict in the headline', () => {
     const messages = ['out of time', 'the fault kill #1 had no effect', 'n1 does not build', '']
     for (const code of reasonCodes) {
       const screens = messages.map((message) => screen(register, concludeWith(code, message)))
@@ -119,7 +119,7 @@ describe('the consistency summary', () => {
     expect(standing({})).toEqual({ kept: 'linearizable' })
   })
 
-  test('of a violation with a placement names the satisfied and the violated level', () => {
+  test('of a violation that was checked at several levels names the satisfied and the violated level', () => {
     const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
     expect(standing({ ...violation('linearizable', 'stale-read'), placement })).toEqual({
       kept: 'sequential',
@@ -133,7 +133,7 @@ describe('the consistency summary', () => {
     })
   })
 
-  test('of a violation without a placement claims nothing about weaker levels', () => {
+  test('of a violation that was checked at one level claims nothing about weaker levels', () => {
     expect(standing(violation('linearizable', 'stale-read'))).toEqual({
       broken: 'linearizable',
       open: 'weaker levels were not judged',

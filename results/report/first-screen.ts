@@ -43,7 +43,7 @@ export const firstScreen = (findings: ReportInput, lastLines: readonly LogLine[]
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
     promised: formatPromise(findings),
-    // A failed run is no evidence that the system satisfies a level.
+    // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
     found: isSettled || isViolated || !hasStarted ? found(findings) : listPassedCheckers(findings),
     notes: someLines(notesOf(findings)),
@@ -97,7 +97,10 @@ const undecided = ({ verdict }: ReportInput): readonly string[] =>
       ),
   )
 
-/** Uses a checker's placement among consistency levels if there is one, otherwise the verdicts of single-level checkers. */
+/**
+ * Summarizes which consistency levels the history satisfies and violates. Uses the result of a checker that tested several
+ * levels (a `Placement`) if there is one, otherwise the verdicts of single-level checkers.
+ */
 export const summarizeLevels = ({ verdict }: ReportInput): LevelSummary => {
   const { placement, checkers, anomalies } = verdict
   const placed =
@@ -126,7 +129,7 @@ export const summarizeLevels = ({ verdict }: ReportInput): LevelSummary => {
   }
 }
 
-/** Reads the placement from a checker's stats. Transaction checkers store the weakest violated level as `not`. */
+/** Reads the strongest satisfied and weakest violated level from a checker's stats. Transaction checkers call the latter `not`. */
 const placementIn = (stats: Stats = {}): readonly Omit<Placement, 'anomalies'>[] => {
   const { strongest, weakestBroken = stats.not, undecided } = stats
   if (typeof strongest !== 'string' || typeof weakestBroken !== 'string') return []

@@ -12,7 +12,7 @@ export type Graph = NonNullable<ReturnType<typeof graph>>
 const NODES_MAX = 40
 const SUPPORT_MAX = 100
 
-/** Undefined for a proof without a cycle, or with too large a one. */
+/** Builds the graph of a proof's cycle. Returns undefined if there is no cycle or it has more than `NODES_MAX` operations. */
 export const graph = ({ anomaly, operations }: Proof) => {
   const edges = anomaly.edges ?? []
   const length = cycleLength(edges)

@@ -11,7 +11,7 @@ import { formatCount, formatList, pluralize, printableLine } from './text.ts'
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
 
 export interface Headline {
-  /** `VIOLATION`, `VALID`, `UNKNOWN`, `INFRASTRUCTURE FAILURE`, `INTERRUPTED`, `MALFORMED`, `USAGE ERROR`. */
+  /** The verdict in capitals, such as `VIOLATION`, `VALID`, `UNKNOWN` or `INFRASTRUCTURE FAILURE`. */
   readonly word: string
   readonly tone: Tone
   readonly sentence: string
@@ -46,7 +46,7 @@ export const headline = (findings: ReportInput): Headline => {
   }
 }
 
-/** Anomalies that a best-effort vendor documents: the results of losing acknowledged writes or of an unsafe lock. */
+/** Anomalies that are expected if the vendor promises only best effort. They result from lost writes or an unsafe lock. */
 const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'lost',
   'divergence',
@@ -60,7 +60,7 @@ const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'two-holders',
 ])
 
-/** A user's own workload may check a stronger level than the promised one, and the headline must not hide that. */
+/** Formats the vendor's promise for the headline. It also says so if the workload checked a stronger level than promised. */
 const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput): string => {
   // A crash or an outage has nothing to do with the consistency level.
   if (run === undefined || anomalies[0]?.checker.startsWith('run-')) return ''
@@ -140,7 +140,7 @@ const describeViolation = (findings: ReportInput): string => {
   return `${system} ${sentence ?? `shows the anomaly ${printableLine(anomaly.type, 60)}`}${more}`
 }
 
-/** Anomalies that break no consistency level, and whose summaries name the node and quote its log. */
+/** The headline's verb for each anomaly that is not about consistency, such as a crash. */
 const misbehaviours: ReadonlyMap<string, string> = new Map([
   ['crash', 'crashed'],
   ['malformed-answer', 'answered garbage'],
@@ -154,7 +154,7 @@ interface Subject {
   readonly updates: string
 }
 
-/** The checkers whose common anomalies have a sentence of their own. */
+/** The headline's nouns, by checker name. Only these checkers get custom sentences for their common anomalies. */
 const subjects: Readonly<Record<string, Subject>> = {
   set: { object: 'set', updates: 'adds' },
   'total-queue': { object: 'queue', updates: 'enqueues' },
@@ -188,7 +188,7 @@ const anomalySentences: Readonly<
     `is not linearizable: no order explains ${pluralize(anomaly.ops.length, 'operation')}${ofObject(anomaly, run, 'on')}`,
 }
 
-/** Undefined if the checker does not count what was lost. */
+/** Describes how much data was lost. Returns undefined if the checker does not count losses. */
 const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: ReportInput): string | undefined => {
   const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
   if (typeof lost !== 'number') return undefined
@@ -201,7 +201,7 @@ const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: ReportInput): str
   return `lost ${formatCount(lost)}${all} acknowledged ${findSubject(anomaly)!.updates}${ofObject(anomaly, run, 'to')}`
 }
 
-/** ` of a register`; empty if the object is unknown, as in a history from another tool. */
+/** Returns a phrase such as ` of a register`, or '' if the type of object is unknown, as in a history from another tool. */
 const ofObject = (
   anomaly: FoundAnomaly,
   run: RunRecord | undefined,

@@ -19,7 +19,7 @@ export const contentPolicy = (
 const hash = (code: string): string =>
   `'sha256-${createHash('sha256').update(code).digest('base64')}'`
 
-/** `head` and `body` are lists of HTML elements, written one per line. */
+/** Assembles an HTML document. `head` and `body` are lists of HTML elements, written one per line. */
 export const htmlPage = (
   title: string,
   style: string,
@@ -43,7 +43,10 @@ export const htmlPage = (
     '',
   ].join('\n')
 
-/** @throws if the code could close its `<script>` or `<style>` element, which indicates a bug in the build */
+/**
+ * Returns the code unchanged after checking that it is safe to inline.
+ * @throws if it could close its HTML element
+ */
 export const inline = (code: string): string => {
   if (/<\/(script|style)|<!--/i.test(code)) throw new Error('the page’s code would end its element')
   return code

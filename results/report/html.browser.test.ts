@@ -55,7 +55,7 @@ describe('the report in a browser', () => {
     const before = await width(0)
     await page.focus('#latency')
     await page.keyboard.press('+')
-    // The second chart's bands come after the first one's three.
+    // Check the first fault band of each chart. Each chart has three bands.
     for (const band of [0, 3])
       await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
     await page.keyboard.press('0')

@@ -19,7 +19,7 @@ export interface NodeLog {
   readonly node: string
   /** The number of lines that were read. */
   readonly total: number
-  /** Bytes at the beginning that were not read. */
+  /** How many bytes at the start of the log were skipped because the log is too large. */
   readonly unreadBytes: number
   /** In log order. A gap in the line numbers marks omitted lines. */
   readonly lines: readonly LogLine[]
@@ -45,7 +45,7 @@ const TROUBLE =
 const DOCKER_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z /
 const SIMULATED_TIME = /^(\d{1,9}\.\d{1,9}) /
 
-/** O(characters + lines × spans). */
+/** Selects at most `linesMax` lines of one node's log. O(characters + lines × spans). */
 export const logExcerpt = (
   name: string,
   text: string,
@@ -86,7 +86,7 @@ const chooseLines = (
   for (const isWanted of reasons) {
     const more = places.filter((place) => !kept.has(place) && isWanted(place))
     const room = Math.min(more.length, linesMax - kept.size)
-    // If they do not all fit, take an evenly spaced sample.
+    // If the lines do not all fit, take an evenly spaced sample.
     for (let n = 0; n < room; n++) kept.add(more[Math.floor((n * more.length) / room)]!)
   }
   return [...kept].sort((a, b) => a - b)

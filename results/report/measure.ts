@@ -18,7 +18,7 @@ import { duration, formatCount, printableLine } from './text.ts'
 
 export type Measures = ReturnType<typeof measure>
 
-/** O(events + n log n) for n ok operations. */
+/** Computes the outcome counts, latencies and throughput of a history. O(events + n log n) for n ok operations. */
 export const measure = (history: History) => {
   const { time, type, process, partner, f } = history.columns
   const { timed } = history
@@ -71,7 +71,7 @@ const quantiles = (latencies: readonly number[]) => {
   return { p50: p50!, p99: p99!, max: max! }
 }
 
-/** The table of operations by kind, on the console and on the page. */
+/** The headers of the table of outcomes and latencies per `f`, on the console and on the page. */
 export const kindHeaders: readonly string[] = ['f', 'ok', 'fail', 'info', 'p50', 'p99', 'max']
 
 export const kindRows = ({ kinds }: Measures): readonly (readonly string[])[] =>

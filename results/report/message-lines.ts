@@ -17,14 +17,14 @@ export interface MessageLine {
   readonly isLost: boolean
   /** How long the message took, or why it was lost. */
   readonly fate: string
-  /** The first word of the text. */
+  /** The message type, which is the first word of `text`. */
   readonly type: string
   readonly text: string
 }
 
 const LINE = /^(-?[\d.]+) (\S+) (?:-([>x]) (\S+) \(([^)]*)\)|:) ((\S*).*)$/s
 
-/** Undefined for a line of another form. */
+/** Parses one line of the message log. Returns undefined if the line is malformed. */
 export const parseMessageLine = (text: string): MessageLine | undefined => {
   const match = LINE.exec(text)
   if (match === null) return undefined
@@ -35,8 +35,8 @@ export const parseMessageLine = (text: string): MessageLine | undefined => {
 export const isClient = (name: string): boolean => /^c\d+$/.test(name)
 
 /**
- * Returns a filter that drops a message if the last one of its type on its link was the same, as heartbeats are. A client's
- * repeated request stays, unless it only asks for the status.
+ * Returns a filter that drops repeated messages, such as heartbeats. A message is a repeat if it equals the previous message
+ * of the same type between the same two nodes. Client requests are always kept, except status requests.
  */
 export const dropRepeats = (): ((line: MessageLine) => boolean) => {
   const last = new Map<string, string>()

@@ -5,15 +5,15 @@ import { withFileError } from '../store.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 
 export interface MessagePiece {
-  /** The time of its first line, ns. */
+  /** The time of the piece's first line, in ns. */
   readonly fromNs: number
-  /** Always ends at a line boundary. */
+  /** The piece's content, which always ends at a line boundary. */
   readonly bytes: Uint8Array
 }
 
 const PIECE_BYTES = 2 ** 20
 
-/** @param folder the `logs` folder of a run @returns no pieces if the run did not log its messages */
+/** Reads the message log from a run's `logs` folder and splits it. Returns no pieces if the run did not log its messages. */
 export const readMessagePieces = (folder: string): readonly MessagePiece[] => {
   const path = join(folder, MESSAGE_LOG)
   if (!listRegularFiles(folder).includes(MESSAGE_LOG)) return []

@@ -53,6 +53,6 @@ export const worthReading = (history: History, { anomalies }: VerdictRecord): re
   return moments.map((moment) => [moment - NEAR_NS, moment + NEAR_NS])
 }
 
-/** The last lines of each node, for a first look at what went wrong. */
+/** Returns the last five log lines of up to eight nodes, which often show why a run failed. */
 export const lastLines = (logs: readonly NodeLog[]): readonly LogLine[] =>
   logs.slice(0, 8).flatMap(({ lines }) => lines.slice(-5))

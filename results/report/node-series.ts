@@ -10,7 +10,7 @@ import type { VerdictRecord } from '../run.ts'
 import { printableLine } from './text.ts'
 
 export interface NodeSeries {
-  /** s since the run began. */
+  /** The time of each point, in seconds since the run began. */
   readonly x: readonly number[]
   /** One value per entry of `x`; null if unknown. */
   readonly nodes: readonly { readonly name: string; readonly values: readonly (number | null)[] }[]
@@ -45,7 +45,7 @@ export const clockOffsets = (history: History, limit: number): NodeSeries | unde
   }
 }
 
-/** The number that is furthest from zero. */
+/** Returns the finite number with the largest magnitude, or null if there is none. */
 const furthest = (values: readonly unknown[]): number | null =>
   values
     .filter((value): value is number => typeof value === 'number' && Number.isFinite(value))

@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Rolldown } from 'vite'
 import { replaceFile } from '../platform.ts'
 
-/** The scripts are classic scripts, not modules, and share no globals. */
+/** A page's bundled code. The scripts are classic scripts, not modules, and share no globals. */
 export interface PageFiles {
   readonly script: string
   /** Empty for a page without a worker. */

@@ -47,7 +47,7 @@ const POINTS_MAX = 500
 const KINDS_MAX = 50
 const ERRORS_MAX = 100
 
-/** O(events). */
+/** Computes everything that the page shows except the history itself. O(events). */
 export const pageData = (input: PageInput) => {
   const { run, verdict, history, logs = [], messages = [], replayCommand, branches } = input
   const findings = buildReportInput(run, verdict, history)
@@ -67,11 +67,11 @@ export const pageData = (input: PageInput) => {
     neverStarted: !hasStarted,
     figures: hasStarted ? figures(findings) : [],
     timeline: timelineData(history, findings),
-    /** Undefined if no clock was sampled. */
+    /** Each node's clock offset over time. Undefined if no clock was sampled. */
     clocks: clockOffsets(history, POINTS_MAX),
-    /** Undefined if reads do not show what replicas hold. */
+    /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
     replicas: convergence(history, verdict, POINTS_MAX),
-    /** Undefined if the workload does not add elements. */
+    /** The counts of kept and lost elements over time. Undefined if the workload does not add elements. */
     fates: fatePlot(history, verdict),
     kinds: { heads: kindHeaders, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
     errors: groupErrors(history).slice(0, ERRORS_MAX),
@@ -79,7 +79,7 @@ export const pageData = (input: PageInput) => {
     logs: logs.map(({ lines, ...log }) => log),
     /** Whether the logs and the operations share a clock. If not, their times may differ by a second or two. */
     logsAligned: run?.clockOrigin !== undefined || run?.environment.cluster !== undefined,
-    /** When each piece of the attachment `messages` begins, ns. */
+    /** The start time, in ns, of each piece of the `messages` attachment. */
     messages: messages.map(({ fromNs }) => fromNs),
     plan: planView(run),
     settings: settings(run),
@@ -125,7 +125,10 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
     phases,
     operations,
     endNs,
-    /** The time of the first operation, since a cluster may take minutes to start; 0 if that is within the run's first 1 %. */
+    /**
+     * Where the time axis starts: at the first operation, because a cluster may take minutes to start. It is 0 if the first
+     * operation falls within the first 1 % of the run.
+     */
     startNs: startNs < endNs / 100 ? 0 : startNs,
     nodes: [...new Set([...members, ...others.toSorted()])].slice(0, NODES_MAX),
     /** The number of client threads, if known. After an info, a thread continues as a new process. */
@@ -140,7 +143,7 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
   }
 }
 
-/** In a linearization, the state after one operation is the state before the next. */
+/** Returns the model's state before and after each operation of the longest linearizable prefix. */
 const knownStates = ({ ops, states }: LongestPrefix) =>
   ops.slice(ops.length - states.length).map((op, at) => ({
     op,

@@ -20,7 +20,7 @@ const PROOFS_MAX = 12
 const LINES_MAX = 50
 const ELEMENTS_MAX = 1000
 
-/** O(proofs × events). */
+/** Prepares the verdict's proofs for the page. O(proofs × events). */
 export const pageProofs = (
   history: History,
   { anomalies, witness, placement }: VerdictRecord,
@@ -60,7 +60,10 @@ const omitRepeatedContext = (proofs: readonly PageProof[]): readonly PageProof[]
     }
   })
 
-/** @param stuck the `index` of the operation that cannot be linearized, if known */
+/**
+ * Prepares one proof for the page.
+ * @param stuck the `index` of the operation that cannot be linearized, if known
+ */
 const pageProof = (
   history: History,
   anomaly: FoundAnomaly,
@@ -78,7 +81,7 @@ const pageProof = (
   const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
   return {
     title: printableLine(anomaly.type, 60),
-    /** The checker that found it. */
+    /** The checker that found the anomaly. */
     checker: printableLine(anomaly.checker, 60),
     summary: printableLine(anomaly.summary, 2000),
     /** A note on how many operations are shown; empty if all are. */
@@ -94,7 +97,7 @@ const pageProof = (
     stopCommands: replayCommand
       ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)
       : [],
-    // The graph shows the edges of a cycle better.
+    // If there is a graph of the cycle, omit the edges from the drawing, because the graph shows them better.
     drawing: drawn && cycle ? { ...drawn, edges: [] } : drawn,
     /** The reason for each edge, if there is no graph to show them. */
     order:

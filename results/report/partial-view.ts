@@ -13,7 +13,7 @@ const STEPS_MAX = 60
 const PENDING_MAX = 40
 const WIDTH = 120
 
-/** Returns undefined if `partial.stuck` is not an operation of the history. */
+/** Prepares a linearizable prefix for display. Returns undefined if `partial.stuck` is not an operation of the history. */
 export const partialView = (history: History, partial: LongestPrefix) => {
   const view = (index: number): readonly OperationView[] => {
     const operation = operationAt(history, index)
@@ -25,7 +25,7 @@ export const partialView = (history: History, partial: LongestPrefix) => {
   const order = ops.slice(-STEPS_MAX)
   const others = partial.pending.filter((index) => index !== partial.stuck)
   return {
-    /** Empty for an object without keys. */
+    /** The key as text, or '' if the workload has no keys. */
     key: partial.key === undefined ? '' : printableLine(String(partial.key), 60),
     /** How many operations of the prefix precede the ones shown. */
     before: (partial.before ?? 0) + ops.length - order.length,

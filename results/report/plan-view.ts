@@ -36,7 +36,7 @@ export const planView = (run: RunRecord | undefined) => {
           formatValue(plan, 200),
         ]),
     },
-    /** Quiet windows and planned calls. */
+    /** Notes below the table: omitted episodes, fault-free periods and planned client calls. */
     more: [
       ...(left > 0 ? [`and ${pluralize(left, 'more episode')}`] : []),
       ...quiet.map((window) => `no faults for ${window.for} s from ${window.at} s on`),

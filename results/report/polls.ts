@@ -1,10 +1,10 @@
-/** Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `shown` would elide every message. */
+/** Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `formatValue` would elide every message. */
 import type { Operation } from '../../checkers/core/history/history.ts'
 import { formatValue } from './text.ts'
 
 type Logs = Readonly<Record<string, readonly (readonly [offset: number, message: unknown])[]>>
 
-/** The messages by key, if the value is that of a single poll. */
+/** Returns a poll's messages by key, or undefined if the value is not a single poll. */
 const readPoll = (value: unknown): Logs | undefined => {
   const [f, logs] = Array.isArray(value) && value.length === 1 ? [value[0]].flat() : []
   if (f !== 'poll' || typeof logs !== 'object' || logs === null) return undefined
@@ -12,13 +12,13 @@ const readPoll = (value: unknown): Logs | undefined => {
   return Object.values(logs).every(isLog) ? (logs as Logs) : undefined
 }
 
-/** The keys of a send, or those for which a poll has returned messages. */
+/** Returns the key that a send wrote to, or the keys for which a poll returned messages. */
 const listKeys = ({ invoke, completion }: Operation): readonly string[] => {
   const [f, key] = Array.isArray(invoke.value) ? [invoke.value[0]].flat() : []
   return f === 'send' ? [String(key)] : Object.keys(readPoll(completion?.value) ?? {})
 }
 
-/** A poll may return many keys. This keeps only the keys that all sends and non-empty polls of the proof share. */
+/** Removes irrelevant keys from a proof's polls. Keeps only the keys that appear in every send and every non-empty poll. */
 export const narrowPolls = (operations: readonly Operation[]): readonly Operation[] => {
   const [first = [], ...others] = operations.map(listKeys).filter(({ length }) => length > 0)
   const common = first.filter((key) => others.every((keys) => keys.includes(key)))
@@ -34,7 +34,7 @@ export const narrowPolls = (operations: readonly Operation[]): readonly Operatio
 /** Up to this many messages of a key are shown with their values. */
 const FEW = 6
 
-/** `0-4 6-9` */
+/** Formats offsets as ranges, for example `0-4 6-9`. */
 const formatRanges = (offsets: readonly number[]): string =>
   offsets
     .map((offset, at) => {
@@ -43,7 +43,10 @@ const formatRanges = (offsets: readonly number[]): string =>
     })
     .join('')
 
-/** `poll 3 [0, 7] [1, 8]` with offset and message, or `poll 3 offsets 0-4 6-9`; undefined for other values. */
+/**
+ * Formats a poll as [offset, message] pairs (`poll 3 [0, 7] [1, 8]`) or, if there are many, as ranges (`poll 3 offsets 0-4
+ * 6-9`). Returns undefined if the value is not a poll.
+ */
 export const formatPoll = (value: unknown): string | undefined => {
   const logs = readPoll(value)
   if (logs === undefined) return undefined

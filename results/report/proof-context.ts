@@ -10,7 +10,10 @@ import { type Proof, proof } from './proof.ts'
 import { describeFault, describeLeaderChange } from './run-events.ts'
 import { pluralize, seconds } from './text.ts'
 
-/** @param isRecorded whether the history records faults; if not, the absence of a fault means nothing */
+/**
+ * Describes the faults and leader changes during a proof. `isRecorded` says whether the history records faults; if it does
+ * not, the result never claims that no fault was active.
+ */
 export const proofContext = (
   { active, lastBefore, leaderChanges, total, anomaly }: Proof,
   isRecorded: boolean,

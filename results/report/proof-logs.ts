@@ -1,7 +1,7 @@
 /** Selects the log lines that most likely explain a proof, for the first screen and the console. */
 import type { LogLine, NodeLog, Span } from './log-excerpt.ts'
 
-/** Up to this many lines are all shown. */
+/** If there are at most this many log lines, all of them are shown. */
 const ALL_MAX = 12
 const SELECTED_MAX = 6
 
@@ -13,8 +13,8 @@ const relevance = ({ text, trouble }: LogLine): number =>
   (DATA_LOSS.test(text) ? 3 : 0) + (ROLE_CHANGE.test(text) ? 2 : 0) + (trouble ? 1 : 0)
 
 /**
- * Returns the lines printed during the span, in time order. If there are many, it keeps those about discarded data, role
- * changes and errors, and only the first of lines that differ just in their numbers.
+ * Returns the log lines printed during the span, in time order. If there are many, keeps only lines about discarded data,
+ * role changes and errors. Lines that differ only in their numbers then appear once.
  */
 export const selectProofLines = (
   [from, to]: Span,

@@ -39,7 +39,7 @@ export const proof = (
     all.find(({ invoke }) => invoke.index === stuck) ??
     findWrongRead(all) ??
     (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
-  // The wrong operation and the last one, often the final read, are kept first.
+  // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
   const operations = narrowPolls(all.filter((one) => chosen.has(one))).map((operation) => {
     const view = operationView(operation, width)
@@ -60,7 +60,7 @@ export const proof = (
   const isQuiet = active.length === 0 && all.length + moment.length > 0
   return {
     anomaly,
-    /** In the order of their invocations; if there are too many, the first ones, the wrong one and the last. */
+    /** The operations in invocation order. A truncated proof has the first few, the contradicting one and the last. */
     operations,
     /** The `index` of the operation that contradicts the others, if a single one does. */
     wrong: wrong?.invoke.index,
@@ -84,7 +84,7 @@ export const proof = (
   }
 }
 
-/** In these anomalies the last operation is wrong, whatever the workload calls it. */
+/** Anomalies whose proof ends with the contradicting operation, whatever that operation's `f` is. */
 const BLAMES_LAST = ['stale-read', 'lost', 'duplicated', 'phantom', 'read-your-writes']
 
 /** Operations that only observe the system's state. */
@@ -97,7 +97,10 @@ const findWrongRead = (operations: readonly Operation[]): Operation | undefined 
     .toSorted((a, b) => a.completion!.index - b.completion!.index)
     .at(-1)
 
-/** Describes a read by the affected element that it lacks, because a list of thousands of elements cannot show an absence. */
+/**
+ * Finds an element of the anomaly that is missing from a read. The report names that element, because nobody can spot its
+ * absence in a list of thousands.
+ */
 const findMissing = (
   { completion }: Operation,
   all: readonly Operation[],
@@ -140,7 +143,7 @@ export const operationView = ({ invoke, completion, outcome }: Operation, width:
   error: printableLine(completion?.error ?? '', 80),
   node: printableLine(invoke.node ?? completion?.node ?? '', 24),
   fromNs: invoke.time,
-  /** Undefined: it never completed. */
+  /** The completion time. Undefined if the operation never completed. */
   toNs: completion?.time,
 })
 

@@ -15,7 +15,7 @@ import { formatValue, pluralize, printableLine, seconds } from './text.ts'
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
 export type FaultView = ReturnType<typeof faultView>
 
-/** A node claims leadership that was not among the previous leaders. */
+/** A node that was not a leader before now claims leadership. */
 export interface LeaderChange {
   readonly timeNs: number
   readonly from: readonly string[]
@@ -30,11 +30,11 @@ export interface RunEvents {
   readonly faults: readonly FaultView[]
   /** Planned faults that never began, because their trigger did not occur. */
   readonly skipped: readonly { readonly name: string; readonly reason: string }[]
-  /** The nodes that claimed leadership from each time on. Empty if the system does not report its leader. */
+  /** The nodes that claimed leadership, as a step function of time. Empty if the system does not report its leader. */
   readonly leaders: readonly { readonly timeNs: number; readonly leaders: readonly string[] }[]
   readonly leaderChanges: readonly LeaderChange[]
   readonly phases: readonly { readonly timeNs: number; readonly phase: string }[]
-  /** From the last heal until the whole cluster served again. */
+  /** The time from healing the last fault until the whole cluster served requests again. */
   readonly recoveryMs: number | undefined
   readonly warnings: readonly string[]
 }
@@ -81,16 +81,16 @@ export const readRunEvents = (history: History): RunEvents => {
   }
 }
 
-/** `2 leader changes`, or that their number is unknown. */
+/** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
 export const countLeaderChanges = ({ leaders, leaderChanges }: RunEvents): string =>
   leaders.length > 0 ? pluralize(leaderChanges.length, 'leader change') : 'leader changes unknown'
 
-/** `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
+/** Returns a sentence such as `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
 export const describeLeaderChange = ({ timeNs, from, to, during }: LeaderChange): string =>
   `leader changed ${from.join(' + ')} → ${to.join(' + ')} at ${seconds(timeNs, 1)} s` +
   (during === undefined ? '' : `, during ${during}`)
 
-/** `partition #2 on n2 (isolate primary) from 24.0 to 30.1 s`. */
+/** Returns a description such as `partition #2 on n2 (isolate primary) from 24.0 to 30.1 s`. */
 export const describeFault = ({ name, targets, planned, fromNs, healedNs }: FaultView): string => {
   const plan = planned === '' ? '' : ` (${planned})`
   const from = `${name} on ${targets}${plan} from ${seconds(fromNs, 1)}`
@@ -111,7 +111,7 @@ const faultView = (episode: Episode, endNs: number) => {
     nodes,
     /** The nodes as text. */
     targets: nodes.join(', ') || 'no node',
-    /** The plan before roles were resolved: `isolate primary`. */
+    /** The fault as planned, before roles were resolved to nodes: `isolate primary`. */
     planned: describePlan(episode.planned),
     installed: installedAt !== undefined,
     /** Whether evidence shows that the fault took effect. */
@@ -119,7 +119,7 @@ const faultView = (episode: Episode, endNs: number) => {
     installMs: typeof installMs === 'number' ? installMs : undefined,
     /** Undefined if no evidence shows that the fault was healed. */
     healedNs: episode.healedAt,
-    /** From the request until the fault was healed, or until the end of the history. */
+    /** `fromNs` is when the fault was requested. `toNs` is when it was healed, or else the end of the history. */
     fromNs: episode.requestedAt,
     toNs: episode.healedAt ?? endNs,
     evidence:
@@ -134,7 +134,7 @@ const describeEvidence = (evidence: Episode['evidence']): string | undefined => 
   return `${evidence.held ? '' : 'NOT SHOWN: '}${printableLine(evidence.summary)}`
 }
 
-/** `isolate primary`; `halves, left n1 n2, right n3`: text fields first, the others with their names. */
+/** Formats a fault's plan, such as `halves, left n1 n2, right n3`. String fields come first; other fields follow with their names. */
 const describePlan = (plan: Json): string => {
   if (typeof plan !== 'object' || plan === null || Array.isArray(plan))
     return typeof plan === 'string' ? printableLine(plan, 80) : formatValue(plan, 80)
@@ -149,7 +149,7 @@ const describePlan = (plan: Json): string => {
   return printableLine([texts.join(' '), ...others].filter((part) => part !== '').join(', '), 120)
 }
 
-/** Ignores periods without a leader, so re-electing the same leader is not a change. */
+/** Finds the leader changes. Periods without a leader are ignored, so re-electing the same leader is not a change. */
 const leaderChanges = (
   sightings: RunEvents['leaders'],
   faults: readonly FaultView[],

@@ -4,7 +4,7 @@ import type { RunRow } from '../archive/row.ts'
 import { textTable } from './terminal.ts'
 import { duration, formatCount, printableLine } from './text.ts'
 
-/** The newest run first. @param width in columns */
+/** Formats the runs as table rows that fit `width` columns. */
 export const runsText = (rows: readonly RunRow[], width: number): readonly string[] => {
   const cells = rows.map(({ id, outcome, faults, counts, says }) => [
     printableLine(id, 128),

@@ -29,7 +29,7 @@ export interface SampleOptions {
 const THREADS = 10
 const NODES = ['n1', 'n2', 'n3']
 
-/** A run of redis-sentinel with a set that loses elements, or of etcd with a register that keeps all. */
+/** Generates a run: either a redis-sentinel set test that loses elements, or a valid etcd register test. */
 export const sampleRun = (
   workload: 'set' | 'register',
   { seconds = 60, rate = 70, faults = true }: SampleOptions = {},
@@ -105,7 +105,7 @@ const partition = (at: number, episode: number): readonly EventInput[] => {
 
 type Clients = (seconds: number, rate: number, cuts: readonly number[]) => EventInput[]
 
-/** Each thread invokes at its share of the rate. A timeout takes a second and retires the process. */
+/** Generates the events of the client threads, which share the rate equally. A timeout takes a second and retires the process. */
 const threads = (
   [seconds, rate, cuts]: Parameters<Clients>,
   call: (n: number, random: () => number) => Pick<EventInput, 'f' | 'key' | 'value'>,

@@ -4,7 +4,7 @@ import chalk from 'chalk'
 
 const require = createRequire(import.meta.url)
 
-/** Single-width characters. Only other text loads the width libraries, because loading them takes longer than a small check. */
+/** Matches text that has only single-width characters. Such text avoids the Unicode width libraries, which are slow to load. */
 const NARROW = /^[ -~…→×µ–—]*$/
 
 const stringWidth = (text: string): number =>

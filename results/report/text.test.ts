@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { textTable, wrap } from './terminal.ts'
 import { duration, formatValue, printableLine } from './text.ts'
 
-/** No controls, no direction changes, no lone surrogates. */
+/** Matches text without control characters, direction changes or lone surrogates. */
 const SAFE = /^[^\p{C}\p{Zl}\p{Zp}]*$/u
 
 describe('a value from a tested system', () => {

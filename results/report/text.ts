@@ -16,7 +16,7 @@ export const formatValue = (value: unknown, max = 60): string => {
 export const printableLine = (text: string, max = 500): string =>
   clip(printable(cut(text, max)), max)
 
-/** How many spaces a line of a proof begins with. */
+/** Returns the number of leading spaces, up to 40. */
 export const indentOf = (text: string): number => /^ {0,40}/.exec(text)![0].length
 
 /** 4021 → `4,021`. */

@@ -7,7 +7,7 @@ const complete = { missingTools: [], share: 1, unportable: [] }
 const passed = { file: 'a.test.ts', state: 'passed' } as const
 const skipped = (file: string, note?: string) => ({ file, state: 'skipped', note }) as const
 
-test('a complete run ends with the totals alone', () => {
+test('a test run without skipped tests prints only the totals', () => {
   expect(formatClosingLines([passed], complete)).toEqual(['1 passed, 0 failed, 0 skipped'])
 })
 
@@ -36,7 +36,7 @@ test('CI may skip tests only if the job allows it', () => {
   expect(environments.map((env) => maySkipTests(env))).toEqual([true, false, true])
 })
 
-test('a sample has its share of the cases, from every column of a matrix', () => {
+test('sampling picks the requested fraction of cases and covers every column of a test matrix', () => {
   const cases = Array.from({ length: 100 }, (_, index) => index)
   const fifth = cases.filter((index) => isInSample(index, 0.2))
   expect(Math.abs(fifth.length - 20)).toBeLessThanOrEqual(1)

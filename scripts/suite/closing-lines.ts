@@ -26,7 +26,7 @@ export const formatClosingLines = (
 ): readonly string[] => {
   const inState = (wanted: TestOutcome['state']) => tests.filter(({ state }) => state === wanted)
   const skipped = inState('skipped')
-  // A test that needs two missing tools counts for the first, so that the numbers add up to the total.
+  // A test that needs two missing tools is counted under the first tool only, so that the numbers add up to the total.
   const firstMissing = ({ file }: TestOutcome) => listMissingFor(file, missingTools)[0]
   const lines = missingTools.flatMap((tool) => {
     const blocked = skipped.filter((test) => firstMissing(test) === tool)

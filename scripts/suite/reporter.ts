@@ -14,7 +14,7 @@ const listOutcomes = (module: TestModule): readonly TestOutcome[] => {
   const outcomes = [...module.children.allTests()].map((test): TestOutcome => {
     const result = test.result()
     if (result.state === 'skipped') return { file, state: 'skipped', note: result.note }
-    // A test that is still pending at the end was cut off.
+    // A test that is still pending at the end was interrupted, so it counts as failed.
     return { file, state: result.state === 'passed' ? 'passed' : 'failed' }
   })
   // A file that cannot be loaded, or whose hook fails, counts as one more failure.
@@ -36,7 +36,7 @@ export class ShortReporter extends DefaultReporter {
     if (!this.isTTY) this.scheduleProgress(files.length, 0)
   }
 
-  /** The intervals grow with the elapsed time, so that even half an hour takes only 16 lines. */
+  /** Schedules the next progress line. The intervals grow with the elapsed time, so half an hour prints only 16 lines. */
   private scheduleProgress(files: number, elapsedMs: number): void {
     const intervalMs = Math.max(MIN_PROGRESS_INTERVAL_MS, elapsedMs / 4)
     this.progressTimer = setTimeout(() => {
@@ -63,7 +63,7 @@ export class ShortReporter extends DefaultReporter {
     const withSkips = modules.filter(
       (module) => [...module.children.allTests('skipped')].length > 0,
     )
-    // .ci/run may repeat the failed files. The list stays empty if the run also failed for a reason outside these files.
+    // List the failed files so that .ci/run can retry them. The list stays empty if the run also failed for another reason.
     const failedElsewhere = unhandledErrors.length > 0 || withSkips.some((module) => module.ok())
     const failed = failedElsewhere ? [] : modules.filter((module) => !module.ok())
     const list = process.env.SCHISM_FAILED_FILES

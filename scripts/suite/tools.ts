@@ -38,6 +38,6 @@ export const listMissingFor = (
   missing: readonly MissingTool[],
 ): readonly MissingTool[] => missing.filter(({ files }) => files.test(file))
 
-/** CI must run every test, unless the job says that its machine cannot. */
+/** Whether skipped tests are acceptable. In CI they are not, unless the job sets SCHISM_MAY_SKIP. */
 export const maySkipTests = (env = process.env): boolean =>
   env.CI !== 'true' || env.SCHISM_MAY_SKIP === 'true'

@@ -40,7 +40,7 @@ export interface BlockHeader {
 const BLOCK_OPERATIONS = 32_768
 const BLOCK_CHARACTERS = 2 ** 21
 
-/** Strings get shorter as the report grows: each entry is the maximum length until the blocks total `untilBytes`. */
+/** Limits on string length, which get tighter as the report grows. Each limit applies until the blocks total `untilBytes`. */
 const TEXT_LIMITS: readonly (readonly [untilBytes: number, characters: number])[] = [
   [18e6, 4096],
   [25e6, 60],
@@ -147,7 +147,7 @@ class BlockWriter {
     return name === undefined ? NONE : nodeIds.get(name)!
   }
 
-  /** Keys bypass the bounded cache and are written exactly once, so equal keys always get equal cells. */
+  /** Encodes a key. Keys bypass the bounded string cache and are written exactly once, so equal keys always get equal codes. */
   private keyCell(id: number): number {
     const key = this.history.keys[id]!
     this.keyCells[id] ??= isCellNumber(key)
@@ -193,5 +193,5 @@ const outcomeOf = (type: number | undefined): number =>
 const difference = (column: Float64Array, from: number, to: number): number =>
   whole(column[to]!) - (from === NONE ? 0 : whole(column[from]!))
 
-/** Times and indexes of imported histories may be fractions or infinite. */
+/** Rounds to an integer, because times and indexes of imported histories may be fractional or infinite. */
 const whole = (n: number): number => (Number.isFinite(n) ? Math.round(n) : 0)

@@ -29,7 +29,7 @@ export const textCell = (id: number): Cell => 2 * id + 1
 /** Returns the cell's string ID, or NONE if the cell is not a string. */
 export const textIdOf = (cell: Cell): number => (cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE)
 
-/** Columns in the order of invocations; times in ns since the run began. */
+/** Allocates one array per field, with one row per operation in invocation order. Times are in ns since the run began. */
 export const newColumns = (length: number) => ({
   /** The `index` of the invocation's event in the history. */
   index: new Float64Array(length),
@@ -59,7 +59,7 @@ export interface TextData {
   readonly starts: Float64Array<ArrayBuffer>
 }
 
-/** What the worker hands to the page. */
+/** The decoded operations, which the worker sends to the page. */
 export interface OperationData {
   readonly length: number
   readonly columns: OperationColumns
@@ -78,7 +78,7 @@ export class Operations {
     ;({ length: this.length, columns: this.columns, fs: this.fs, nodes: this.nodes } = data)
   }
 
-  /** A value as JSON-like text; empty for NOTHING. A key has no quotation marks. */
+  /** Decodes a value or key to JSON-like text. Returns '' for NOTHING. Keys have no quotation marks. */
   text(cell: Cell): string {
     if (cell === NOTHING) return ''
     if (cell === NULL) return 'null'

@@ -5,7 +5,7 @@
  *
  * - `data.page` (../page-data.ts) is available from the start. Its strings are bounded and printable.
  * - `data.operations` (../operations/operations.ts) is the whole history, undefined until the worker has decoded it. Its
- *   strings come straight from the tested system: pass them through `line` or `shown` from ../text.ts.
+ *   strings come straight from the tested system: pass them through `printableLine` or `formatValue` from ../text.ts.
  * - `view` (view-state.ts) holds the shared time window, selected operation and filter. Panning changes the window on every
  *   frame, so read it with `useSettledWindow`, or draw on a canvas.
  * - Larger data, such as logs, is an attachment; see `attachmentText` in data/attachments.ts.

@@ -20,7 +20,7 @@ export interface Filter {
   readonly node?: string
   readonly f?: string
   readonly outcome?: 'ok' | 'fail' | 'info'
-  /** Searched in values, keys and errors. */
+  /** Text to search for in values, keys and errors. */
   readonly query?: string
 }
 
@@ -36,11 +36,11 @@ const SHORTEST_NS = 100
 
 export class View {
   private current: ViewState
-  /** The whole run. */
+  /** The time range of the whole run. */
   readonly whole: Window
   private readonly listeners = new Set<() => void>()
 
-  /** @param address a fragment such as `#op=12&from=1.5` */
+  /** Restores the view from a URL fragment such as `#op=12&from=1.5`, if one is given. */
   constructor({ from, to }: Window, address = '') {
     this.whole = { from, to: Math.max(to, from + SHORTEST_NS) }
     this.current = { ...readAddress(address), window: this.whole }
@@ -64,7 +64,7 @@ export class View {
     if (Number.isFinite(start + span)) this.set({ window: { from: start, to: start + span } })
   }
 
-  /** A factor of 2 shows twice as much. @param around the moment that stays in place; the middle if absent */
+  /** Multiplies the window's length by `factor`. The time `around` (by default the middle) keeps its position on screen. */
   zoom(factor: number, around?: number): void {
     const { from, to } = this.current.window
     const still = around ?? (from + to) / 2
@@ -176,7 +176,7 @@ const readWindow = (address: string): { from?: number; to?: number } => {
   return defined({ from: ns('from'), to: ns('to') })
 }
 
-/** Ignores invalid fields, because people edit URLs by hand. */
+/** Parses the selected operation and the filter from a URL fragment. Ignores invalid fields, because people edit URLs by hand. */
 const readAddress = (address: string): Pick<ViewState, 'op' | 'filter'> => {
   const fields = fieldsOf(address)
   const process = numberIn(fields, 'process')

@@ -6,7 +6,7 @@ import { inflate } from './data/inflate.ts'
 export type WorkerRequest =
   /** Decode these blocks (gzip in base64). */
   | { readonly blocks: readonly string[] }
-  /** Find the texts that contain this, and answer on the port that comes with the message. */
+  /** Find the strings that contain the query, and reply on the message's port. */
   | { readonly query: string }
 
 export type WorkerMessage =

@@ -9,14 +9,14 @@ import { timeOptions } from './plot.ts'
 import { TimeChart } from './time-chart.tsx'
 
 interface FateGroup {
-  /** The legend's swatch has the CSS class `fate-NAME`. */
+  /** The group's name. Its swatch in the legend has the CSS class `fate-NAME`. */
   readonly name: string
   readonly fates: readonly Fate[]
   readonly colour: string
   readonly pattern: 'plain' | 'dots' | 'lines'
 }
 
-/** From the bottom of the stack to its top. */
+/** The chart's stacked areas, from bottom to top. */
 const groups: readonly FateGroup[] = [
   { name: 'ok', fates: ['kept', 'recovered', 'removed'], colour: 'ok', pattern: 'plain' },
   { name: 'late', fates: ['late'], colour: 'info', pattern: 'plain' },
@@ -76,7 +76,7 @@ const areaStyle = (group: FateGroup): uPlot.Series => ({
 
 const TILE = 6
 
-/** Patterns have an opaque background, so that the area behind does not show through. */
+/** Returns an area's colour or pattern. Patterns have an opaque background, so that the area behind does not show through. */
 const fillOf = (
   canvas: CanvasRenderingContext2D,
   { colour: name, pattern }: FateGroup,

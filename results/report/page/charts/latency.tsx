@@ -18,7 +18,7 @@ import {
 } from './series.ts'
 import { TimeChart } from './time-chart.tsx'
 
-/** `0.5 ms`, `20 ms`, `3 s`. */
+/** Formats a latency with two significant digits: `0.5 ms`, `20 ms`, `3 s`. */
 export const latencyText = (ms: number): string =>
   ms >= 1000 ? `${Number((ms / 1000).toPrecision(2))} s` : `${Number(ms.toPrecision(2))} ms`
 
@@ -88,7 +88,7 @@ const drawPoints = (plot: uPlot, shown: OperationsOfKind): void => {
   canvas.beginPath()
   canvas.rect(bbox.left, bbox.top, bbox.width, bbox.height)
   canvas.clip()
-  // Rare outcomes come last, on top.
+  // Draw fails and infos after oks, so that these rare outcomes appear on top.
   for (const outcome of OUTCOMES) {
     canvas.fillStyle = canvas.strokeStyle = colour(outcome)
     canvas.lineWidth = 1.4 * devicePixelRatio

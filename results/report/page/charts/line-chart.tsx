@@ -9,7 +9,7 @@ import type { View, Window } from '../view-state.ts'
 import { type Axis, timeOptions } from './plot.ts'
 import { type ChartText, TimeChart } from './time-chart.tsx'
 
-/** Matches the classes `line-0` … in the style sheet. Further lines cycle through these styles. */
+/** The line styles, which match the CSS classes `line-0`, `line-1` and so on. Further lines reuse them in order. */
 const LINES = [
   { name: 'ok', dash: [] },
   { name: 'fail', dash: [6, 4] },
@@ -41,7 +41,7 @@ interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format'> {
   /** The name of each line. */
   readonly names: readonly string[]
   readonly data: (window: Window) => LineData
-  /** What `data` depends on. */
+  /** The dependencies of `data`. The chart is rebuilt when one changes. */
   readonly inputs: readonly unknown[]
   /** Overrides uPlot's ticks on the y axis. */
   readonly marks?: readonly number[]
@@ -131,7 +131,7 @@ export const ClockChart = ({
   )
 }
 
-/** `+1.5 s`, `−2 h`. */
+/** Formats a clock offset with its sign: `+1.5 s`, `−2 h`. */
 export const offsetText = (ms: number): string => {
   const units = [
     ...([

@@ -11,7 +11,7 @@ export interface Axis {
   /** Formats a tick label. */
   readonly format: (value: number) => string
   readonly scale: uPlot.Scale
-  /** px */
+  /** The chart's height in px. */
   readonly height: number
 }
 

@@ -124,7 +124,7 @@ test('quantiles use the nearest rank, without interpolation', () => {
   expect(y.map(([first]) => first)).toEqual([2, 4, 4, 4])
 })
 
-test('the operations of a window are those invoked in it, its ends included', () => {
+test('a time window selects the operations invoked within it, including at both ends', () => {
   const drawn = [0, 100, 100, 250, 900].map(
     (at) => ({ at, took: 1, end: 'ok', f: 'read' }) as const,
   )

@@ -8,7 +8,7 @@ import { FAIL, NONE, OK, type OperationColumns } from '../../operations/operatio
 import type { Outcome } from '../elements.tsx'
 import type { Window } from '../view-state.ts'
 
-/** `x` holds each bin's start in seconds. A final point repeats the last value at the end of the last bin. */
+/** A chart's data in time bins. `x` holds each bin's start in seconds. An extra point closes the last bin. */
 export interface Series {
   readonly stepS: number
   readonly x: readonly number[]
@@ -69,7 +69,7 @@ class Bins {
   }
 }
 
-/** Completions per second: ok, fail and info. O(operations). */
+/** Returns the completions per second, as one series each for ok, fail and info. O(operations). */
 export const rates = (shown: OperationsOfKind, window: Window): Series => {
   const bins = new Bins(window, shown.endNs)
   const counts = [0, 1, 2].map(() => new Array<number>(bins.size).fill(0))

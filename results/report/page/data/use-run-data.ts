@@ -28,7 +28,10 @@ export const useRunData = (page: PageData): RunData => {
   )
 }
 
-/** @param expected how many operations the report should have */
+/**
+ * Starts the worker that decodes the history.
+ * @param expected how many operations the report should have
+ */
 const startWorker = (expected: number, hear: (history: History) => void): Worker => {
   const code = document.getElementById('worker')!.textContent
   const worker = new Worker(URL.createObjectURL(new Blob([code], { type: 'text/javascript' })))

@@ -58,7 +58,7 @@ interface EvidenceProps {
   readonly text: string
 }
 
-/** Uses a symbol and a word, so that the result does not depend on colour. */
+/** Shows whether a fault took effect or was healed. Uses a symbol and a word, so that it does not depend on colour. */
 const Evidence = ({ isShown, word, text }: EvidenceProps) => (
   <>
     {`${isShown ? '✓' : '✕'} ${word}. `}

@@ -118,7 +118,7 @@ const useLines = (): readonly TimedLine[] | Error | undefined => {
   return lines
 }
 
-/** The attachment holds one JSON array of lines per node. A line without a timestamp inherits the previous line's. */
+/** Merges the nodes' logs by time. `text` has one JSON array per node. A line without a timestamp gets the previous line's. */
 const mergeLogs = (text: string): readonly TimedLine[] =>
   text
     .split('\n')

@@ -24,7 +24,7 @@ interface Choice extends Window {
 const ROWS = 200
 /** Clicking a line's time zooms to this much on either side of it. */
 const NEAR_NS = 5e7
-/** Times in the log are rounded to this. */
+/** Timestamps in the message log are rounded to this many ns. */
 const PRECISION_NS = 1000
 
 export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
@@ -108,7 +108,10 @@ const useLines = (starts: readonly number[], choice: Choice) => {
   return { lines, showMore: hasMore ? () => setMost(most + ROWS) : undefined }
 }
 
-/** @param starts the time at which each piece of the log begins */
+/**
+ * Finds the log lines that match the window and filters.
+ * @param starts the time at which each piece of the log begins
+ */
 const findLines = async (
   starts: readonly number[],
   { from, to, node, query, showsRepeats }: Choice,

@@ -130,7 +130,7 @@ const Command = ({ command }: { readonly command: string }) => {
     setLabel('Selected')
   }
   const copy = () => {
-    // Undefined in an insecure context.
+    // Browsers provide no clipboard in an insecure context.
     const clipboard: Clipboard | undefined = navigator.clipboard
     if (clipboard === undefined) select()
     else clipboard.writeText(command).then(() => setLabel('Copied'), select)

@@ -11,7 +11,7 @@ import type { View } from '../view-state.ts'
 import { ArrowHeads, EdgeArrow, type Point } from './arrows.tsx'
 import { showOperation } from './operation-button.tsx'
 
-/** px */
+/** The drawing's measurements in px: top margin, lane height, bottom margin and character width. */
 const TOP = 34
 const LANE = 50
 const BOTTOM = 30
@@ -153,7 +153,7 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
     const { index, lane, outcome, label, contradicts } = bar
     const next = drawing.bars.slice(at + 1).find((other) => other.lane === lane)
     const right = next === undefined ? width - 4 : x(next.from) - 8
-    // The label of the contradiction is bold.
+    // The contradicting operation has a bold label, so its characters are wider.
     const character = contradicts ? 1.25 * CHARACTER : CHARACTER
     const start = Math.max(taken[lane]!, Math.min(x(bar.from), right - label.length * character))
     const shown = shorten(label, Math.floor((right - start) / character + 0.01))

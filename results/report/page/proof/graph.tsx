@@ -103,7 +103,7 @@ const bendOutside = (a: Point, b: Point): Point => {
   }
 }
 
-/** Where the line from the centre of a box to a point leaves the box. */
+/** Returns the point at which a line from a box's `centre` to `towards` crosses the edge of the box. */
 const leaveBox = (centre: Point, towards: Point): Point => {
   const [dx, dy] = [towards.x - centre.x, towards.y - centre.y]
   const scale = Math.min(

@@ -4,7 +4,7 @@ import type { View } from '../view-state.ts'
 interface OperationPlace {
   readonly index: number
   readonly fromNs: number
-  /** Undefined: it never completed. */
+  /** The completion time. Undefined if the operation never completed. */
   readonly toNs?: number | undefined
 }
 

@@ -6,12 +6,12 @@ import { OperationButton } from './operation-button.tsx'
 
 interface OperationsTableProps {
   readonly operations: readonly OperationView[]
-  /** Decimal places of seconds. */
+  /** The number of decimal places for times in seconds. */
   readonly digits: number
   readonly view: View
   /** A column after the outcome: its name, and its text for each operation. */
   readonly extra?: { readonly name: string; readonly texts: readonly string[] }
-  /** The `index` of the operations whose rows have the class `marked`. */
+  /** The operations to highlight, by `index`. */
   readonly marked?: readonly number[]
 }
 

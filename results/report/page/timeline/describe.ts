@@ -11,7 +11,7 @@ export const describeHit = (scene: Scene, hit: Hit): readonly string[] => {
   return hit.kind === 'fault' ? describeWithEvidence(hit.fault) : describeNode(hit.node, hit.ns)
 }
 
-/** `k: write 5`, `read → 7`. */
+/** Returns the label of an operation's bar, such as `k: write 5` or `read → 7`. */
 export const labelOf = ({ operations }: Scene, place: number): string => {
   const { key, f, input, output, outcome } = operations.facts(place)
   const value = input === '' || input === 'null' ? '' : ` ${printableLine(input, 60)}`

@@ -6,7 +6,7 @@ import { FactList, OutcomeIcon } from '../elements.tsx'
 import { describeWithEvidence } from './describe.ts'
 import type { Scene } from './scene.ts'
 
-/** Above the encoder's limit on values, because escaping unprintable characters makes them longer. */
+/** The maximum length of a displayed value. It exceeds the encoder's limit, because escaping makes values longer. */
 const VALUE_MAX = 5000
 /** A longer value gets a line of its own. */
 const SHORT = 30

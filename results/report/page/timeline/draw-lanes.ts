@@ -14,12 +14,12 @@ const DENSE = 0.5
 /** The width of an outcome symbol and the minimum width of a label, in px. */
 const SIGN = 9
 const LABEL_MIN = 35
-/** How many heights a column can have. */
+/** The number of distinct column heights in a dense lane. */
 const LEVELS = 6
 /** The character width of the monospace font, in px. */
 const CHARACTER = 6.7
 
-/** Shapes of one kind are collected and drawn at once. */
+/** The bars and symbols, collected into one path per style so that each style takes one draw call. */
 interface Shapes {
   readonly full: Path2D
   readonly hollow: Readonly<Record<'fail' | 'info', Path2D>>

@@ -35,7 +35,7 @@ const drawFlag = (canvas: CanvasRenderingContext2D, x: number, y: number): void 
   canvas.fill()
 }
 
-/** A smaller offset is not worth a mark. */
+/** Clock offsets below this are not drawn. */
 const OFFSET_MIN_MS = 5
 
 /** Draws a dashed line, labelled with the offset, wherever the clock was skewed. */
@@ -63,7 +63,7 @@ const drawClock = (pen: Pen, clock: NodeRow['clock'], top: number): void => {
   })
 }
 
-/** `clock 1.5 min behind`. */
+/** Describes a clock offset, for example `clock 1.5 min behind`. */
 export const describeOffset = (ms: number): string =>
   `clock ${duration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
 

@@ -54,7 +54,7 @@ const testsOf = (operations: Operations, filter: Filter, texts: Uint8Array): rea
   return tests
 }
 
-/** Integers must match exactly and strings match by substring. `#12` matches the operation with index 12. */
+/** Builds the predicate for a search. Integers must match exactly, and strings by substring. `#12` matches operation 12. */
 const queryTest = (operations: Operations, query: string, texts: Uint8Array): Test => {
   const { index, key, input, output, error, f } = operations.columns
   const named = /^#(\d+)$/.exec(query)

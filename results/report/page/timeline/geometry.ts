@@ -19,7 +19,7 @@ interface Heights {
   readonly lanesTop: number
   readonly laneHeight: number
   readonly height: number
-  /** The height if nothing had to scroll. */
+  /** The total height of the content, including the lanes that are scrolled out of view. */
   readonly whole: number
 }
 

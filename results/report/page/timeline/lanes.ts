@@ -31,7 +31,7 @@ export const lanesOf = (
   const until = new Float64Array(length)
   const processes: number[][] = []
   const laneOfProcess = new Map<number, number>()
-  /** Lanes whose process never invokes again. */
+  /** Lanes that a new process may take over, because their last process ended with an info. */
   const free = new Set<number>()
   const findFree = (next: number): number | undefined => {
     if (threads === undefined) return free.values().next().value
@@ -64,7 +64,7 @@ export const lanesOf = (
   }
 }
 
-/** `3`, or `3, 13 … 93` for a thread of many processes. */
+/** Labels a lane with its processes: `3`, or `3, 13 … 93` if there are many. */
 export const laneName = (processes: readonly number[]): string =>
   processes.length <= 2
     ? processes.join(', ')

@@ -32,7 +32,7 @@ export const neighbour = (
   return NONE
 }
 
-/** The shown operation that begins nearest to a moment, or NONE. */
+/** Returns the row of the shown operation that starts nearest to `ns`, or NONE. */
 export const nearest = ({ index, rows }: Scene, ns: number): number => {
   const candidates = rows.flatMap(({ lane }) => {
     const [start, end] = [index.starts[lane]!, index.starts[lane + 1]!]

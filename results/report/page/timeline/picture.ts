@@ -101,7 +101,7 @@ export class TimelineCanvas {
     const scale = devicePixelRatio
     for (const side of ['width', 'height'] as const) {
       const pixels = Math.round(geometry[side] * scale)
-      // Setting the size clears the canvas and takes time, even if it is the same.
+      // Skip the resize if nothing changed, because setting a canvas's size is slow and clears the canvas.
       if (canvas[side] === pixels) continue
       canvas[side] = pixels
       canvas.style.setProperty(side, `${geometry[side]}px`)

@@ -12,7 +12,7 @@ export interface NodeRow {
   /** The periods in which the node claimed leadership. */
   readonly led: readonly Window[]
   readonly faults: readonly FaultView[]
-  /** The clock's offset in ms from each time on; positive means ahead. */
+  /** The clock's offset in ms, as a step function of time. A positive offset means that the clock is ahead. */
   readonly clock: readonly { readonly ns: number; readonly ms: number | null }[]
 }
 
@@ -84,7 +84,7 @@ const nodeRow = (
   }
 }
 
-/** More lines would leave no room for operations. */
+/** The maximum number of lines for fault labels. More would leave no room for operations. */
 const LINES_MAX = 3
 
 /** Greedily puts each fault's label on the first free line, or on the last line if none is free. */

@@ -80,7 +80,7 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
     view.select(place === NONE ? undefined : operations.columns.index[place])
   }
   useEffect(() => {
-    // A link that names an operation but no window shows the operation.
+    // If the URL selects an operation but no time window, zoom to that operation.
     if (selected !== NONE && view.showsAll) jumpToOperation(view, operations, selected)
   }, [view, operations])
   return (

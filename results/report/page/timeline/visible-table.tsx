@@ -31,7 +31,10 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
   )
 }
 
-/** @param lanes the operations of each lane, as ranges of `index.places` */
+/**
+ * Returns the earliest operations in the window.
+ * @param lanes each lane's operations, as a range of `index.places`
+ */
 const firstOperations = (
   { index, operations }: Scene,
   lanes: readonly (readonly [first: number, end: number])[],
