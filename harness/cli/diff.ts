@@ -3,7 +3,7 @@
 import { diffRuns } from '../../results/archive/difference.ts'
 import { loadComparisonSide } from '../../results/archive/stored-history.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { differenceText } from '../../results/report/difference-text.ts'
+import { formatRunDifference } from '../../results/report/difference-text.ts'
 import { findRunFolder } from '../replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { resolveStore, runArgument, storeOption } from './shared-options.ts'
@@ -29,6 +29,6 @@ async function diff(
   )
   const found = diffRuns(one!, other!)
   if (args.json) printJson(found)
-  else console.log(differenceText(found, Math.max(100, process.stdout.columns ?? 160)))
+  else console.log(formatRunDifference(found, Math.max(100, process.stdout.columns ?? 160)))
   return [VALID]
 }

@@ -7,7 +7,7 @@ import { rowOutcomes } from '../../results/archive/row.ts'
 import { type RunFilter, selectRuns } from '../../results/archive/select.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { runsText } from '../../results/report/runs-text.ts'
+import { formatRunList } from '../../results/report/runs-text.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { wallTime } from '../clock.ts'
@@ -64,7 +64,7 @@ async function runs(args: Arguments<typeof options>): Promise<readonly Conclusio
     for (const { id } of shown) console.log(id)
     return [VALID]
   }
-  for (const text of shown.length === 0 ? [] : runsText(shown, width())) console.log(text)
+  for (const text of shown.length === 0 ? [] : formatRunList(shown, width())) console.log(text)
   const place = relative(process.cwd(), store) || '.'
   const left = matched.length - shown.length
   const more = left === 0 ? '' : `, ${left} more with --limit ${matched.length}`

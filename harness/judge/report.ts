@@ -106,6 +106,6 @@ export const readLogs = async (
   verdict: VerdictRecord,
   history: History,
 ): Promise<readonly NodeLog[]> => {
-  const { nodeLogs, worthReading } = await import('../../results/report/node-logs.ts')
-  return nodeLogs(join(folder, files.logs), run, worthReading(history, verdict))
+  const { nodeLogs, findRelevantSpans } = await import('../../results/report/node-logs.ts')
+  return nodeLogs(join(folder, files.logs), run, findRelevantSpans(history, verdict))
 }

@@ -12,7 +12,7 @@ import { configurationKey } from '../../results/archive/select.ts'
 import { readStoredRun } from '../../results/archive/stored.ts'
 import { readRegularFile } from '../../results/regular-file.ts'
 import { reportPolicy } from '../../results/report/html.ts'
-import { contentPolicy, htmlPage, inline } from '../../results/report/html-page.ts'
+import { checkInlineCode, contentPolicy, htmlPage } from '../../results/report/html-page.ts'
 import type { PageFiles } from '../../results/report/page-build.ts'
 import { pageFiles } from '../../results/report/page-files.ts'
 import { files, writeAtomically } from '../../results/store.ts'
@@ -239,7 +239,7 @@ const indexPage = async (): Promise<HttpResponse> => {
     [],
     [
       '<noscript>This page needs JavaScript; "schism runs" lists the same on a terminal.</noscript>',
-      `<script>${inline(page.script)}</script>`,
+      `<script>${checkInlineCode(page.script)}</script>`,
     ],
   )
   return htmlAnswer(body, contentPolicy(page, [`connect-src 'self'`, `frame-ancestors 'none'`]))

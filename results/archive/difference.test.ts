@@ -1,8 +1,8 @@
 import stringWidth from 'string-width'
 import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
-import { differenceText } from '../report/difference-text.ts'
-import { runsText } from '../report/runs-text.ts'
+import { formatRunDifference } from '../report/difference-text.ts'
+import { formatRunList } from '../report/runs-text.ts'
 import { sampleRun } from '../report/sample.test-helper.ts'
 import { type ComparedRun, diffRuns, runDifference } from './difference.ts'
 import { computeRunStats } from './numbers.ts'
@@ -79,13 +79,13 @@ describe('a comparison of two runs', () => {
       missing: ['no run.json'],
     })
     expect(found.totals[0]).toBeNull()
-    expect(differenceText(found, 120)).toMatch(
+    expect(formatRunDifference(found, 120)).toMatch(
       /^A {2}damaged {2}x\n {3}no run\.json\nB {2}violation/,
     )
   })
 
   test('is printed as tables that fit the given width', () => {
-    const text = differenceText(diffRuns(side(set), side(register)), 100)
+    const text = formatRunDifference(diffRuns(side(set), side(register)), 100)
     for (const row of text.split('\n')) expect(stringWidth(row), row).toBeLessThanOrEqual(100)
     expect(text).toMatch(/found +A +B\n {2}lost \(set\) +1 anomaly +no anomalies/)
     expect(text).toMatch(/ {2}partition +1 of 1 installed +-/)
@@ -166,7 +166,10 @@ describe('run rows', () => {
   test('are printed with their full id and without terminal control sequences', () => {
     const id = 'x'.repeat(120)
     const nasty = 'a\u001b[2J\u202eb'
-    const texts = runsText([row({ id, outcome: 'violation', says: nasty, faults: [nasty] })], 150)
+    const texts = formatRunList(
+      [row({ id, outcome: 'violation', says: nasty, faults: [nasty] })],
+      150,
+    )
     expect(texts).toHaveLength(2)
     expect(texts[1]).toContain(`  ${id}  VIOLATION  `)
     for (const bad of ['\u001b[2J', '\u202e']) expect(texts.join('')).not.toContain(bad)

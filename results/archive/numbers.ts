@@ -6,7 +6,7 @@ import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes, readSkippedEpisodes } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../defined.ts'
-import { measure } from '../report/measure.ts'
+import { measureHistory } from '../report/measure.ts'
 import { readRunEvents } from '../report/run-events.ts'
 import { tally } from '../tally.ts'
 
@@ -47,7 +47,7 @@ export type RunStats = z.infer<typeof runStatsSchema>
 
 /** Computes the statistics of a history. O(events). */
 export const computeRunStats = (history: History): RunStats => {
-  const { kinds, operations, ok, okPerSecond, endNs } = measure(history)
+  const { kinds, operations, ok, okPerSecond, endNs } = measureHistory(history)
   const { leaders, leaderChanges, recoveryMs } = readRunEvents(history)
   return {
     operations,

@@ -4,7 +4,7 @@ import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
 /** Returns the advice as sentences, most promising step first. */
-export const adviceFor = ({
+export const suggestNextSteps = ({
   run,
   verdict,
 }: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {

@@ -11,26 +11,33 @@ import { listErrorReasons } from '../outcome.ts'
 import { formatReplayCommand } from '../replay-command.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
-import { adviceFor } from './advice.ts'
+import { suggestNextSteps } from './advice.ts'
 import { groupErrors } from './errors.ts'
 import {
   buildReportInput,
   describeSystem,
-  knowsFaults,
+  hasFaultRecords,
   neverStarted,
   type ReportInput,
 } from './findings.ts'
-import { notesOf, summarizeLevels } from './first-screen.ts'
+import { collectVerdictNotes, summarizeLevels } from './first-screen.ts'
 import { formatPromise, found, headline, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
 import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
-import { operationCells, operationHeaders, operationView, type Proof, proof } from './proof.ts'
+import { buildProof, operationCells, operationHeaders, operationView, type Proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import { selectProofLines } from './proof-logs.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
-import { duration, formatCount, indentOf, pluralize, printableLine, seconds } from './text.ts'
+import {
+  countLeadingSpaces,
+  duration,
+  formatCount,
+  pluralize,
+  printableLine,
+  seconds,
+} from './text.ts'
 
 export interface ConsoleReport {
   /** Absent for a history from another tool. */
@@ -64,7 +71,7 @@ export const consoleReport = (report: ConsoleReport): string => {
   const { sentence } = headline(findings)
   const [anomaly] = verdict.anomalies
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
-  const shownProof = anomaly && proof(history, anomaly, findings.events, bounds)
+  const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
   const messageLog = join(folder, 'logs', MESSAGE_LOG)
   const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
   const last = run?.cluster === 'vm' ? shownProof?.operations.at(-1) : undefined
@@ -75,7 +82,7 @@ export const consoleReport = (report: ConsoleReport): string => {
     quotedLogLines(verdict),
     summaryLines(findings),
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
-    shownProof === undefined ? [] : contextLines(shownProof, knowsFaults(findings)),
+    shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
     shownProof === undefined
       ? []
       : (wholeRunLines(report, findings) ?? printedLines(shownProof, logs)),
@@ -138,7 +145,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
       'level',
       isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : [],
     ),
-    ...labelled('next', adviceFor(findings)),
+    ...labelled('next', suggestNextSteps(findings)),
   ]
 }
 
@@ -177,7 +184,9 @@ const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
     ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
     ...reasoning
       .slice(0, REASONING_MAX)
-      .flatMap((step) => indented(printableLine(step.trimStart(), 1000), 2 + indentOf(step))),
+      .flatMap((step) =>
+        indented(printableLine(step.trimStart(), 1000), 2 + countLeadingSpaces(step)),
+      ),
     ...(more > 0 ? [`  and ${pluralize(more, 'more line')} in the report and in --json`] : []),
   ]
 }
@@ -245,7 +254,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
   const { faults, skipped, recoveryMs } = events
   const installed = faults.filter((fault) => fault.installed)
   const planned = faults.length + skipped.length
-  const isKnown = knowsFaults(findings)
+  const isKnown = hasFaultRecords(findings)
   const speed = Math.round(measures.okPerSecond)
   const facts = [
     ...(speed === 0 && !isKnown ? [] : [`${formatCount(speed)} ok operations a second`]),
@@ -311,7 +320,7 @@ const periods: Readonly<Record<string, string>> = {
 
 const noteTexts = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const notes = notesOf(findings).map((text) => printableLine(text, 1000))
+  const notes = collectVerdictNotes(findings).map((text) => printableLine(text, 1000))
   if (run?.expect !== undefined) {
     const { expect } = run
     const wanted = expect === '' ? 'a violation' : `the violation ${printableLine(expect, 60)}`

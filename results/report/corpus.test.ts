@@ -5,7 +5,7 @@ import { readHistory } from '../formats/read.ts'
 import { readRun } from '../read-run.ts'
 import { describeSystem } from './findings.ts'
 import { pageData } from './page-data.ts'
-import { proof } from './proof.ts'
+import { buildProof } from './proof.ts'
 import { readRunEvents } from './run-events.ts'
 import { recordedRun } from './testing/recorded-runs.ts'
 
@@ -53,7 +53,7 @@ test('a truncated proof keeps the contradicting operation', () => {
     const [anomaly] = verdict.anomalies
     if (anomaly === undefined || anomaly.ops.length === 0) continue
     const [stuck] = anomaly.ops
-    const { operations } = proof(history, anomaly, readRunEvents(history), {
+    const { operations } = buildProof(history, anomaly, readRunEvents(history), {
       limit: 1,
       width: 40,
       stuck,

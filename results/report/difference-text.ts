@@ -6,7 +6,7 @@ import { joinBlocks, textTable } from './terminal.ts'
 import { printableLine } from './text.ts'
 
 /** @param width in columns */
-export const differenceText = (found: RunDifference, width: number): string =>
+export const formatRunDifference = (found: RunDifference, width: number): string =>
   joinBlocks([
     found.runs.flatMap(({ id, outcome, missing }, at) => [
       `${'AB'[at]}  ${chalk.bold(outcome)}  ${printableLine(id, 128)}`,

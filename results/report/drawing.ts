@@ -14,7 +14,7 @@ import { describeLeaderChange } from './run-events.ts'
 import { printableLine, seconds } from './text.ts'
 
 /** The layout of a proof's operations on a time axis. Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
-export type Drawing = NonNullable<ReturnType<typeof drawing>>
+export type Drawing = NonNullable<ReturnType<typeof layOutProof>>
 
 /** A proof edge between two drawn operations. `from` and `to` are positions in the list of drawn operations. */
 export type DrawnEdge = ReturnType<typeof drawnEdges>[number]
@@ -23,7 +23,7 @@ export type DrawnEdge = ReturnType<typeof drawnEdges>[number]
  * Lays out a proof for drawing.
  * @param contradicting the `index` of the operation that contradicts the others
  */
-export const drawing = (found: Proof, contradicting?: number) => {
+export const layOutProof = (found: Proof, contradicting?: number) => {
   const { anomaly, operations, active, leaderChanges, digits } = found
   if (operations.length === 0) return undefined
   const ends = operations.flatMap(({ fromNs, toNs }) => [fromNs, toNs ?? fromNs])

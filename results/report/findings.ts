@@ -2,7 +2,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
-import { type Measures, measure } from './measure.ts'
+import { type Measures, measureHistory } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
 import { printableLine } from './text.ts'
 
@@ -19,7 +19,12 @@ export const buildReportInput = (
   run: RunRecord | undefined,
   verdict: VerdictRecord,
   history: History,
-): ReportInput => ({ run, verdict, measures: measure(history), events: readRunEvents(history) })
+): ReportInput => ({
+  run,
+  verdict,
+  measures: measureHistory(history),
+  events: readRunEvents(history),
+})
 
 /** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
 const VACUOUS: readonly ReasonCode[] = [
@@ -40,11 +45,11 @@ export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
   verdict.outcome === 'error' && measures.operations === 0
 
 /** Whether the faults of the run are known: a history from another tool may not record them. */
-export const knowsFaults = ({ run, events }: ReportInput): boolean =>
+export const hasFaultRecords = ({ run, events }: ReportInput): boolean =>
   run !== undefined || events.isRecorded
 
 /** Names what was checked: `the register test of etcd`, or the name of the history file. */
-export const subject = ({ run, verdict }: ReportInput): string =>
+export const describeTestSubject = ({ run, verdict }: ReportInput): string =>
   run === undefined
     ? printableLine(verdict.input, 120)
     : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`

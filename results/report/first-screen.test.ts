@@ -4,7 +4,7 @@ import { conclude, concludeWith, type ReasonCode, reasonCodes } from '../outcome
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import { buildReportInput } from './findings.ts'
-import { firstScreen, summarizeLevels } from './first-screen.ts'
+import { buildVerdictOverview, summarizeLevels } from './first-screen.ts'
 import { type Sample, sampleRun } from './sample.test-helper.ts'
 
 const register = sampleRun('register')
@@ -14,7 +14,9 @@ const findings = ({ run, verdict, history }: Sample, change: Partial<VerdictReco
   buildReportInput(run, { ...verdict, ...change }, history)
 
 const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
-  firstScreen(findings(sample, change), [{ node: 'n1', number: 1, text: 'the last words' }])
+  buildVerdictOverview(findings(sample, change), [
+    { node: 'n1', number: 1, text: 'the last words' },
+  ])
 
 describe('advice', () => {
   const adviceFor = (code: ReasonCode, message = 'a reason') =>

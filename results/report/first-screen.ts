@@ -5,13 +5,13 @@
 import type { Stats } from '../../checkers/core/checker.ts'
 import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
-import { adviceFor } from './advice.ts'
-import { findVacuity, neverStarted, type ReportInput, subject } from './findings.ts'
+import { suggestNextSteps } from './advice.ts'
+import { describeTestSubject, findVacuity, neverStarted, type ReportInput } from './findings.ts'
 import { formatPromise, found, type Headline, headline, listPassedCheckers } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
 import { printableLine } from './text.ts'
 
-export type FirstScreen = ReturnType<typeof firstScreen>
+export type VerdictOverview = ReturnType<typeof buildVerdictOverview>
 
 /** The consistency levels that the history satisfies and violates. An absent field is unknown. */
 export interface LevelSummary {
@@ -23,7 +23,7 @@ export interface LevelSummary {
 
 const LINES_MAX = 50
 
-export const firstScreen = (findings: ReportInput, lastLines: readonly LogLine[]) => {
+export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly LogLine[]) => {
   const { run, verdict } = findings
   const { outcome } = verdict
   const isSettled = outcome === 'valid' || outcome === 'violation'
@@ -41,12 +41,12 @@ export const firstScreen = (findings: ReportInput, lastLines: readonly LogLine[]
     ),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
-    advice: isSettled ? [] : adviceFor(findings),
+    advice: isSettled ? [] : suggestNextSteps(findings),
     promised: formatPromise(findings),
     // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
     found: isSettled || isViolated || !hasStarted ? found(findings) : listPassedCheckers(findings),
-    notes: someLines(notesOf(findings)),
+    notes: someLines(collectVerdictNotes(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
     command: run && printableLine(run.command, 10_000),
@@ -57,7 +57,7 @@ const someLines = (texts: readonly string[]): readonly string[] =>
   texts.slice(0, LINES_MAX).map((text) => printableLine(text, 1000))
 
 /** Returns the verdict's notes and the history's warnings, except warnings already reported as problems. */
-export const notesOf = ({ verdict, events }: ReportInput): readonly string[] => [
+export const collectVerdictNotes = ({ verdict, events }: ReportInput): readonly string[] => [
   ...verdict.notes,
   ...events.warnings.filter(
     (text) =>
@@ -69,7 +69,7 @@ const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
   const vacuity = findVacuity(findings)
   if (vacuity !== undefined) {
-    const sentence = `${subject(findings)} proves nothing: ${printableLine(vacuity.message)}`
+    const sentence = `${describeTestSubject(findings)} proves nothing: ${printableLine(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // Shorten a long error. The list of problems below the headline has the full text.

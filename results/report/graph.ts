@@ -6,14 +6,14 @@ import type { Edge } from '../../checkers/core/checker.ts'
 import { drawnEdges } from './drawing.ts'
 import type { Proof } from './proof.ts'
 
-export type Graph = NonNullable<ReturnType<typeof graph>>
+export type Graph = NonNullable<ReturnType<typeof buildCycleGraph>>
 
 /** A larger cycle is unreadable as a graph, so the page lists its edges instead. */
 const NODES_MAX = 40
 const SUPPORT_MAX = 100
 
 /** Builds the graph of a proof's cycle. Returns undefined if there is no cycle or it has more than `NODES_MAX` operations. */
-export const graph = ({ anomaly, operations }: Proof) => {
+export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
   const edges = anomaly.edges ?? []
   const length = cycleLength(edges)
   if (length === 0 || length > NODES_MAX) return undefined

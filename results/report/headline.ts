@@ -5,7 +5,7 @@
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { neverStarted, type ReportInput, subject } from './findings.ts'
+import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { formatCount, formatList, pluralize, printableLine } from './text.ts'
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
@@ -75,13 +75,13 @@ const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput
 
 const describeUnknown = (findings: ReportInput): string => {
   const messages = findings.verdict.reasons.map(({ message }) => message)
-  return `${subject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
+  return `${describeTestSubject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
 }
 
 const describeInterrupted = (findings: ReportInput): string =>
   findings.measures.operations > 0
-    ? `${subject(findings)} found no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
-    : `${subject(findings)} stopped before the first operation`
+    ? `${describeTestSubject(findings)} found no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
+    : `${describeTestSubject(findings)} stopped before the first operation`
 
 /** What the vendor promises, in the vendor's words. */
 export const formatPromise = ({ run }: ReportInput): string =>
@@ -122,7 +122,7 @@ const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
 const describeViolation = (findings: ReportInput): string => {
   const { run, verdict } = findings
   const anomaly = verdict.anomalies[0]
-  if (anomaly === undefined) return `${subject(findings)} found a violation`
+  if (anomaly === undefined) return `${describeTestSubject(findings)} found a violation`
   const system =
     run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
   const { strongest, weakestBroken } = verdict.checkers[anomaly.checker]?.stats ?? {}

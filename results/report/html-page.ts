@@ -34,7 +34,7 @@ export const htmlPage = (
     ...head,
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     `<title>${title}</title>`,
-    `<style>${inline(style)}</style>`,
+    `<style>${checkInlineCode(style)}</style>`,
     '</head>',
     '<body>',
     ...body,
@@ -47,7 +47,7 @@ export const htmlPage = (
  * Returns the code unchanged after checking that it is safe to inline.
  * @throws if it could close its HTML element
  */
-export const inline = (code: string): string => {
+export const checkInlineCode = (code: string): string => {
   if (/<\/(script|style)|<!--/i.test(code)) throw new Error('the page’s code would end its element')
   return code
 }

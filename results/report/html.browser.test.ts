@@ -4,13 +4,13 @@ import { History } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
 import { sampleRun } from './sample.test-helper.ts'
-import { type OpenedReport, type Opening, reportBrowser } from './testing/browser.ts'
+import { type OpenedReport, type OpenReportOptions, reportBrowser } from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'
 
 const openText = reportBrowser()
 
 /** Opens a report, and waits until its charts are drawn. */
-const open = async (input: PageInput, opening: Opening = {}): Promise<OpenedReport> => {
+const open = async (input: PageInput, opening: OpenReportOptions = {}): Promise<OpenedReport> => {
   const opened = await openText(await htmlReport(input), opening)
   await opened.page.waitForSelector('#rate canvas')
   return opened

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
-import { drawing } from './drawing.ts'
+import { layOutProof } from './drawing.ts'
 import { htmlReport, toScriptSafeJson } from './html.ts'
 import { type PageInput, pageData } from './page-data.ts'
-import { proof } from './proof.ts'
+import { buildProof } from './proof.ts'
 import { readRunEvents } from './run-events.ts'
 import { sampleRun } from './sample.test-helper.ts'
 
@@ -61,8 +61,8 @@ test('a drawing preserves the order of invocations and completions, so concurren
     { type: 'invoke', process: 2, f: 'read', value: null, time: 60_000 * ms },
   ])
   const anomaly = { type: 'stale-read', summary: '', ops: [0, 1, 4], checker: 'c' }
-  const one = proof(history, anomaly, readRunEvents(history), { limit: 10, width: 20 })
-  const { bars, lanes, ticks } = drawing(one)!
+  const one = buildProof(history, anomaly, readRunEvents(history), { limit: 10, width: 20 })
+  const { bars, lanes, ticks } = layOutProof(one)!
   expect(lanes).toEqual(['process 0', 'process 1', 'process 2'])
   const [write, read, late] = bars
   const places = [write!.from, read!.from, write!.to, read!.to, late!.from]

@@ -4,7 +4,7 @@
  * stored in non-executable data blocks and rendered only as text. See `page/run-data.ts` for the page's structure.
  */
 import { attachmentBlocks } from './attachments.ts'
-import { contentPolicy, htmlPage, inline } from './html-page.ts'
+import { checkInlineCode, contentPolicy, htmlPage } from './html-page.ts'
 import { operationBlocks } from './operations/encode.ts'
 import type { PageFiles } from './page-build.ts'
 import { type PageInput, pageData } from './page-data.ts'
@@ -29,9 +29,9 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
       '<noscript>This report needs JavaScript; the same verdict is in verdict.json.</noscript>',
       '<div id="page"></div>',
       `<script type="application/json" id="data">${toScriptSafeJson(pageData(input))}</script>`,
-      `<script type="text/plain" id="worker">${inline(files.worker)}</script>`,
+      `<script type="text/plain" id="worker">${checkInlineCode(files.worker)}</script>`,
       // The script precedes the blocks, so that the page renders while they load, and even if the file is truncated.
-      `<script>${inline(files.script)}</script>`,
+      `<script>${checkInlineCode(files.script)}</script>`,
       ...blocks,
     ],
   )

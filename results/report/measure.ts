@@ -16,10 +16,10 @@ import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
 import { duration, formatCount, printableLine } from './text.ts'
 
-export type Measures = ReturnType<typeof measure>
+export type Measures = ReturnType<typeof measureHistory>
 
 /** Computes the outcome counts, latencies and throughput of a history. O(events + n log n) for n ok operations. */
-export const measure = (history: History) => {
+export const measureHistory = (history: History) => {
   const { time, type, process, partner, f } = history.columns
   const { timed } = history
   const recovery = readObservations(history).find(

@@ -40,7 +40,10 @@ const OPS_MAX = 40
 const NEAR_NS = 2e9
 
 /** Returns the time ranges around each fault's start and end, each leader change, and each operation of a proof. */
-export const worthReading = (history: History, { anomalies }: VerdictRecord): readonly Span[] => {
+export const findRelevantSpans = (
+  history: History,
+  { anomalies }: VerdictRecord,
+): readonly Span[] => {
   const { faults, leaderChanges } = readRunEvents(history)
   const proven = new Set(anomalies.slice(0, PROOFS_MAX).flatMap(({ ops }) => ops.slice(0, OPS_MAX)))
   const { index, time } = history.columns

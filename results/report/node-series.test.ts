@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../run.ts'
-import { convergence } from './node-series.ts'
+import { buildConvergenceSeries } from './node-series.ts'
 
 const verdict: VerdictRecord = {
   version: 1,
@@ -30,7 +30,7 @@ test('the series of a node sums the sizes of its latest reads over all keys', ()
     ...read(4, 'n2', { updates: [1, 2, 3], state: {} }, 'b'),
     ...read(5, 'n1', [1, 2, 3], 'a'),
   ])
-  const found = convergence(history, verdict, 100)!
+  const found = buildConvergenceSeries(history, verdict, 100)!
   expect(found.x).toEqual([1.001, 2.001, 3.001, 4.001, 5.001])
   expect(found.nodes).toEqual([
     { name: 'n1', values: [2, 2, 3, 3, 4] },
@@ -44,18 +44,18 @@ test('the series records when updates stopped and when the replicas converged', 
     { type: 'ok', process: 0, f: 'add', value: 1, time: 5e8 },
   ]
   const history = History.from([...add, ...read(1, 'n1', [1]), ...read(2, 'n2', [1])])
-  expect(convergence(history, verdict, 100)).toMatchObject({ restS: 0.5, agreedS: 0.75 })
+  expect(buildConvergenceSeries(history, verdict, 100)).toMatchObject({ restS: 0.5, agreedS: 0.75 })
 })
 
 test('a long run is downsampled but keeps its last read', () => {
   const events = Array.from({ length: 1000 }, (_, at) => read(at, `n${at % 2}`, Array(at).fill(0)))
-  const { x, nodes } = convergence(History.from(events.flat()), verdict, 100)!
+  const { x, nodes } = buildConvergenceSeries(History.from(events.flat()), verdict, 100)!
   expect(x.length).toBeLessThanOrEqual(101)
   expect(nodes[1]!.values.at(-1)).toBe(999)
 })
 
 test('there is no series if only one node was read or reads do not return lists', () => {
-  expect(convergence(History.from(read(1, 'n1', [1])), verdict, 10)).toBeUndefined()
+  expect(buildConvergenceSeries(History.from(read(1, 'n1', [1])), verdict, 10)).toBeUndefined()
   const registers = History.from([...read(1, 'n1', 5), ...read(2, 'n2', 5)])
-  expect(convergence(registers, verdict, 10)).toBeUndefined()
+  expect(buildConvergenceSeries(registers, verdict, 10)).toBeUndefined()
 })

@@ -62,7 +62,7 @@ export interface Convergence extends NodeSeries {
  * Plots, per node, the size of its latest read of each key, summed over the keys. Undefined if reads do not return lists of
  * elements or updates, or if only one node was read.
  */
-export const convergence = (
+export const buildConvergenceSeries = (
   history: History,
   { checkers }: VerdictRecord,
   limit: number,

@@ -8,15 +8,15 @@ import { type BranchesRecord, describeBranches } from '../machine.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { fatePlot } from './fates.ts'
-import { buildReportInput, knowsFaults, neverStarted, type ReportInput } from './findings.ts'
-import { firstScreen } from './first-screen.ts'
+import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from './findings.ts'
+import { buildVerdictOverview } from './first-screen.ts'
 import type { NodeLog } from './log-excerpt.ts'
 import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
 import type { MessagePiece } from './message-pieces.ts'
 import { lastLines } from './node-logs.ts'
-import { clockOffsets, convergence } from './node-series.ts'
+import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
-import { environment, type Fact, planView, settings } from './plan-view.ts'
+import { environment, type Fact, listRunSettings, planView } from './plan-view.ts'
 import { selectProofLines } from './proof-logs.ts'
 import { duration, formatCount, printableLine } from './text.ts'
 
@@ -55,7 +55,7 @@ export const pageData = (input: PageInput) => {
   const proofs = pageProofs(history, verdict, findings.events, replayCommand)
   const [firstProof] = proofs.proofs
   return {
-    ...firstScreen(findings, lastLines(logs)),
+    ...buildVerdictOverview(findings, lastLines(logs)),
     ...proofs,
     /** The log lines that most likely explain the first proof. */
     proofLines: firstProof === undefined ? [] : selectProofLines(firstProof.span, logs),
@@ -70,7 +70,7 @@ export const pageData = (input: PageInput) => {
     /** Each node's clock offset over time. Undefined if no clock was sampled. */
     clocks: clockOffsets(history, POINTS_MAX),
     /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
-    replicas: convergence(history, verdict, POINTS_MAX),
+    replicas: buildConvergenceSeries(history, verdict, POINTS_MAX),
     /** The counts of kept and lost elements over time. Undefined if the workload does not add elements. */
     fates: fatePlot(history, verdict),
     kinds: { heads: kindHeaders, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
@@ -82,7 +82,7 @@ export const pageData = (input: PageInput) => {
     /** The start time, in ns, of each piece of the `messages` attachment. */
     messages: messages.map(({ fromNs }) => fromNs),
     plan: planView(run),
-    settings: settings(run),
+    settings: listRunSettings(run),
     environment: environment(run),
     stats: hasStarted ? checkerStats(verdict) : [],
   }
@@ -96,7 +96,7 @@ const figures = (findings: ReportInput): readonly Fact[] => {
   return [
     { name: 'operations', text: formatCount(measures.operations) },
     { name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) },
-    ...(knowsFaults(findings)
+    ...(hasFaultRecords(findings)
       ? [
           {
             name: 'faults installed',

@@ -4,14 +4,14 @@
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
-import { drawing } from './drawing.ts'
-import { graph } from './graph.ts'
+import { layOutProof } from './drawing.ts'
+import { buildCycleGraph } from './graph.ts'
 import { partialView } from './partial-view.ts'
-import { proof } from './proof.ts'
+import { buildProof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { sessionViews } from './session-view.ts'
-import { formatCount, indentOf, printableLine } from './text.ts'
+import { countLeadingSpaces, formatCount, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
 export type PageProofs = ReturnType<typeof pageProofs>
@@ -73,10 +73,10 @@ const pageProof = (
     replayCommand,
   }: { readonly stuck: number | undefined; readonly replayCommand: string | undefined },
 ) => {
-  const found = proof(history, anomaly, events, { limit: 40, width: 120, stuck })
+  const found = buildProof(history, anomaly, events, { limit: 40, width: 120, stuck })
   const { operations, digits, total } = found
-  const cycle = graph(found)
-  const drawn = drawing(found, cycle === undefined ? found.wrong : undefined)
+  const cycle = buildCycleGraph(found)
+  const drawn = layOutProof(found, cycle === undefined ? found.wrong : undefined)
   const { edges = [], elements = [], reasoning = [] } = anomaly
   const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
   return {
@@ -110,7 +110,10 @@ const pageProof = (
         : [],
     reasoning: reasoning
       .slice(0, ELEMENTS_MAX)
-      .map((step) => ({ text: printableLine(step.trimStart(), 1000), indent: indentOf(step) })),
+      .map((step) => ({
+        text: printableLine(step.trimStart(), 1000),
+        indent: countLeadingSpaces(step),
+      })),
     sessions: sessionViews(history, found),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => printableLine(String(element), 60)),
     /** The faults and leader changes during the proof, or a note that no fault was active. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { schedule } from '../schedule.ts'
-import { environment, planView, settings } from './plan-view.ts'
+import { environment, listRunSettings, planView } from './plan-view.ts'
 import { sampleRun } from './sample.test-helper.ts'
 
 const { run } = sampleRun('set')
@@ -40,11 +40,11 @@ test('the start and end triggers of episodes are described in words', () => {
 
 test('an imported history has no plan, settings or environment', () => {
   expect(planView(undefined)).toBeUndefined()
-  expect([...settings(undefined), ...environment(undefined)]).toEqual([])
+  expect([...listRunSettings(undefined), ...environment(undefined)]).toEqual([])
 })
 
 test('control characters in settings and environment are escaped', () => {
   const odd = { ...run, system: 'a\u202eb', environment: { 'x\n': '\u0000' } }
-  for (const { name, text } of [...settings(odd), ...environment(odd)])
+  for (const { name, text } of [...listRunSettings(odd), ...environment(odd)])
     expect(`${name} ${text}`).toMatch(/^[^\p{C}]*$/u)
 })

@@ -66,7 +66,7 @@ const describeEvent = (trigger: Trigger): string => {
   }
 }
 
-export const settings = (run: RunRecord | undefined): readonly Fact[] => {
+export const listRunSettings = (run: RunRecord | undefined): readonly Fact[] => {
   if (run === undefined) return []
   const options = Object.entries(run.options)
   return printable({

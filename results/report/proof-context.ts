@@ -6,7 +6,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { buildReportInput } from './findings.ts'
 import { headline } from './headline.ts'
-import { type Proof, proof } from './proof.ts'
+import { buildProof, type Proof } from './proof.ts'
 import { describeFault, describeLeaderChange } from './run-events.ts'
 import { pluralize, seconds } from './text.ts'
 
@@ -51,7 +51,7 @@ export const summarizeVerdict = (
   const [anomaly] = verdict.anomalies
   if (anomaly === undefined) return { says }
   const { events } = findings
-  const found = proof(history, anomaly, events, { limit: 1, width: 0 })
+  const found = buildProof(history, anomaly, events, { limit: 1, width: 0 })
   const { heading, faults, quiet } = proofContext(found, events.isRecorded)
   if (faults.length === 0) return quiet === undefined ? { says } : { says, proofFaults: quiet }
   const names = faults.slice(0, FAULTS_MAX).map((fault) => fault.says)

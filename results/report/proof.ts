@@ -12,7 +12,7 @@ import { duration, formatValue, pluralize, printableLine, seconds } from './text
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = ReturnType<typeof operationView>
 
-export type Proof = ReturnType<typeof proof>
+export type Proof = ReturnType<typeof buildProof>
 
 /** Leader changes this long before or after a proof count as related to it. */
 const BEFORE_NS = 2e9
@@ -22,7 +22,7 @@ const AFTER_NS = 5e9
  * Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. `stuck` is the
  * `index` of the operation that cannot be linearized, if known.
  */
-export const proof = (
+export const buildProof = (
   history: History,
   anomaly: FoundAnomaly,
   events: RunEvents,

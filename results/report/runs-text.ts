@@ -5,7 +5,7 @@ import { textTable } from './terminal.ts'
 import { duration, formatCount, printableLine } from './text.ts'
 
 /** Formats the runs as table rows that fit `width` columns. */
-export const runsText = (rows: readonly RunRow[], width: number): readonly string[] => {
+export const formatRunList = (rows: readonly RunRow[], width: number): readonly string[] => {
   const cells = rows.map(({ id, outcome, faults, counts, says }) => [
     printableLine(id, 128),
     verdicts[outcome][0],

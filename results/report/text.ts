@@ -17,7 +17,7 @@ export const printableLine = (text: string, max = 500): string =>
   clip(printable(cut(text, max)), max)
 
 /** Returns the number of leading spaces, up to 40. */
-export const indentOf = (text: string): number => /^ {0,40}/.exec(text)![0].length
+export const countLeadingSpaces = (text: string): number => /^ {0,40}/.exec(text)![0].length
 
 /** 4021 → `4,021`. */
 export const formatCount = (n: number): string => n.toLocaleString('en-US')

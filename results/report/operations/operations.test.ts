@@ -4,7 +4,7 @@ import { type EventInput, History } from '../../../checkers/core/history/history
 import { attachmentBlocks } from '../attachments.ts'
 import { inflate } from '../page/data/inflate.ts'
 import { sampleRun } from '../sample.test-helper.ts'
-import { operationsOf } from '../testing/operations.ts'
+import { roundTripOperations } from '../testing/operations.ts'
 import { decodeOperations } from './decode.ts'
 import { operationBlocks } from './encode.ts'
 import { NONE, Operations } from './operations.ts'
@@ -87,7 +87,7 @@ describe('operation encoding', () => {
   test('round-trips generated histories', () => {
     fc.assert(
       fc.property(histories, (history) => {
-        expect(facts(operationsOf(history))).toEqual(expected(history))
+        expect(facts(roundTripOperations(history))).toEqual(expected(history))
       }),
       { numRuns: 200 },
     )
@@ -97,13 +97,13 @@ describe('operation encoding', () => {
     const { history } = sampleRun('register', { seconds: 10, rate: 4000 })
     const blocks = [...operationBlocks(history)]
     expect(blocks.length).toBeGreaterThan(1)
-    const operations = operationsOf(history)
+    const operations = roundTripOperations(history)
     expect(facts(operations)).toEqual(expected(history))
     const last = operations.length - 1
-    expect(operations.placeOf(operations.columns.index[last]!)).toBe(last)
-    expect(operations.placeOf(operations.columns.completion[last]!)).toBe(last)
-    expect(operations.placeOf(2 ** 40)).toBe(NONE)
-    expect(operations.placeOf(-1)).toBe(NONE)
+    expect(operations.findRow(operations.columns.index[last]!)).toBe(last)
+    expect(operations.findRow(operations.columns.completion[last]!)).toBe(last)
+    expect(operations.findRow(2 ** 40)).toBe(NONE)
+    expect(operations.findRow(-1)).toBe(NONE)
   })
 
   test('gives equal keys equal cells, however far apart they are', () => {
@@ -112,7 +112,7 @@ describe('operation encoding', () => {
       { type: 'ok', process: 0, f: 'write', key, value: null },
     ]
     const events = Array.from({ length: 200 }, (_, n) => keyed(['a', '1', 1][n % 3]!, n)).flat()
-    const { columns } = operationsOf(History.from(events))
+    const { columns } = roundTripOperations(History.from(events))
     expect(new Set(columns.key).size).toBe(3)
     for (let place = 3; place < 200; place++)
       expect(columns.key[place]).toBe(columns.key[place - 3])
@@ -212,5 +212,5 @@ test('long repeated values round-trip across block boundaries', () => {
     ]),
   )
   expect([...operationBlocks(history)].length).toBeGreaterThan(1)
-  expect(facts(operationsOf(history))).toEqual(expected(history))
+  expect(facts(roundTripOperations(history))).toEqual(expected(history))
 })

@@ -113,7 +113,7 @@ export class Operations {
   }
 
   /** Returns the row of the operation whose invocation or completion has this `index`, or NONE. */
-  placeOf(index: number): number {
+  findRow(index: number): number {
     const place = lowerBound(this.columns.index, index)
     if (this.columns.index[place] === index) return place
     return index < 0 ? NONE : this.columns.completion.indexOf(index)

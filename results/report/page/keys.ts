@@ -17,7 +17,7 @@ export const moveByKey = (
     '+': () => view.zoom(1 / 2),
     '=': () => view.zoom(1 / 2),
     '-': () => view.zoom(2),
-    '0': () => view.look(view.whole),
+    '0': () => view.setWindow(view.whole),
     ...others,
   }
   const action = actions[event.key]

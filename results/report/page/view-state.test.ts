@@ -8,9 +8,9 @@ const RUN = { from: 0, to: END }
 test('a view never starts before the run, whatever the URL asks for', () => {
   const view = new View({ from: 20e9, to: 60e9 }, '#to=30')
   expect(view.state.window).toEqual({ from: 20e9, to: 30e9 })
-  view.look({ from: 0, to: 60e9 })
+  view.setWindow({ from: 0, to: 60e9 })
   expect([view.state.window, view.showsAll, view.address]).toEqual([view.whole, true, ''])
-  view.look({ from: 5e9, to: 15e9 })
+  view.setWindow({ from: 5e9, to: 15e9 })
   expect(view.state.window).toEqual({ from: 20e9, to: 30e9 })
 })
 
@@ -18,7 +18,9 @@ describe('a view', () => {
   test('never leaves the run, however it is moved', () => {
     const number = fc.oneof(fc.double(), fc.double({ min: -1e11, max: 1e11, noNaN: true }))
     const moves = fc.oneof(
-      fc.record({ from: number, to: number }).map((window) => (view: View) => view.look(window)),
+      fc
+        .record({ from: number, to: number })
+        .map((window) => (view: View) => view.setWindow(window)),
       number.map((part) => (view: View) => view.pan(part)),
       fc.tuple(number, number).map(
         ([factor, around]) =>
@@ -53,8 +55,8 @@ describe('a view', () => {
         (op, from, filter) => {
           const view = new View(RUN)
           view.select(op)
-          view.look({ from, to: from + 1e9 })
-          view.narrow(filter)
+          view.setWindow({ from, to: from + 1e9 })
+          view.setFilter(filter)
           const again = new View(RUN, `#${view.address}`)
           expect(again.state.op).toBe(op)
           expect(again.state.filter).toEqual(filter)

@@ -44,7 +44,7 @@ export class View {
   constructor({ from, to }: Window, address = '') {
     this.whole = { from, to: Math.max(to, from + SHORTEST_NS) }
     this.current = { ...readAddress(address), window: this.whole }
-    this.look({ ...this.whole, ...readWindow(address) })
+    this.setWindow({ ...this.whole, ...readWindow(address) })
   }
 
   get state(): ViewState {
@@ -57,7 +57,7 @@ export class View {
   }
 
   /** Sets the window, shifted and clamped to fit the run. */
-  look({ from, to }: Window): void {
+  setWindow({ from, to }: Window): void {
     const { whole } = this
     const span = Math.min(whole.to - whole.from, Math.max(SHORTEST_NS, to - from))
     const start = Math.min(Math.max(whole.from, from), whole.to - span)
@@ -68,14 +68,14 @@ export class View {
   zoom(factor: number, around?: number): void {
     const { from, to } = this.current.window
     const still = around ?? (from + to) / 2
-    this.look({ from: still - (still - from) * factor, to: still + (to - still) * factor })
+    this.setWindow({ from: still - (still - from) * factor, to: still + (to - still) * factor })
   }
 
   /** Pans by a fraction of the window's length; negative values pan left. */
   pan(part: number): void {
     const { from, to } = this.current.window
     const by = (to - from) * part
-    this.look({ from: from + by, to: to + by })
+    this.setWindow({ from: from + by, to: to + by })
   }
 
   /** Selects an operation by the `index` of its invocation, or none. */
@@ -84,7 +84,7 @@ export class View {
   }
 
   /** Replaces the filter. */
-  narrow(filter: Filter): void {
+  setFilter(filter: Filter): void {
     this.set({ filter })
   }
 
@@ -92,7 +92,7 @@ export class View {
   follow(address: string): void {
     this.set(readAddress(address))
     const window = readWindow(address)
-    if (Object.keys(window).length > 0) this.look({ ...this.whole, ...window })
+    if (Object.keys(window).length > 0) this.setWindow({ ...this.whole, ...window })
   }
 
   /** The URL fragment for the current state. Empty for the default view. */

@@ -14,7 +14,7 @@ export interface OpenedReport {
   readonly complaints: readonly string[]
 }
 
-export interface Opening {
+export interface OpenReportOptions {
   /** The URL fragment, including `#`. */
   readonly address?: string
   readonly colorScheme?: 'light' | 'dark'
@@ -35,7 +35,7 @@ export const reportBrowser = () => {
   })
   return async (
     html: string,
-    { address = '', colorScheme = 'light' }: Opening = {},
+    { address = '', colorScheme = 'light' }: OpenReportOptions = {},
   ): Promise<OpenedReport> => {
     const file = join(folder, `report-${opened++}.html`)
     writeFileSync(file, html)

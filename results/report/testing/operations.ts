@@ -4,5 +4,5 @@ import { decodeOperations } from '../operations/decode.ts'
 import { operationBlocks } from '../operations/encode.ts'
 import { Operations } from '../operations/operations.ts'
 
-export const operationsOf = (history: History): Operations =>
+export const roundTripOperations = (history: History): Operations =>
   new Operations(decodeOperations([...operationBlocks(history)]))

@@ -17,7 +17,7 @@ import type { RunRequest } from '../../../harness/run/request.ts'
 import { readHistory } from '../../formats/read.ts'
 import { readRun } from '../../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../../run.ts'
-import { nodeLogs, worthReading } from '../node-logs.ts'
+import { findRelevantSpans, nodeLogs } from '../node-logs.ts'
 import type { PageInput } from '../page-data.ts'
 
 const folder = join(import.meta.dirname, '../../../corpus/histories/recorded')
@@ -41,7 +41,7 @@ const whole = async (
   const { history } = readHistory(join(folder, name, 'history.jsonl'))
   const logs = join(folder, name, 'logs')
   const verdict = await judged(run, history, scanLogFolder(logs, unlimited))
-  const spans = worthReading(history, verdict)
+  const spans = findRelevantSpans(history, verdict)
   return { run, history, verdict, logs: nodeLogs(logs, run, spans) }
 }
 

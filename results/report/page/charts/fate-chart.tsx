@@ -4,7 +4,7 @@ import type { Fate, FatePlot } from '../../fates.ts'
 import { formatCount } from '../../text.ts'
 import { colour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
-import { type ChartContext, fromZero, lineStyle } from './line-chart.tsx'
+import { type ChartContext, lineStyle, zeroBasedScale } from './line-chart.tsx'
 import { timeOptions } from './plot.ts'
 import { TimeChart } from './time-chart.tsx'
 
@@ -33,7 +33,7 @@ interface FateChartProps extends ChartContext {
 
 export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => {
   const options = (place: HTMLElement): uPlot.Options => ({
-    ...timeOptions(place, timeline, { format: formatCount, scale: fromZero, height }),
+    ...timeOptions(place, timeline, { format: formatCount, scale: zeroBasedScale, height }),
     series: [{}, ...groups.toReversed().map(areaStyle)],
   })
   const legend = groups.flatMap(({ name, fates: some }) => {

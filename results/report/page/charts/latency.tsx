@@ -19,7 +19,7 @@ import {
 import { TimeChart } from './time-chart.tsx'
 
 /** Formats a latency with two significant digits: `0.5 ms`, `20 ms`, `3 s`. */
-export const latencyText = (ms: number): string =>
+export const formatLatency = (ms: number): string =>
   ms >= 1000 ? `${Number((ms / 1000).toPrecision(2))} s` : `${Number(ms.toPrecision(2))} ms`
 
 /** Returns the y range in ms: all latencies, plus headroom for the fault labels. */
@@ -42,7 +42,7 @@ interface LatencyProps extends ChartContext {
 export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => {
   const options = (place: HTMLElement): uPlot.Options => {
     const scale = { distr: 3, range } as const
-    const common = timeOptions(place, timeline, { format: latencyText, scale, height: 280 })
+    const common = timeOptions(place, timeline, { format: formatLatency, scale, height: 280 })
     const draw = [...(common.hooks!.draw as []), (plot: uPlot) => drawPoints(plot, shown)]
     return {
       ...common,

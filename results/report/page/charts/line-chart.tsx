@@ -20,7 +20,7 @@ const LINES = [
 ] as const
 
 /** A scale from zero, with headroom for the fault labels. */
-export const fromZero: uPlot.Scale = {
+export const zeroBasedScale: uPlot.Scale = {
   range: (_, __, most) => [0, Math.max(1e-9, most ?? 1) * 1.4],
 }
 
@@ -50,7 +50,7 @@ interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format'> {
 
 export const LineChart = (props: LineChartProps) => {
   const { timeline, names, data, inputs, marks, children, ...rest } = props
-  const { format, scale = fromZero, height = 190 } = props
+  const { format, scale = zeroBasedScale, height = 190 } = props
   const options = (place: HTMLElement): uPlot.Options => {
     const common = timeOptions(place, timeline, { format, scale, height })
     const [bottom, left] = common.axes!
@@ -118,7 +118,7 @@ export const ClockChart = ({
       title="Clock offset of each node"
       says="how far each clock was ahead of the host’s."
       names={nodes.map(({ name }) => name)}
-      format={offsetText}
+      format={formatClockOffset}
       scale={{ distr: 4, asinh: 1, range: [-Math.sinh(edge), Math.sinh(2.1 * edge)] }}
       height={200}
       marks={[...marks.map((ms) => -ms), 0, ...marks]}
@@ -132,7 +132,7 @@ export const ClockChart = ({
 }
 
 /** Formats a clock offset with its sign: `+1.5 s`, `−2 h`. */
-export const offsetText = (ms: number): string => {
+export const formatClockOffset = (ms: number): string => {
   const units = [
     ...([
       [86_400_000, 'd'],

@@ -2,8 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import type { Operations } from '../../operations/operations.ts'
-import { operationsOf } from '../../testing/operations.ts'
-import { answered, findRowsInWindow, latencyQuantiles, rates, type Series } from './series.ts'
+import { roundTripOperations } from '../../testing/operations.ts'
+import {
+  computeAvailability,
+  computeThroughput,
+  findRowsInWindow,
+  latencyQuantiles,
+  type Series,
+} from './series.ts'
 
 const ms = 1e6
 const all = ({ columns }: Operations, f?: number) => ({ columns, f, endNs })
@@ -39,7 +45,7 @@ const sum = (column: readonly (number | null)[]): number =>
 const property = (holds: (drawn: readonly Drawn[], operations: Operations) => void): void => {
   fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 40 }), (drawn) => {
-      holds(drawn, operationsOf(historyOf(drawn)))
+      holds(drawn, roundTripOperations(historyOf(drawn)))
     }),
     { numRuns: 60 },
   )
@@ -52,7 +58,7 @@ describe('over the whole run', () => {
     property((drawn, operations) => {
       const { fs } = operations
       for (const f of [undefined, ...fs.keys()]) {
-        const series = rates(all(operations, f), whole)
+        const series = computeThroughput(all(operations, f), whole)
         const counts = [['ok'], ['fail', 'refused'], ['info']].map(
           (ends) =>
             drawn.filter((one) => ends.includes(one.end) && (f === undefined || fs[f] === one.f))
@@ -66,7 +72,7 @@ describe('over the whole run', () => {
 
   test('availability is the share of invocations per bin that were ok or failed without an error', () => {
     property((drawn, operations) => {
-      const { x, y, stepS } = answered(all(operations), whole)
+      const { x, y, stepS } = computeAvailability(all(operations), whole)
       x.slice(0, -1).forEach((from, bin) => {
         const begun = drawn.filter(
           ({ at }) => Math.floor(at / 1e3 / stepS) === Math.round(from / stepS),
@@ -95,8 +101,8 @@ describe('over the whole run', () => {
 })
 
 test('bin boundaries stay fixed when the window is panned', () => {
-  const shown = all(operationsOf(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
-  const at = (from: number) => rates(shown, { from: from * ms, to: (from + 3000) * ms })
+  const shown = all(roundTripOperations(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
+  const at = (from: number) => computeThroughput(shown, { from: from * ms, to: (from + 3000) * ms })
   const [here, there] = [at(4000), at(4123)]
   expect(here.stepS).toBe(there.stepS)
   for (const { x, stepS } of [here, there])
@@ -108,9 +114,9 @@ test('bin boundaries stay fixed when the window is panned', () => {
 })
 
 test('bins extend one window length to each side, clipped to the run', () => {
-  const shown = all(operationsOf(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
+  const shown = all(roundTripOperations(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
   const reach = (from: number, to: number) => {
-    const { x } = rates(shown, { from: from * 1e9, to: to * 1e9 })
+    const { x } = computeThroughput(shown, { from: from * 1e9, to: to * 1e9 })
     return [x[0], x.at(-1)].map((s) => Math.round(s!))
   }
   expect(reach(4, 6)).toEqual([2, 8])
@@ -120,7 +126,7 @@ test('bins extend one window length to each side, clipped to the run', () => {
 
 test('quantiles use the nearest rank, without interpolation', () => {
   const drawn = [4, 1, 3, 2].map((took, nth) => ({ at: nth, took, end: 'ok', f: 'read' }) as const)
-  const { y } = latencyQuantiles(all(operationsOf(historyOf(drawn))), whole, 'ok')
+  const { y } = latencyQuantiles(all(roundTripOperations(historyOf(drawn))), whole, 'ok')
   expect(y.map(([first]) => first)).toEqual([2, 4, 4, 4])
 })
 
@@ -128,7 +134,7 @@ test('a time window selects the operations invoked within it, including at both 
   const drawn = [0, 100, 100, 250, 900].map(
     (at) => ({ at, took: 1, end: 'ok', f: 'read' }) as const,
   )
-  const { columns } = operationsOf(historyOf(drawn))
+  const { columns } = roundTripOperations(historyOf(drawn))
   expect(findRowsInWindow(columns, { from: 100 * ms, to: 250 * ms })).toEqual([1, 4])
   expect(findRowsInWindow(columns, { from: 901 * ms, to: 2000 * ms })).toEqual([5, 5])
 })

@@ -70,7 +70,7 @@ class Bins {
 }
 
 /** Returns the completions per second, as one series each for ok, fail and info. O(operations). */
-export const rates = (shown: OperationsOfKind, window: Window): Series => {
+export const computeThroughput = (shown: OperationsOfKind, window: Window): Series => {
   const bins = new Bins(window, shown.endNs)
   const counts = [0, 1, 2].map(() => new Array<number>(bins.size).fill(0))
   const { to, outcome } = shown.columns
@@ -86,7 +86,7 @@ export const rates = (shown: OperationsOfKind, window: Window): Series => {
  * Returns the percentage of operations answered, by invocation time. As in the `availability` checker, answered means ok,
  * or fail without an error. Empty bins are null. O(operations in the bins).
  */
-export const answered = (shown: OperationsOfKind, window: Window): Series => {
+export const computeAvailability = (shown: OperationsOfKind, window: Window): Series => {
   const bins = new Bins(window, shown.endNs)
   const all = new Array<number>(bins.size).fill(0)
   const good = new Array<number>(bins.size).fill(0)

@@ -85,10 +85,10 @@ const connect = (
     (_, scale) => {
       const { min, max } = plot.scales.x!
       if (scale === 'x' && isInView && min != null && max != null && !isInStep())
-        view.look({ from: min * 1e9, to: max * 1e9 })
+        view.setWindow({ from: min * 1e9, to: max * 1e9 })
     },
   ]
-  plot.over.addEventListener('dblclick', () => view.look(view.whole))
+  plot.over.addEventListener('dblclick', () => view.setWindow(view.whole))
   const sight = new IntersectionObserver(
     ([entry]) => {
       isInView = entry?.isIntersecting ?? true

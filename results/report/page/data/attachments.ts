@@ -8,7 +8,7 @@ const parsed = new Promise<void>((done) => {
 })
 
 /** The compressed blocks of an attachment in their order; none if the report has no such attachment. */
-export const blocksOf = async (name: string): Promise<readonly string[]> => {
+export const readAttachmentBlocks = async (name: string): Promise<readonly string[]> => {
   await parsed
   const blocks = document.querySelectorAll(`script[type="application/gzip"][data-name="${name}"]`)
   return [...blocks].map(({ textContent }) => textContent)
@@ -16,4 +16,6 @@ export const blocksOf = async (name: string): Promise<readonly string[]> => {
 
 /** Inflates and joins all blocks of an attachment. @throws if a block is corrupt */
 export const attachmentText = async (name: string): Promise<string> =>
-  (await Promise.all((await blocksOf(name)).map((block) => inflate(block).text()))).join('')
+  (
+    await Promise.all((await readAttachmentBlocks(name)).map((block) => inflate(block).text()))
+  ).join('')

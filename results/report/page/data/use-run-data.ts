@@ -5,7 +5,7 @@ import type { PageData } from '../../page-data.ts'
 import { formatCount } from '../../text.ts'
 import type { Loading, RunData } from '../run-data.ts'
 import type { WorkerMessage, WorkerRequest } from '../worker.ts'
-import { blocksOf } from './attachments.ts'
+import { readAttachmentBlocks } from './attachments.ts'
 
 type History = Pick<RunData, 'operations' | 'loading'>
 
@@ -51,7 +51,7 @@ const startWorker = (expected: number, hear: (history: History) => void): Worker
     const why = data.damage ?? 'the file was cut off'
     hear({ operations, loading: isWhole ? { state: 'whole' } : damaged(operations.length, why) })
   })
-  void blocksOf('operations').then((blocks) =>
+  void readAttachmentBlocks('operations').then((blocks) =>
     worker.postMessage({ blocks } satisfies WorkerRequest),
   )
   return worker

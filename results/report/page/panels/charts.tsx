@@ -3,9 +3,14 @@ import { useMemo, useState } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
 import { formatCount, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
-import { LatencyChart, latencyRange, latencyText } from '../charts/latency.tsx'
+import { formatLatency, LatencyChart, latencyRange } from '../charts/latency.tsx'
 import { type ChartContext, ClockChart, LineChart } from '../charts/line-chart.tsx'
-import { answered, latencyQuantiles, quantileNames, rates } from '../charts/series.ts'
+import {
+  computeAvailability,
+  computeThroughput,
+  latencyQuantiles,
+  quantileNames,
+} from '../charts/series.ts'
 import { OUTCOMES, type Outcome, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { showsLoss } from './verdict.tsx'
@@ -77,7 +82,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         title="Latency quantiles"
         says={`median, 95th and 99th percentile and maximum of ${outcome} operations.`}
         names={quantileNames}
-        format={latencyText}
+        format={formatLatency}
         scale={{ distr: 3, range }}
         height={220}
         inputs={[shown, outcome]}
@@ -98,7 +103,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         names={OUTCOMES}
         format={formatCount}
         inputs={[shown]}
-        data={(window) => rates(shown, window)}
+        data={(window) => computeThroughput(shown, window)}
       />
       <LineChart
         {...context}
@@ -111,7 +116,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         height={150}
         marks={[0, 50, 100]}
         inputs={[shown]}
-        data={(window) => answered(shown, window)}
+        data={(window) => computeAvailability(shown, window)}
       />
     </>
   )

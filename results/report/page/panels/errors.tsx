@@ -34,5 +34,5 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
 const showAll = (view: View, { f, outcome, error }: ErrorGroup): void => {
   const [longest = ''] = error.split('…').sort((a, b) => b.length - a.length)
   const query = printableLine(longest.trim(), 80)
-  view.narrow({ f, outcome, ...(query === '' ? {} : { query }) })
+  view.setFilter({ f, outcome, ...(query === '' ? {} : { query }) })
 }

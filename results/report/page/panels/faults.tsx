@@ -68,5 +68,5 @@ const Evidence = ({ isShown, word, text }: EvidenceProps) => (
 
 const showFault = (view: View, { fromNs, toNs }: FaultView): void => {
   const margin = Math.max(5e8, (toNs - fromNs) / 5)
-  view.look({ from: fromNs - margin, to: toNs + margin })
+  view.setWindow({ from: fromNs - margin, to: toNs + margin })
 }

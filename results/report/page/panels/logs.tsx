@@ -46,7 +46,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
     const isInWindow = ({ at }: { readonly at: number }) =>
       view.showsAll || (at >= window.from && at <= window.to)
     const found = lines instanceof Error ? [] : lines?.filter(isInWindow).filter(isShown)
-    const marks = marksOf(page.timeline.faults, operations, op).filter(isInWindow)
+    const marks = listLogMarkers(page.timeline.faults, operations, op).filter(isInWindow)
     return [...(found ?? []), ...marks].sort((a, b) => a.at - b.at)
   }, [lines, operations, op, window, node, query, onlyTrouble])
   useEffect(() => setRowsMax(ROWS), [rows])
@@ -84,7 +84,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
                 key={`${row.node} ${row.number}`}
                 {...row}
                 omitted={node === '' && query === '' && !onlyTrouble ? row.omitted : 0}
-                onTime={(at) => view.look({ from: at - NEAR_NS, to: at + NEAR_NS })}
+                onTime={(at) => view.setWindow({ from: at - NEAR_NS, to: at + NEAR_NS })}
               />
             ) : (
               <MarkRow key={`${row.at} ${row.text}`} {...row} />
@@ -140,12 +140,12 @@ export const MarkRow = ({ kind, at, text }: Mark) => (
   </div>
 )
 
-export const marksOf = (
+export const listLogMarkers = (
   faults: PanelProps['data']['page']['timeline']['faults'],
   operations: PanelProps['data']['operations'],
   op: number | undefined,
 ): readonly Mark[] => {
-  const selected = operations?.columns.from[operations.placeOf(op ?? -1)]
+  const selected = operations?.columns.from[operations.findRow(op ?? -1)]
   return [
     ...faults.flatMap(({ fromNs, toNs, name, targets }): Mark[] => [
       { kind: 'fault', at: fromNs, text: `${name} on ${targets} begins` },

@@ -6,12 +6,12 @@ import './messages.css'
 import { useEffect, useState } from 'preact/hooks'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../../message-lines.ts'
 import { printableLine, seconds } from '../../text.ts'
-import { blocksOf } from '../data/attachments.ts'
+import { readAttachmentBlocks } from '../data/attachments.ts'
 import { inflate } from '../data/inflate.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { useSettledWindow, useView, type Window } from '../view-state.ts'
-import { MarkRow, marksOf } from './logs.tsx'
+import { listLogMarkers, MarkRow } from './logs.tsx'
 
 interface Choice extends Window {
   readonly node: string
@@ -36,7 +36,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
   const op = useView(view, (state) => state.op)
   const { nodes, faults } = page.timeline
   const proof = page.proofs[0]?.operations ?? []
-  const focus = operations?.columns.from[operations.placeOf(op ?? -1)] ?? proof[0]?.fromNs ?? 0
+  const focus = operations?.columns.from[operations.findRow(op ?? -1)] ?? proof[0]?.fromNs ?? 0
   const { from, to } = view.showsAll
     ? { from: isFromStart || query !== '' ? 0 : focus - PRECISION_NS, to: Number.MAX_VALUE }
     : window
@@ -44,7 +44,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
   if (lines instanceof Error)
     return <p class="quiet">{`The messages cannot be read: ${lines.message}`}</p>
   const marks = [
-    ...marksOf(faults, operations, op),
+    ...listLogMarkers(faults, operations, op),
     ...proof.map(({ fromNs, f, key, value, node }) => ({
       kind: 'selected' as const,
       at: fromNs,
@@ -125,7 +125,7 @@ const findLines = async (
     )
   const isNew = dropRepeats()
   const found: MessageLine[] = []
-  for (const [nth, block] of (await blocksOf('messages')).entries()) {
+  for (const [nth, block] of (await readAttachmentBlocks('messages')).entries()) {
     if (signal.aborted || starts[nth]! > to) break
     if (starts[nth + 1]! < from) continue
     for (const text of (await inflate(block).text()).split('\n')) {
@@ -169,7 +169,7 @@ const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowPr
   const [start, end] = [xOf(columns, from), xOf(columns, to ?? from)]
   const back = end < start ? 7 : -7
   const head = isLost ? `m-4 -4l8 8m0 -8l-8 8` : `l${back} -3v6l${-back} -3`
-  const zoom = () => view.look({ from: at - NEAR_NS, to: at + NEAR_NS })
+  const zoom = () => view.setWindow({ from: at - NEAR_NS, to: at + NEAR_NS })
   return (
     <div class={isLost ? 'message lost' : 'message'}>
       <button type="button" class="log-time" title="Show this moment" onClick={zoom}>

@@ -17,7 +17,7 @@ export const showOperation = (
   const { from, to } = view.state.window
   if (fromNs >= from && toNs <= to) return
   const margin = Math.max(to - from, toNs - fromNs) / 2
-  view.look({ from: fromNs - margin, to: toNs + margin })
+  view.setWindow({ from: fromNs - margin, to: toNs + margin })
 }
 
 interface OperationButtonProps extends OperationPlace {

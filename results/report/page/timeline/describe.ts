@@ -12,7 +12,7 @@ export const describeHit = (scene: Scene, hit: Hit): readonly string[] => {
 }
 
 /** Returns the label of an operation's bar, such as `k: write 5` or `read → 7`. */
-export const labelOf = ({ operations }: Scene, place: number): string => {
+export const formatBarLabel = ({ operations }: Scene, place: number): string => {
   const { key, f, input, output, outcome } = operations.facts(place)
   const value = input === '' || input === 'null' ? '' : ` ${printableLine(input, 60)}`
   const isAnswer = outcome === 'ok' && output !== '' && output !== input
@@ -25,7 +25,7 @@ export const describeOperation = (scene: Scene, place: number): readonly string[
   const took = to === undefined ? 'never completed' : `took ${duration((to - from) / 1e6)}`
   const where = node === '' ? '' : ` on ${printableLine(node, 40)}`
   return [
-    labelOf(scene, place),
+    formatBarLabel(scene, place),
     `${outcome}${error === '' ? '' : `: ${printableLine(error, 160)}`}`,
     `#${index}, process ${process}${where}, at ${seconds(from, 6)} s, ${took}`,
     ...(scene.violations.has(place) ? ['proves a violation'] : []),

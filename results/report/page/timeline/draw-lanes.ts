@@ -5,9 +5,9 @@
  */
 import { FAIL, OK } from '../../operations/operations.ts'
 import { addShape, shorten } from '../canvas.ts'
-import { labelOf } from './describe.ts'
-import { GUTTER, nsAt, xOf } from './geometry.ts'
-import { type Pen, visibleRows } from './pen.ts'
+import { formatBarLabel } from './describe.ts'
+import { GUTTER, timeToX, xToTime } from './geometry.ts'
+import { type DrawingContext, visibleRows } from './pen.ts'
 
 /** Above this many operations per pixel, a lane is drawn as columns instead of bars. */
 const DENSE = 0.5
@@ -32,7 +32,7 @@ interface Shapes {
   }[]
 }
 
-export const drawLanes = (pen: Pen): void => {
+export const drawLanes = (pen: DrawingContext): void => {
   const { scene, geometry } = pen
   const { width, window } = geometry
   const shapes: Shapes = {
@@ -49,7 +49,10 @@ export const drawLanes = (pen: Pen): void => {
   drawShapes(pen, shapes)
 }
 
-const drawShapes = ({ canvas, palette }: Pen, { full, hollow, marks, labels }: Shapes): void => {
+const drawShapes = (
+  { canvas, palette }: DrawingContext,
+  { full, hollow, marks, labels }: Shapes,
+): void => {
   canvas.fillStyle = palette.ok
   canvas.fill(full)
   canvas.lineWidth = 1.4
@@ -73,7 +76,7 @@ const drawShapes = ({ canvas, palette }: Pen, { full, hollow, marks, labels }: S
 }
 
 const addBar = (
-  pen: Pen,
+  pen: DrawingContext,
   { full, hollow, marks, labels }: Shapes,
   at: number,
   top: number,
@@ -82,8 +85,8 @@ const addBar = (
   const { index, operations } = scene
   const place = index.places[at]!
   const outcome = operations.columns.outcome[place]!
-  const from = Math.max(GUTTER - 4, xOf(geometry, index.from[at]!))
-  const to = Math.min(geometry.width + 4, xOf(geometry, index.until[at]!))
+  const from = Math.max(GUTTER - 4, timeToX(geometry, index.from[at]!))
+  const to = Math.min(geometry.width + 4, timeToX(geometry, index.until[at]!))
   const width = Math.max(outcome === OK ? 1.5 : 3, to - from)
   const y = top + geometry.laneHeight * 0.18
   const height = geometry.laneHeight * 0.64
@@ -103,21 +106,21 @@ const addBar = (
   }
   const start = outcome === OK ? 4 : SIGN + 4
   if (width - start < LABEL_MIN) return
-  const text = shorten(labelOf(scene, place), Math.floor((width - start - 3) / CHARACTER))
+  const text = shorten(formatBarLabel(scene, place), Math.floor((width - start - 3) / CHARACTER))
   const colour = outcome === OK ? palette.page : palette.text
   labels.push({ text, x: from + start, y: middle, colour })
 }
 
 /** Draws a dense lane. Adjacent columns of equal height are merged into one rectangle. */
 const addColumns = (
-  { scene: { index }, geometry }: Pen,
+  { scene: { index }, geometry }: DrawingContext,
   { full, marks }: Shapes,
   lane: number,
   top: number,
   first: number,
 ): void => {
   const { width, laneHeight } = geometry
-  const pixelNs = nsAt(geometry, 1) - nsAt(geometry, 0)
+  const pixelNs = xToTime(geometry, 1) - xToTime(geometry, 0)
   let at = first
   let start = GUTTER
   let level = 0
@@ -127,7 +130,7 @@ const addColumns = (
     start = x
   }
   for (let x = GUTTER; x < width; x++) {
-    const next = index.after(lane, nsAt(geometry, x + 1), at)
+    const next = index.after(lane, xToTime(geometry, x + 1), at)
     const busy = Math.min(1, (index.busy[next]! - index.busy[at]!) / pixelNs)
     const now = next === at ? 0 : Math.ceil(LEVELS * (0.3 + 0.7 * busy))
     if (now !== level) {

@@ -1,20 +1,24 @@
 /** Draws a node's row: its periods as leader, the faults that targeted it, and its clock offset. */
 import { duration } from '../../text.ts'
-import { GUTTER, NODE_ROW, xOf } from './geometry.ts'
-import { fitText, type Pen, writeOutlined } from './pen.ts'
+import { GUTTER, NODE_ROW, timeToX } from './geometry.ts'
+import { type DrawingContext, fitText, writeOutlined } from './pen.ts'
 import type { NodeRow } from './scene.ts'
 
-export const drawNode = (pen: Pen, { led, faults, clock }: NodeRow, top: number): void => {
+export const drawNode = (
+  pen: DrawingContext,
+  { led, faults, clock }: NodeRow,
+  top: number,
+): void => {
   const { canvas, geometry, palette } = pen
   for (const { fromNs, toNs } of faults) {
-    const from = xOf(geometry, fromNs)
-    drawHatching(pen, from, Math.max(from + 3, xOf(geometry, toNs)), top + 3)
+    const from = timeToX(geometry, fromNs)
+    drawHatching(pen, from, Math.max(from + 3, timeToX(geometry, toNs)), top + 3)
   }
   const bar = top + NODE_ROW / 2 + 4
   canvas.fillStyle = palette.leader
   for (const { from, to } of led) {
-    const x = xOf(geometry, from)
-    const end = Math.max(x + 3, xOf(geometry, to))
+    const x = timeToX(geometry, from)
+    const end = Math.max(x + 3, timeToX(geometry, to))
     if (end < GUTTER || x > geometry.width) continue
     canvas.fillRect(x, bar, end - x, 4)
     drawFlag(canvas, x, bar)
@@ -39,15 +43,15 @@ const drawFlag = (canvas: CanvasRenderingContext2D, x: number, y: number): void 
 const OFFSET_MIN_MS = 5
 
 /** Draws a dashed line, labelled with the offset, wherever the clock was skewed. */
-const drawClock = (pen: Pen, clock: NodeRow['clock'], top: number): void => {
+const drawClock = (pen: DrawingContext, clock: NodeRow['clock'], top: number): void => {
   const { canvas, geometry, palette } = pen
   canvas.strokeStyle = canvas.fillStyle = palette.info
   canvas.lineWidth = 1.5
   let textEnd = Number.NEGATIVE_INFINITY
   clock.forEach(({ ns, ms }, at) => {
     if (ms === null || Math.abs(ms) < OFFSET_MIN_MS) return
-    const from = xOf(geometry, ns)
-    const to = xOf(geometry, clock[at + 1]?.ns ?? geometry.window.to)
+    const from = timeToX(geometry, ns)
+    const to = timeToX(geometry, clock[at + 1]?.ns ?? geometry.window.to)
     if (to < GUTTER || from > geometry.width) return
     canvas.setLineDash([2, 2])
     canvas.beginPath()
@@ -68,7 +72,12 @@ export const describeOffset = (ms: number): string =>
   `clock ${duration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
 
 /** Draws a fault as diagonal hatching. */
-const drawHatching = ({ canvas, geometry, palette }: Pen, x: number, end: number, y: number) => {
+const drawHatching = (
+  { canvas, geometry, palette }: DrawingContext,
+  x: number,
+  end: number,
+  y: number,
+) => {
   const from = Math.max(x, GUTTER - 10)
   const to = Math.min(end, geometry.width + 10)
   if (to <= from) return

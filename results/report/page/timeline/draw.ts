@@ -4,13 +4,13 @@ import type { FaultView } from '../../run-events.ts'
 import { ticks } from './axis.ts'
 import { drawLanes } from './draw-lanes.ts'
 import { drawNode } from './draw-nodes.ts'
-import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, xOf } from './geometry.ts'
+import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, timeToX } from './geometry.ts'
 import {
-  clipped,
+  type DrawingContext,
+  drawClipped,
   drawVerticalLines,
   fitText,
   NAMES_FONT,
-  type Pen,
   SMALL_FONT,
   visibleRows,
   writeOutlined,
@@ -19,12 +19,12 @@ import {
 const TICK_ROOM = 110
 
 /** `selected` and `hovered` are operation rows, or NONE. */
-export const drawTimeline = (pen: Pen, selected: number, hovered: number): void => {
+export const drawTimeline = (pen: DrawingContext, selected: number, hovered: number): void => {
   const { canvas, scene, geometry, palette } = pen
   canvas.fillStyle = palette.page
   canvas.fillRect(0, 0, geometry.width, geometry.height)
-  clipped(pen, GUTTER, 0, () => drawBackground(pen))
-  clipped(pen, GUTTER, geometry.lanesTop, () => {
+  drawClipped(pen, GUTTER, 0, () => drawBackground(pen))
+  drawClipped(pen, GUTTER, geometry.lanesTop, () => {
     drawLanes(pen)
     for (const place of scene.violations) drawBox(pen, palette.bad, place, true)
     if (hovered !== NONE) drawBox(pen, palette.quiet, hovered, false)
@@ -32,10 +32,10 @@ export const drawTimeline = (pen: Pen, selected: number, hovered: number): void 
   })
   drawRowNames(pen)
   drawAxis(pen)
-  clipped(pen, GUTTER, 0, () => drawNames(pen))
+  drawClipped(pen, GUTTER, 0, () => drawNames(pen))
 }
 
-const drawBackground = (pen: Pen): void => {
+const drawBackground = (pen: DrawingContext): void => {
   const { canvas, scene, geometry, palette } = pen
   const { width, height, laneHeight, lanesTop } = geometry
   const { faults, leaderChanges, phases } = scene.timeline
@@ -43,14 +43,14 @@ const drawBackground = (pen: Pen): void => {
   canvas.fillStyle = palette.line
   canvas.globalAlpha = 0.5
   for (const { ns } of ticks(geometry.window, width - GUTTER, TICK_ROOM))
-    canvas.fillRect(Math.round(xOf(geometry, ns)), FAULTS_TOP, 1, height)
+    canvas.fillRect(Math.round(timeToX(geometry, ns)), FAULTS_TOP, 1, height)
   for (const { top } of visibleRows(pen)) {
     const y = Math.round(top + laneHeight / 2)
     if (y > lanesTop) canvas.fillRect(GUTTER, y, width - GUTTER, 1)
   }
   canvas.globalAlpha = 1
   const places = (moments: readonly { readonly timeNs: number }[]) =>
-    moments.map(({ timeNs }) => xOf(geometry, timeNs)).filter((x) => x >= GUTTER && x <= width)
+    moments.map(({ timeNs }) => timeToX(geometry, timeNs)).filter((x) => x >= GUTTER && x <= width)
   canvas.strokeStyle = palette.leader
   drawVerticalLines(pen, places(leaderChanges), FAULTS_TOP, [2, 4])
   canvas.strokeStyle = palette.quiet
@@ -58,10 +58,10 @@ const drawBackground = (pen: Pen): void => {
 }
 
 /** Draws a fault's band. Its edges are dashed if no evidence shows that it took effect. */
-const drawBand = (pen: Pen, { fromNs, toNs, shown }: FaultView): void => {
+const drawBand = (pen: DrawingContext, { fromNs, toNs, shown }: FaultView): void => {
   const { canvas, geometry, palette } = pen
-  const from = Math.max(GUTTER - 2, xOf(geometry, fromNs))
-  const to = Math.min(geometry.width + 2, Math.max(from + 2, xOf(geometry, toNs)))
+  const from = Math.max(GUTTER - 2, timeToX(geometry, fromNs))
+  const to = Math.min(geometry.width + 2, Math.max(from + 2, timeToX(geometry, toNs)))
   if (to < GUTTER || from > geometry.width) return
   canvas.fillStyle = palette.band
   canvas.fillRect(from, FAULTS_TOP, to - from, geometry.height)
@@ -70,7 +70,7 @@ const drawBand = (pen: Pen, { fromNs, toNs, shown }: FaultView): void => {
 }
 
 /** Outlines an operation. Operations in a proof also get a triangle below, so that colour is not the only cue. */
-const drawBox = (pen: Pen, stroke: string, place: number, hasTooth: boolean): void => {
+const drawBox = (pen: DrawingContext, stroke: string, place: number, hasTooth: boolean): void => {
   const box = boxOf(pen, place)
   if (box === undefined) return
   const { canvas } = pen
@@ -87,7 +87,7 @@ const drawBox = (pen: Pen, stroke: string, place: number, hasTooth: boolean): vo
 }
 
 /** Draws a thick outline, and vertical lines through all lanes at the operation's start and end. */
-const drawSelected = (pen: Pen, place: number): void => {
+const drawSelected = (pen: DrawingContext, place: number): void => {
   const box = boxOf(pen, place)
   if (box === undefined) return
   const { canvas, geometry, palette } = pen
@@ -100,12 +100,12 @@ const drawSelected = (pen: Pen, place: number): void => {
 }
 
 /** Returns an operation's rectangle, or undefined if it is outside the window or its lane is hidden. */
-const boxOf = ({ scene, geometry }: Pen, place: number) => {
+const boxOf = ({ scene, geometry }: DrawingContext, place: number) => {
   const row = scene.rowOf(place)
   if (row === undefined) return undefined
   const { laneHeight, width } = geometry
-  const from = xOf(geometry, scene.operations.columns.from[place]!)
-  const to = xOf(geometry, scene.lanes.until[place]!)
+  const from = timeToX(geometry, scene.operations.columns.from[place]!)
+  const to = timeToX(geometry, scene.lanes.until[place]!)
   if (to < GUTTER - 20 || from > width + 20) return undefined
   const x = Math.max(from, GUTTER - 10)
   return {
@@ -116,7 +116,7 @@ const boxOf = ({ scene, geometry }: Pen, place: number) => {
   }
 }
 
-const drawAxis = ({ canvas, geometry, palette }: Pen): void => {
+const drawAxis = ({ canvas, geometry, palette }: DrawingContext): void => {
   const { width, window } = geometry
   canvas.fillStyle = palette.page
   canvas.fillRect(0, 0, width, FAULTS_TOP)
@@ -125,14 +125,14 @@ const drawAxis = ({ canvas, geometry, palette }: Pen): void => {
   canvas.font = NAMES_FONT
   canvas.fillStyle = palette.quiet
   for (const { ns, label } of ticks(window, width - GUTTER, TICK_ROOM)) {
-    const x = Math.round(xOf(geometry, ns))
+    const x = Math.round(timeToX(geometry, ns))
     canvas.fillRect(x, FAULTS_TOP - 6, 1, 6)
     const room = canvas.measureText(label).width
     canvas.fillText(label, Math.min(Math.max(GUTTER, x - room / 2), width - room), FAULTS_TOP - 14)
   }
 }
 
-const drawRowNames = (pen: Pen): void => {
+const drawRowNames = (pen: DrawingContext): void => {
   const { canvas, scene, geometry, palette } = pen
   const { height, width, nodesTop, lanesTop, laneHeight } = geometry
   canvas.fillStyle = palette.page
@@ -150,20 +150,20 @@ const drawRowNames = (pen: Pen): void => {
       if (row % every === 0)
         canvas.fillText(fitText(pen, name, GUTTER - 10), 2, top + laneHeight / 2)
   }
-  clipped(pen, 0, lanesTop, drawLaneNames, GUTTER)
+  drawClipped(pen, 0, lanesTop, drawLaneNames, GUTTER)
   if (scene.timeline.faults.length > 0) canvas.fillText('faults', 2, FAULTS_TOP + 10)
   canvas.fillStyle = palette.line
   canvas.fillRect(0, lanesTop - 3, width, 1)
 }
 
 /** Draws the fault labels, node rows and phase labels. */
-const drawNames = (pen: Pen): void => {
+const drawNames = (pen: DrawingContext): void => {
   const { canvas, scene, geometry, palette } = pen
   canvas.font = SMALL_FONT
   canvas.fillStyle = palette.text
   scene.timeline.faults.forEach((fault, at) => {
-    const from = Math.max(GUTTER, xOf(geometry, fault.fromNs))
-    const to = Math.min(geometry.width, xOf(geometry, fault.toNs))
+    const from = Math.max(GUTTER, timeToX(geometry, fault.fromNs))
+    const to = Math.min(geometry.width, timeToX(geometry, fault.toNs))
     const missing = fault.installed ? (fault.shown ? '' : ' (not shown)') : ' (not installed)'
     const text = fitText(pen, `${fault.name} · ${fault.targets}${missing}`, to - from - 8)
     canvas.fillText(text, from + 5, FAULTS_TOP + (scene.faultLines[at]! + 0.5) * FAULT_LINE + 2)
@@ -172,7 +172,7 @@ const drawNames = (pen: Pen): void => {
     drawNode(pen, node, geometry.nodesTop + at * NODE_ROW)
   })
   canvas.fillStyle = palette.quiet
-  const starts = scene.timeline.phases.map(({ timeNs }) => xOf(geometry, timeNs) + 4)
+  const starts = scene.timeline.phases.map(({ timeNs }) => timeToX(geometry, timeNs) + 4)
   scene.timeline.phases.forEach(({ phase }, at) => {
     const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
     if (canvas.measureText(phase).width < room)

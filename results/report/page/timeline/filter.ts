@@ -14,7 +14,7 @@ type Test = (place: number) => boolean
  * Returns a mask of the matching operations, or undefined if the filter is empty. O(operations).
  * @param texts a mask of the strings that contain the filter's query
  */
-export const matching = (
+export const matchOperations = (
   operations: Operations,
   filter: Filter,
   texts: Uint8Array,
@@ -72,7 +72,7 @@ const queryTest = (operations: Operations, query: string, texts: Uint8Array): Te
 }
 
 /** Returns the history's first `limit` distinct keys as text. O(operations). */
-export const keysOf = (operations: Operations, limit: number): readonly string[] => {
+export const listDistinctKeys = (operations: Operations, limit: number): readonly string[] => {
   const cells = new Set(operations.columns.key)
   cells.delete(NOTHING)
   return [...cells].slice(0, limit).map((cell) => operations.text(cell))

@@ -30,7 +30,7 @@ export interface Geometry extends Heights {
   readonly scroll: number
 }
 
-export const heights = ({ rows, nodes, faultLines }: Scene): Heights => {
+export const computeHeights = ({ rows, nodes, faultLines }: Scene): Heights => {
   const lanes = Math.max(1, rows.length)
   const fitting = Math.floor(LANES_HEIGHT_MAX / lanes)
   const laneHeight = Math.max(LANE_HEIGHT.least, Math.min(LANE_HEIGHT.most, fitting))
@@ -47,19 +47,19 @@ export const heights = ({ rows, nodes, faultLines }: Scene): Heights => {
   }
 }
 
-export const geometryOf = (
+export const computeGeometry = (
   scene: Scene,
   width: number,
   window: Window,
   scroll: number,
-): Geometry => ({ ...heights(scene), width, window, scroll })
+): Geometry => ({ ...computeHeights(scene), width, window, scroll })
 
 /** Converts a time to an x coordinate. */
-export const xOf = ({ width, window }: Geometry, ns: number): number =>
+export const timeToX = ({ width, window }: Geometry, ns: number): number =>
   GUTTER + ((ns - window.from) / (window.to - window.from)) * (width - GUTTER)
 
 /** Converts an x coordinate to a time. */
-export const nsAt = ({ width, window }: Geometry, x: number): number =>
+export const xToTime = ({ width, window }: Geometry, x: number): number =>
   window.from + ((x - GUTTER) / (width - GUTTER)) * (window.to - window.from)
 
 /** The top of a row of operations. */

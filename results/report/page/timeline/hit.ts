@@ -1,6 +1,6 @@
 /** Hit testing: finds the operation, fault or node at a point on the timeline. */
 import type { FaultView } from '../../run-events.ts'
-import { FAULT_LINE, FAULTS_TOP, type Geometry, GUTTER, NODE_ROW, nsAt } from './geometry.ts'
+import { FAULT_LINE, FAULTS_TOP, type Geometry, GUTTER, NODE_ROW, xToTime } from './geometry.ts'
 import type { NodeRow, Scene } from './scene.ts'
 
 export type Hit =
@@ -16,8 +16,8 @@ export const hitAt = (scene: Scene, geometry: Geometry, x: number, y: number): H
   if (x < GUTTER || y < FAULTS_TOP) return undefined
   const { nodesTop, lanesTop, laneHeight, scroll } = geometry
   const { faults } = scene.timeline
-  const ns = nsAt(geometry, x)
-  const pixelNs = nsAt(geometry, x + 1) - ns
+  const ns = xToTime(geometry, x)
+  const pixelNs = xToTime(geometry, x + 1) - ns
   const isActive = ({ fromNs, toNs }: FaultView) =>
     fromNs <= ns + FAULT_REACH * pixelNs && ns - FAULT_REACH * pixelNs <= toNs
   if (y >= nodesTop && y < lanesTop) {

@@ -20,7 +20,7 @@ export interface Lanes {
  * O(operations).
  * @param threads the number of client threads; if unknown, a new process takes over any free lane
  */
-export const lanesOf = (
+export const assignLanes = (
   operations: Operations,
   threads: number | undefined,
   endNs: number,

@@ -49,8 +49,8 @@ export const Minimap = ({ scene, view }: { readonly scene: Scene; readonly view:
         if (dragStart.current === undefined) return
         const { ns, moved } = dragStart.current
         const now = nsOf(event)
-        if (moved === undefined) view.look({ from: Math.min(ns, now), to: Math.max(ns, now) })
-        else view.look({ from: moved.from + now - ns, to: moved.to + now - ns })
+        if (moved === undefined) view.setWindow({ from: Math.min(ns, now), to: Math.max(ns, now) })
+        else view.setWindow({ from: moved.from + now - ns, to: moved.to + now - ns })
       }}
       onPointerUp={() => {
         dragStart.current = undefined

@@ -16,11 +16,11 @@ export const jumpToOperation = (view: View, { columns }: Operations, place: numb
   const took = Number.isFinite(end) ? end - start : 0
   const span = Math.max(took * 1.5, Math.min(to - from, Math.max(took, 1e5) * CLOSE))
   if (start >= from && start <= to && span >= to - from) return
-  view.look({ from: start + (took - span) / 2, to: start + (took + span) / 2 })
+  view.setWindow({ from: start + (took - span) / 2, to: start + (took + span) / 2 })
 }
 
 /** Returns the next (`step` 1) or previous (-1) operation that matches the filter, or NONE. */
-export const neighbour = (
+export const findAdjacentOperation = (
   { operations, matches, lanes }: Scene,
   place: number,
   step: 1 | -1,
@@ -33,7 +33,7 @@ export const neighbour = (
 }
 
 /** Returns the row of the shown operation that starts nearest to `ns`, or NONE. */
-export const nearest = ({ index, rows }: Scene, ns: number): number => {
+export const findNearestOperation = ({ index, rows }: Scene, ns: number): number => {
   const candidates = rows.flatMap(({ lane }) => {
     const [start, end] = [index.starts[lane]!, index.starts[lane + 1]!]
     const at = index.after(lane, ns, start)
@@ -50,7 +50,7 @@ export const firstViolation = (
   { violations }: Pick<TimelineData, 'violations'>,
 ): readonly number[] =>
   violations
-    .map(({ ops }) => ops.map((op) => operations.placeOf(op)).filter((place) => place !== NONE))
+    .map(({ ops }) => ops.map((op) => operations.findRow(op)).filter((place) => place !== NONE))
     .filter((places) => places.length > 0)
     .sort((a, b) => Math.max(...a) - Math.max(...b))[0] ?? []
 
@@ -72,6 +72,6 @@ export const showViolation = (
   else {
     const margin = Math.max((end - start) / 5, 1e6)
     view.select(index[last]!)
-    view.look({ from: start - margin, to: end + margin })
+    view.setWindow({ from: start - margin, to: end + margin })
   }
 }

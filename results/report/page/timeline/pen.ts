@@ -3,7 +3,7 @@ import type { Palette } from '../canvas.ts'
 import { type Geometry, rowTop } from './geometry.ts'
 import type { LaneRow, Scene } from './scene.ts'
 
-export interface Pen {
+export interface DrawingContext {
   readonly canvas: CanvasRenderingContext2D
   readonly scene: Scene
   readonly geometry: Geometry
@@ -14,8 +14,8 @@ export const NAMES_FONT = '12px system-ui, sans-serif'
 export const SMALL_FONT = '11px system-ui, sans-serif'
 
 /** Clips `draw` to the rectangle from (`left`, `top`) to `right` and the bottom of the canvas. */
-export const clipped = (
-  { canvas, geometry }: Pen,
+export const drawClipped = (
+  { canvas, geometry }: DrawingContext,
   left: number,
   top: number,
   draw: () => void,
@@ -30,7 +30,7 @@ export const clipped = (
 }
 
 /** Returns the visible rows with their indexes and y coordinates. */
-export const visibleRows = ({ scene, geometry }: Pen) => {
+export const visibleRows = ({ scene, geometry }: DrawingContext) => {
   const { scroll, laneHeight, height } = geometry
   const first = Math.max(0, Math.floor(scroll / laneHeight))
   const rows: (LaneRow & { readonly row: number; readonly top: number })[] = []
@@ -41,7 +41,7 @@ export const visibleRows = ({ scene, geometry }: Pen) => {
 
 /** Vertical lines from `top` to the bottom of the picture. */
 export const drawVerticalLines = (
-  { canvas, geometry }: Pen,
+  { canvas, geometry }: DrawingContext,
   places: readonly number[],
   top: number,
   dash: readonly number[] = [],
@@ -58,7 +58,7 @@ export const drawVerticalLines = (
 }
 
 /** Truncates text to about `room` px. */
-export const fitText = ({ canvas }: Pen, text: string, room: number): string => {
+export const fitText = ({ canvas }: DrawingContext, text: string, room: number): string => {
   if (room < 12) return ''
   const { width } = canvas.measureText(text)
   if (width <= room) return text
@@ -68,7 +68,7 @@ export const fitText = ({ canvas }: Pen, text: string, room: number): string => 
 
 /** Draws text with an outline, so that it is readable on any background. */
 export const writeOutlined = (
-  { canvas, palette }: Pen,
+  { canvas, palette }: DrawingContext,
   text: string,
   x: number,
   y: number,

@@ -6,7 +6,14 @@ import { NONE } from '../../operations/operations.ts'
 import { onResizeOrThemeChange, palette } from '../canvas.ts'
 import type { View, Window } from '../view-state.ts'
 import { drawTimeline } from './draw.ts'
-import { type Geometry, GUTTER, geometryOf, heights, nsAt, rowTop } from './geometry.ts'
+import {
+  computeGeometry,
+  computeHeights,
+  type Geometry,
+  GUTTER,
+  rowTop,
+  xToTime,
+} from './geometry.ts'
 import { type Hit, hitAt } from './hit.ts'
 import type { Scene } from './scene.ts'
 
@@ -60,7 +67,7 @@ export class TimelineCanvas {
 
   show(scene: Scene): void {
     this.scene = scene
-    const { height, whole } = heights(scene)
+    const { height, whole } = computeHeights(scene)
     this.host.frame.style.setProperty('height', `${height}px`)
     this.host.spacer.style.setProperty('height', `${whole}px`)
     this.draw()
@@ -91,7 +98,7 @@ export class TimelineCanvas {
 
   private get geometry(): Geometry {
     const { frame, view } = this.host
-    return geometryOf(this.scene!, frame.clientWidth, view.state.window, frame.scrollTop)
+    return computeGeometry(this.scene!, frame.clientWidth, view.state.window, frame.scrollTop)
   }
 
   private draw(): void {
@@ -144,7 +151,7 @@ export class TimelineCanvas {
     this.point(undefined, 0, 0)
     const { from, to } = drag.window
     const ns = (by / (this.geometry.width - GUTTER)) * (to - from)
-    this.host.view.look({ from: from + ns, to: to + ns })
+    this.host.view.setWindow({ from: from + ns, to: to + ns })
   }
 
   private endDrag(event: PointerEvent): void {
@@ -164,6 +171,6 @@ export class TimelineCanvas {
   }
 
   private nsOf({ offsetX }: MouseEvent): number {
-    return nsAt(this.geometry, Math.max(GUTTER, offsetX))
+    return xToTime(this.geometry, Math.max(GUTTER, offsetX))
   }
 }

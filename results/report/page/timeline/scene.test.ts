@@ -2,12 +2,20 @@ import { expect, test } from 'vitest'
 import { History } from '../../../../checkers/core/history/history.ts'
 import { pageData } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
-import { operationsOf } from '../../testing/operations.ts'
+import { roundTripOperations } from '../../testing/operations.ts'
 import { describeHit } from './describe.ts'
-import { FAULTS_TOP, GUTTER, geometryOf, heights, nsAt, rowTop, xOf } from './geometry.ts'
+import {
+  computeGeometry,
+  computeHeights,
+  FAULTS_TOP,
+  GUTTER,
+  rowTop,
+  timeToX,
+  xToTime,
+} from './geometry.ts'
 import { hitAt } from './hit.ts'
-import { lanesOf } from './lanes.ts'
-import { sceneOf } from './scene.ts'
+import { assignLanes } from './lanes.ts'
+import { buildScene } from './scene.ts'
 
 const sample = sampleRun('set')
 const clock = (second: number, offsets: Readonly<Record<string, number>>) => ({
@@ -24,14 +32,14 @@ const history = History.from(
   ].toSorted((a, b) => a.time - b.time),
 )
 const page = pageData({ ...sample, history })
-const operations = operationsOf(history)
+const operations = roundTripOperations(history)
 const { timeline, clocks } = page
-const lanes = lanesOf(operations, timeline.threads, timeline.endNs)
-const scene = sceneOf({ operations, lanes, matches: undefined, timeline, clocks })
-const geometry = geometryOf(scene, 1000, { from: 0, to: timeline.endNs }, 0)
+const lanes = assignLanes(operations, timeline.threads, timeline.endNs)
+const scene = buildScene({ operations, lanes, matches: undefined, timeline, clocks })
+const geometry = computeGeometry(scene, 1000, { from: 0, to: timeline.endNs }, 0)
 
 const textAt = (seconds: number, y: number): string => {
-  const hit = hitAt(scene, geometry, xOf(geometry, seconds * 1e9), y)
+  const hit = hitAt(scene, geometry, timeToX(geometry, seconds * 1e9), y)
   return hit === undefined ? 'nothing' : describeHit(scene, hit).join('\n')
 }
 const nodeY = (at: number) => geometry.nodesTop + at * 22 + 11
@@ -67,7 +75,7 @@ test('overlapping faults get separate label lines, up to three', () => {
   ] as const
   const faults = spans.map(([fromNs, toNs]) => ({ ...fault!, fromNs: fromNs!, toNs: toNs! }))
   const crowded = { ...timeline, faults }
-  const { faultLines } = sceneOf({ ...scene, timeline: crowded, clocks })
+  const { faultLines } = buildScene({ ...scene, timeline: crowded, clocks })
   expect(faultLines).toEqual([0, 1, 2, 2, 0, 0])
 })
 
@@ -77,10 +85,10 @@ test('hit testing finds the fault or operation drawn at a point', () => {
   const { columns } = operations
   for (const place of [0, 17, 400, operations.length - 1]) {
     const from = columns.from[place]!
-    const close = geometryOf(scene, 1000, { from: from - 5e6, to: from + 5e6 }, 0)
+    const close = computeGeometry(scene, 1000, { from: from - 5e6, to: from + 5e6 }, 0)
     const y = rowTop(close, scene.rowOf(place)!) + close.laneHeight / 2
-    const x = xOf(close, from) + 1
-    expect(nsAt(close, x - 1)).toBeCloseTo(from, -1)
+    const x = timeToX(close, from) + 1
+    expect(xToTime(close, x - 1)).toBeCloseTo(from, -1)
     expect(hitAt(scene, close, x, y)).toEqual({ kind: 'operation', place })
   }
 })
@@ -88,8 +96,8 @@ test('hit testing finds the fault or operation drawn at a point', () => {
 test('lanes that a filter leaves empty take no room', () => {
   const matches = new Uint8Array(operations.length)
   matches[3] = 1
-  const one = sceneOf({ ...scene, matches, clocks })
+  const one = buildScene({ ...scene, matches, clocks })
   expect(one.rows.map(({ lane }) => lane)).toEqual([lanes.laneOf[3]])
   expect(one.rowOf(3)).toBe(0)
-  expect(heights(one).height).toBeLessThan(heights(scene).height)
+  expect(computeHeights(one).height).toBeLessThan(computeHeights(scene).height)
 })

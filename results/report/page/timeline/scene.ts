@@ -43,14 +43,14 @@ export interface Scene extends Omit<SceneInput, 'clocks'> {
   rowOf(place: number): number | undefined
 }
 
-export const sceneOf = ({ clocks, ...input }: SceneInput): Scene => {
+export const buildScene = ({ clocks, ...input }: SceneInput): Scene => {
   const { operations, lanes, matches, timeline } = input
   const index = new LaneIndex(operations, lanes, matches)
   const rows = lanes.processes.flatMap((processes, lane) =>
     index.starts[lane + 1]! > index.starts[lane]! ? [{ lane, name: laneName(processes) }] : [],
   )
   const rowOfLane = new Map(rows.map(({ lane }, row) => [lane, row]))
-  const proving = timeline.violations.flatMap(({ ops }) => ops.map((op) => operations.placeOf(op)))
+  const proving = timeline.violations.flatMap(({ ops }) => ops.map((op) => operations.findRow(op)))
   return {
     ...input,
     index,

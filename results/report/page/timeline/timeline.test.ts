@@ -2,11 +2,11 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import { findTexts, type Operations } from '../../operations/operations.ts'
-import { operationsOf } from '../../testing/operations.ts'
+import { roundTripOperations } from '../../testing/operations.ts'
 import { digitsFor, ticks } from './axis.ts'
-import { matching } from './filter.ts'
+import { matchOperations } from './filter.ts'
 import { LaneIndex } from './lane-index.ts'
-import { laneName, lanesOf } from './lanes.ts'
+import { assignLanes, laneName } from './lanes.ts'
 import { firstViolation } from './navigate.ts'
 
 const THREADS = 4
@@ -40,14 +40,14 @@ const runs = fc
         events.push({ ...common, type: end, value, time, ...(end === 'fail' && { error: 'E7' }) })
       if (end === 'info') process[thread]! += THREADS
     }
-    return { operations: operationsOf(History.from(events)), endNs: time + 1 }
+    return { operations: roundTripOperations(History.from(events)), endNs: time + 1 }
   })
 
 describe('lanes', () => {
   test('follow the threads and have no overlapping bars, with or without a known thread count', () => {
     fc.assert(
       fc.property(runs, fc.constantFrom(THREADS, undefined), ({ operations, endNs }, threads) => {
-        const { laneOf, processes, until } = lanesOf(operations, threads, endNs)
+        const { laneOf, processes, until } = assignLanes(operations, threads, endNs)
         const { process, from } = operations.columns
         const last = new Map<number, number>()
         for (let place = 0; place < operations.length; place++) {
@@ -82,7 +82,7 @@ test('range queries and prefix sums of the lane index match a linear scan', () =
       fc.integer({ min: 0, max: 50 }),
       fc.array(fc.boolean(), { minLength: 60, maxLength: 60 }),
       ({ operations, endNs }, from, span, shown) => {
-        const lanes = lanesOf(operations, THREADS, endNs)
+        const lanes = assignLanes(operations, THREADS, endNs)
         const matches = Uint8Array.from({ length: operations.length }, (_, at) => Number(shown[at]))
         const index = new LaneIndex(operations, lanes, matches)
         const to = from + span
@@ -111,9 +111,9 @@ test('range queries and prefix sums of the lane index match a linear scan', () =
 })
 
 describe('a filter', () => {
-  const found = (operations: Operations, filter: Parameters<typeof matching>[1]) => {
+  const found = (operations: Operations, filter: Parameters<typeof matchOperations>[1]) => {
     const texts = findTexts(textData(textsOf(operations)), filter.query ?? '')
-    const matches = matching(operations, filter, texts)
+    const matches = matchOperations(operations, filter, texts)
     return Array.from({ length: operations.length }, (_, at) => at).filter(
       (at) => matches?.[at] !== 0,
     )
@@ -177,7 +177,7 @@ test('the first violation is the one whose last operation came first', () => {
     { type: 'invoke', process, f: 'read', value: null },
     { type: 'ok', process, f: 'read', value: 1 },
   ]
-  const operations = operationsOf(History.from([...call(0), ...call(1), ...call(0)]))
+  const operations = roundTripOperations(History.from([...call(0), ...call(1), ...call(0)]))
   const timeline = {
     violations: [
       { type: 'a', ops: [0, 4] },

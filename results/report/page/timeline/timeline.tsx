@@ -13,12 +13,18 @@ import type { PanelProps, RunData } from '../run-data.ts'
 import { type Filter, useView, type View } from '../view-state.ts'
 import { describeHit, describeOperation } from './describe.ts'
 import { FaultDetails, OperationDetails } from './details.tsx'
-import { matching } from './filter.ts'
-import { lanesOf } from './lanes.ts'
+import { matchOperations } from './filter.ts'
+import { assignLanes } from './lanes.ts'
 import { Minimap } from './minimap.tsx'
-import { firstViolation, jumpToOperation, nearest, neighbour, showViolation } from './navigate.ts'
+import {
+  findAdjacentOperation,
+  findNearestOperation,
+  firstViolation,
+  jumpToOperation,
+  showViolation,
+} from './navigate.ts'
 import { TimelineCanvas } from './picture.ts'
-import { type Scene, sceneOf } from './scene.ts'
+import { buildScene, type Scene } from './scene.ts'
 import { Toolbar } from './toolbar.tsx'
 import { VisibleTable } from './visible-table.tsx'
 
@@ -55,18 +61,20 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
   const op = useView(view, (state) => state.op)
   const [fault, setFault] = useState<FaultView>()
   const { threads, endNs } = timeline
-  const lanes = useMemo(() => lanesOf(operations, threads, endNs), [operations, timeline])
+  const lanes = useMemo(() => assignLanes(operations, threads, endNs), [operations, timeline])
   const matches = useMatches(data, operations, filter)
   const scene = useMemo(
-    () => sceneOf({ operations, lanes, matches, timeline, clocks }),
+    () => buildScene({ operations, lanes, matches, timeline, clocks }),
     [operations, lanes, matches, timeline, clocks],
   )
-  const selected = op === undefined ? NONE : operations.placeOf(op)
+  const selected = op === undefined ? NONE : operations.findRow(op)
   const violation = useMemo(() => firstViolation(operations, timeline), [operations, timeline])
   const step = (by: 1 | -1, among: 'all' | 'lane') => {
     const { from, to } = view.state.window
     const place =
-      selected === NONE ? nearest(scene, (from + to) / 2) : neighbour(scene, selected, by, among)
+      selected === NONE
+        ? findNearestOperation(scene, (from + to) / 2)
+        : findAdjacentOperation(scene, selected, by, among)
     if (place === NONE) return
     setFault(undefined)
     jumpToOperation(view, operations, place)
@@ -131,7 +139,7 @@ const useMatches = (
     let isCurrent = true
     const find = async () => {
       const texts = await data.search(filter.query ?? '')
-      if (isCurrent) setMatches(matching(operations, filter, texts))
+      if (isCurrent) setMatches(matchOperations(operations, filter, texts))
     }
     if (Object.keys(filter).length === 0) setMatches(undefined)
     else void find()
@@ -219,7 +227,8 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
     p: () => onStep(-1, 'all'),
     N: () => onStep(1, 'lane'),
     P: () => onStep(-1, 'lane'),
-    Enter: () => onPick(nearest(scene, (view.state.window.from + view.state.window.to) / 2)),
+    Enter: () =>
+      onPick(findNearestOperation(scene, (view.state.window.from + view.state.window.to) / 2)),
     v: onViolation,
     Escape: () => view.select(undefined),
   }

@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks'
 import { formatCount } from '../../text.ts'
 import { OUTCOMES, SearchField, Select } from '../elements.tsx'
 import { type Filter, useView, type View } from '../view-state.ts'
-import { keysOf } from './filter.ts'
+import { listDistinctKeys } from './filter.ts'
 import type { Scene } from './scene.ts'
 
 const KEYS_MAX = 200
@@ -19,10 +19,10 @@ interface ToolbarProps {
 export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
   const filter = useView(view, (state) => state.filter)
   const { operations, index, matches } = scene
-  const keys = useMemo(() => keysOf(operations, KEYS_MAX), [operations])
+  const keys = useMemo(() => listDistinctKeys(operations, KEYS_MAX), [operations])
   const change = (name: keyof Filter, value: string | number) => {
     const { [name]: _, ...others } = filter
-    view.narrow(value === '' ? others : { ...others, [name]: value })
+    view.setFilter(value === '' ? others : { ...others, [name]: value })
   }
   const choices = { f: operations.fs, node: operations.nodes, outcome: OUTCOMES }
   const total = `${formatCount(operations.length)} operations`
@@ -31,7 +31,7 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
     ['Next operation', '›', () => onStep(1)],
     ['Zoom out', '−', () => view.zoom(2)],
     ['Zoom in', '+', () => view.zoom(1 / 2)],
-    ['Show the whole run', '↔', () => view.look(view.whole)],
+    ['Show the whole run', '↔', () => view.setWindow(view.whole)],
   ]
   return (
     <div class="timeline-tools" role="toolbar" aria-label="Timeline">
@@ -85,7 +85,7 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
         {matches === undefined ? total : `${formatCount(index.places.length)} of ${total}`}
       </span>
       {matches === undefined ? null : (
-        <button type="button" onClick={() => view.narrow({})}>
+        <button type="button" onClick={() => view.setFilter({})}>
           Show all
         </button>
       )}
