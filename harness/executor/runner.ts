@@ -1,7 +1,7 @@
 /** The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its children. */
 import type { ChildProcess } from 'node:child_process'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
-import { duration } from '../../results/report/text.ts'
+import { formatDuration } from '../../results/report/text.ts'
 import { monotonicMs } from '../clock.ts'
 import { forkHelper, killTree } from '../platform.ts'
 import { backends } from '../run/backends.ts'
@@ -74,7 +74,7 @@ export class RunnerProcess {
       killer ??= setTimeout(() => killTree(this.child), this.graceMs)
     }
     const interrupt = (): void => stop(INTERRUPTION)
-    const message = `the run did not end within ${duration(deadlineMs)}`
+    const message = `the run did not end within ${formatDuration(deadlineMs)}`
     const timer = setTimeout(() => stop({ code: 'run-timeout', message }), deadlineMs)
     signal.addEventListener('abort', interrupt)
     this.job = job

@@ -19,7 +19,7 @@ const OPTIONS = { level: 4, memLevel: 7 }
 const compress = promisify(gzip)
 
 /** Yields one `<script>` element per piece. Passes each piece's encoded size back to its iterator through `next`. */
-export async function* attachmentBlocks(attachments: Attachments): AsyncGenerator<string> {
+export async function* encodeAttachments(attachments: Attachments): AsyncGenerator<string> {
   for (const [name, pieces] of Object.entries(attachments)) {
     const iterator = pieces[Symbol.iterator]()
     let piece = iterator.next()

@@ -21,22 +21,28 @@ import {
   type ReportInput,
 } from './findings.ts'
 import { collectVerdictNotes, summarizeLevels } from './first-screen.ts'
-import { formatPromise, found, headline, type Tone } from './headline.ts'
+import { formatPromise, headline, listFindingSummaries, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
-import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
+import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
-import { buildProof, operationCells, operationHeaders, operationView, type Proof } from './proof.ts'
-import { proofContext } from './proof-context.ts'
+import {
+  buildProof,
+  formatOperationCells,
+  operationHeaders,
+  operationView,
+  type Proof,
+} from './proof.ts'
+import { describeProofContext } from './proof-context.ts'
 import { selectProofLines } from './proof-logs.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
 import {
   countLeadingSpaces,
-  duration,
   formatCount,
+  formatDuration,
+  formatSeconds,
   pluralize,
   printableLine,
-  seconds,
 } from './text.ts'
 
 export interface ConsoleReport {
@@ -140,7 +146,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
   return [
     ...labelled('tested', run === undefined ? [] : [describeRun(run)]),
     ...labelled('promised', [formatPromise(findings)]),
-    ...labelled('found', found(findings)),
+    ...labelled('found', listFindingSummaries(findings)),
     ...labelled(
       'level',
       isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : [],
@@ -170,7 +176,7 @@ const proofLines = (found: Proof): readonly string[] => {
     ...(hasNumbers ? [number] : []),
     ...(hasRealTime ? cells : cells.slice(1, -1)),
   ]
-  const rows = operations.map((one) => row(String(one.index), operationCells(one, digits)))
+  const rows = operations.map((one) => row(String(one.index), formatOperationCells(one, digits)))
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
     ...textTable(row('operation', operationHeaders), rows, { width: WIDTH }),
@@ -192,7 +198,7 @@ const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
 }
 
 const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
-  const { heading, faults, quiet, leaderChanges } = proofContext(found, isRecorded)
+  const { heading, faults, quiet, leaderChanges } = describeProofContext(found, isRecorded)
   const more = faults.length - FAULTS_MAX
   return [
     ...(faults.length === 0 ? [] : [heading]),
@@ -216,7 +222,7 @@ const wholeRunLines = (
   const calls = run?.schedule.calls?.length
   if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX) return undefined
   const operations = [...history.operations()].slice(0, calls).map((one) => {
-    const [, process, f, key, value, outcome, node, took] = operationCells(
+    const [, process, f, key, value, outcome, node, took] = formatOperationCells(
       operationView(one, VALUE_WIDTH),
       3,
     )
@@ -235,14 +241,14 @@ const wholeRunLines = (
     .map(({ at = 0, node, text }) => ({ at, text: `${node} prints: ${text}` }))
   const rows = [...operations, ...faults, ...(printed.length > WHOLE_RUN_MAX ? [] : printed)]
     .toSorted((a, b) => a.at - b.at)
-    .map(({ at, text }) => `${seconds(at, 3)} s  ${text}`)
+    .map(({ at, text }) => `${formatSeconds(at, 3)} s  ${text}`)
   return ['the whole run, without its final reads', ...rows.flatMap((row) => indented(row, 2))]
 }
 
 const printedLines = ({ span }: Proof, logs: readonly NodeLog[]): readonly string[] => {
   const printed = selectProofLines(span, logs)
   if (printed.length === 0) return []
-  const rows = printed.map(({ at, node, text }) => `${seconds(at!, 3)} s  ${node}  ${text}`)
+  const rows = printed.map(({ at, node, text }) => `${formatSeconds(at!, 3)} s  ${node}  ${text}`)
   return ['what the nodes printed meanwhile', ...rows.flatMap((row) => indented(row, 2))]
 }
 
@@ -268,14 +274,14 @@ const numberLines = (findings: ReportInput): readonly string[] => {
     ...(isKnown ? [countLeaderChanges(events)] : []),
     ...(recoveryMs === undefined || planned === 0
       ? []
-      : [`recovered ${duration(recoveryMs)} after the last heal`]),
+      : [`recovered ${formatDuration(recoveryMs)} after the last heal`]),
   ]
-  const rows = kindRows(measures)
+  const rows = formatOutcomeRows(measures)
   return [
-    ...(rows.length === 0 ? [] : textTable(kindHeaders, rows, { width: WIDTH })),
+    ...(rows.length === 0 ? [] : textTable(outcomeTableHeaders, rows, { width: WIDTH })),
     ...(facts.length === 0 ? [] : indented(facts.join(', '), 2)),
     ...availabilityTexts(verdict).flatMap((text) => indented(text, 2)),
-    ...performanceFacts(verdict).flatMap(({ name, text }) => indented(`${name}: ${text}`, 2)),
+    ...listPerformanceFigures(verdict).flatMap(({ name, text }) => indented(`${name}: ${text}`, 2)),
   ]
 }
 
@@ -307,7 +313,9 @@ const availabilityTexts = ({ checkers }: VerdictRecord): readonly string[] => {
     const [ratio, gapMs] = [stats[`answered.${period}`], stats[`gapMs.${period}`]]
     if (typeof ratio !== 'number') return []
     const percent = `${Math.floor(ratio * 1000) / 10} %${hadFaults ? ` ${description}` : ''}`
-    return [typeof gapMs === 'number' ? `${percent} (longest gap ${duration(gapMs)})` : percent]
+    return [
+      typeof gapMs === 'number' ? `${percent} (longest gap ${formatDuration(gapMs)})` : percent,
+    ]
   })
   return parts.length === 0 ? [] : [`answered ${parts.join(', ')}`]
 }

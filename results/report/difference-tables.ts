@@ -1,9 +1,9 @@
 /** Compares two runs in tables with one column per run. The console and the server's page share these tables. */
 import type { RunDifference } from '../archive/difference.ts'
-import { duration, formatCount, pluralize, printableLine } from './text.ts'
+import { formatCount, formatDuration, pluralize, printableLine } from './text.ts'
 
 /** Each row holds a label, followed by its value in each run. */
-export const differenceTables = (found: RunDifference) =>
+export const buildDifferenceTables = (found: RunDifference) =>
   [
     {
       title: 'found',
@@ -53,7 +53,9 @@ const operationRows = ({ kinds, totals }: RunDifference) => {
     total('leader changes', ({ leaderChanges }) =>
       leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges),
     ),
-    total('recovery', ({ recoveryMs }) => (recoveryMs === undefined ? '-' : duration(recoveryMs))),
+    total('recovery', ({ recoveryMs }) =>
+      recoveryMs === undefined ? '-' : formatDuration(recoveryMs),
+    ),
   ]
 }
 
@@ -63,5 +65,5 @@ const describeKind = (value: RunDifference['kinds'][number]['values'][0]): strin
   const counts = `${formatCount(ok)} ok, ${formatCount(fail)} fail, ${formatCount(info)} info`
   if (latencyMs === undefined) return counts
   const { p50, p99, max } = latencyMs
-  return `${counts}; p50 ${duration(p50)}, p99 ${duration(p99)}, max ${duration(max)}`
+  return `${counts}; p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}, max ${formatDuration(max)}`
 }

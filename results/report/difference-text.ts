@@ -1,7 +1,7 @@
 /** Prints the comparison of two runs on the console: verdicts first, then the plan, then statistics. */
 import chalk from 'chalk'
 import type { RunDifference } from '../archive/difference.ts'
-import { differenceTables } from './difference-tables.ts'
+import { buildDifferenceTables } from './difference-tables.ts'
 import { joinBlocks, textTable } from './terminal.ts'
 import { printableLine } from './text.ts'
 
@@ -12,7 +12,7 @@ export const formatRunDifference = (found: RunDifference, width: number): string
       `${'AB'[at]}  ${chalk.bold(outcome)}  ${printableLine(id, 128)}`,
       ...missing.map((text) => chalk.yellow(`   ${printableLine(text, 400)}`)),
     ]),
-    ...differenceTables(found).map(({ title, rows }) =>
+    ...buildDifferenceTables(found).map(({ title, rows }) =>
       textTable([title, 'A', 'B'], rows, { width, whole: 1 }),
     ),
   ])

@@ -11,13 +11,13 @@
  */
 import type { OperationView, Proof } from './proof.ts'
 import { describeLeaderChange } from './run-events.ts'
-import { printableLine, seconds } from './text.ts'
+import { formatSeconds, printableLine } from './text.ts'
 
 /** The layout of a proof's operations on a time axis. Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
 export type Drawing = NonNullable<ReturnType<typeof layOutProof>>
 
 /** A proof edge between two drawn operations. `from` and `to` are positions in the list of drawn operations. */
-export type DrawnEdge = ReturnType<typeof drawnEdges>[number]
+export type DrawnEdge = ReturnType<typeof selectDrawnEdges>[number]
 
 /**
  * Lays out a proof for drawing.
@@ -71,9 +71,9 @@ export const layOutProof = (found: Proof, contradicting?: number) => {
     })),
     ticks: [...new Set(ends)]
       .sort((a, b) => a - b)
-      .map((ns) => ({ at: place(ns), label: `${seconds(ns, digits)} s` })),
+      .map((ns) => ({ at: place(ns), label: `${formatSeconds(ns, digits)} s` })),
     before: realTimeOrder(operations),
-    edges: drawnEdges(
+    edges: selectDrawnEdges(
       anomaly.edges ?? [],
       operations.map(({ index }) => index),
     ),
@@ -81,7 +81,7 @@ export const layOutProof = (found: Proof, contradicting?: number) => {
 }
 
 /** Keeps the edges that have both ends in the drawing. @param indexes the `index` of each drawn operation */
-export const drawnEdges = (
+export const selectDrawnEdges = (
   edges: NonNullable<Proof['anomaly']['edges']>,
   indexes: readonly number[],
 ) =>

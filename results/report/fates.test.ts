@@ -4,7 +4,7 @@ import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { setChecker } from '../../checkers/data-types/set/index.ts'
 import type { VerdictRecord } from '../run.ts'
-import { FATES, type FatePlot, fatePlot } from './fates.ts'
+import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
 const verdictOf = (
   checkers: VerdictRecord['checkers'],
@@ -63,7 +63,7 @@ describe('in a set workload', () => {
       ...keyed('x', call(3, 'read', null, 'ok', [1])),
       ...keyed('y', call(3, 'read', null, 'ok', [])),
     ])
-    expect(fatePlot(history, ofSet)!.rows).toMatchObject([
+    expect(buildFatePlot(history, ofSet)!.rows).toMatchObject([
       { element: 'y: 1', fate: 'lost', op: 2, addedS: 0.2 },
       { element: 'x: 1', fate: 'kept', op: 0, firstSeenS: 0.5 },
     ])
@@ -75,11 +75,11 @@ describe('in a set workload', () => {
       ...call(1, 'read', null, 'ok', [], 'n2'),
       ...call(0, 'read', null, 'ok', [1], 'n1'),
     ])
-    expect(fateOf(fatePlot(history, ofSet)!, 1)).toBe('divergent')
+    expect(fateOf(buildFatePlot(history, ofSet)!, 1)).toBe('divergent')
   })
 
   test('lost elements are listed before kept ones, and failed adds that were never read are omitted', () => {
-    const plot = fatePlot(history, ofSet)!
+    const plot = buildFatePlot(history, ofSet)!
     expect(plot.rows.map(({ element, fate }) => [element, fate])).toEqual([
       ['9', 'wrong'],
       ['2', 'lost'],
@@ -98,7 +98,7 @@ describe('in a set workload', () => {
   })
 
   test('the bins count each added element exactly once', () => {
-    const { counts, totals, x } = fatePlot(history, ofSet)!
+    const { counts, totals, x } = buildFatePlot(history, ofSet)!
     for (const fate of FATES) {
       const sum = counts[fate].reduce((total, n) => total + n, 0)
       expect(sum).toBe(fate === 'wrong' ? 0 : totals[fate])
@@ -117,7 +117,7 @@ describe('in a set workload', () => {
         })
         const whole = timed([...events, ...reads])
         const { stats } = setChecker(whole, unlimited)
-        const { totals } = fatePlot(whole, ofSet)!
+        const { totals } = buildFatePlot(whole, ofSet)!
         expect([totals.lost, totals.recovered]).toEqual([stats!.lost, stats!.recovered])
         expect(totals.kept + totals.late).toBe(Number(stats!.acknowledged) - Number(stats!.lost))
       }),
@@ -132,7 +132,7 @@ describe('in other replicated workloads', () => {
   ]
 
   test('an element is kept if the last read at every node has it, and unknown if one lacks it', () => {
-    const plot = fatePlot(
+    const plot = buildFatePlot(
       timed([
         ...call(0, 'add', 1),
         ...call(0, 'add', 2),
@@ -151,16 +151,16 @@ describe('in other replicated workloads', () => {
 
   test('an element is lost only if a checker reports it', () => {
     const history = timed([...call(0, 'add', 1), ...call(0, 'add', 2), ...final([], [])])
-    expect(fateOf(fatePlot(history, ofReplicas)!, 1)).toBe('unknown')
-    const accused = fatePlot(history, verdictOf({ eventual: { valid: false } }, [1]))!
+    expect(fateOf(buildFatePlot(history, ofReplicas)!, 1)).toBe('unknown')
+    const accused = buildFatePlot(history, verdictOf({ eventual: { valid: false } }, [1]))!
     expect([fateOf(accused, 1), fateOf(accused, 2)]).toEqual(['lost', 'unknown'])
   })
 })
 
 test('histories that are not about sets have no fate plot', () => {
-  expect(fatePlot(timed(call(0, 'write', 1)), ofReplicas)).toBeUndefined()
+  expect(buildFatePlot(timed(call(0, 'write', 1)), ofReplicas)).toBeUndefined()
   expect(
-    fatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas),
+    buildFatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas),
   ).toBeUndefined()
-  expect(fatePlot(History.from([]), ofSet)).toBeUndefined()
+  expect(buildFatePlot(History.from([]), ofSet)).toBeUndefined()
 })

@@ -48,7 +48,7 @@ export const FATES = [
 ] as const
 export type Fate = (typeof FATES)[number]
 
-export type FatePlot = NonNullable<ReturnType<typeof fatePlot>>
+export type FatePlot = NonNullable<ReturnType<typeof buildFatePlot>>
 
 const BINS_MAX = 240
 const ROWS_MAX = 500
@@ -56,7 +56,7 @@ const ROWS_MAX = 500
 const ELEMENTS_MAX = 200_000
 
 /** Counts the elements by fate and time of add. Returns undefined for a history without elements. */
-export const fatePlot = (history: History, verdict: VerdictRecord) => {
+export const buildFatePlot = (history: History, verdict: VerdictRecord) => {
   if (history.length === 0) return undefined
   const elements =
     verdict.checkers.set === undefined ? replicatedElements(history, verdict) : setElements(history)

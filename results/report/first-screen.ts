@@ -7,7 +7,13 @@ import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.t
 import type { Placement } from '../run.ts'
 import { suggestNextSteps } from './advice.ts'
 import { describeTestSubject, findVacuity, neverStarted, type ReportInput } from './findings.ts'
-import { formatPromise, found, type Headline, headline, listPassedCheckers } from './headline.ts'
+import {
+  formatPromise,
+  type Headline,
+  headline,
+  listFindingSummaries,
+  listPassedCheckers,
+} from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
 import { printableLine } from './text.ts'
 
@@ -45,7 +51,10 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     promised: formatPromise(findings),
     // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
-    found: isSettled || isViolated || !hasStarted ? found(findings) : listPassedCheckers(findings),
+    found:
+      isSettled || isViolated || !hasStarted
+        ? listFindingSummaries(findings)
+        : listPassedCheckers(findings),
     notes: someLines(collectVerdictNotes(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],

@@ -3,7 +3,7 @@
  * constraint. Edges that only justify the cycle's edges are listed but not drawn.
  */
 import type { Edge } from '../../checkers/core/checker.ts'
-import { drawnEdges } from './drawing.ts'
+import { selectDrawnEdges } from './drawing.ts'
 import type { Proof } from './proof.ts'
 
 export type Graph = NonNullable<ReturnType<typeof buildCycleGraph>>
@@ -30,9 +30,9 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
       const { key, f, value, outcome } = operation
       return { index, name, label: `${key === '' ? '' : `${key}: `}${f} ${value}`, outcome }
     }),
-    cycle: drawnEdges(cycle, indexes),
+    cycle: selectDrawnEdges(cycle, indexes),
     /** Further edges that justify the cycle's edges. */
-    support: drawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes),
+    support: selectDrawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes),
   }
 }
 

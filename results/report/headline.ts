@@ -90,7 +90,7 @@ export const formatPromise = ({ run }: ReportInput): string =>
     : `${printableLine(run.claim.model, 60)}: ${printableLine(run.claim.says, 300)}`
 
 /** Returns the summaries of the anomalies or, if there are none, each checker's result. */
-export const found = (findings: ReportInput): readonly string[] => {
+export const listFindingSummaries = (findings: ReportInput): readonly string[] => {
   const { anomalies, reasons } = findings.verdict
   if (neverStarted(findings)) return []
   const summaries = anomalies

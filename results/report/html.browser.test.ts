@@ -4,10 +4,10 @@ import { History } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
 import { sampleRun } from './sample.test-helper.ts'
-import { type OpenedReport, type OpenReportOptions, reportBrowser } from './testing/browser.ts'
+import { type OpenedReport, type OpenReportOptions, setUpReportBrowser } from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'
 
-const openText = reportBrowser()
+const openText = setUpReportBrowser()
 
 /** Opens a report, and waits until its charts are drawn. */
 const open = async (input: PageInput, opening: OpenReportOptions = {}): Promise<OpenedReport> => {

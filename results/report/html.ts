@@ -3,7 +3,7 @@
  * Content-Security-Policy allows only the page's own script, style and worker. Responses from the system under test are
  * stored in non-executable data blocks and rendered only as text. See `page/run-data.ts` for the page's structure.
  */
-import { attachmentBlocks } from './attachments.ts'
+import { encodeAttachments } from './attachments.ts'
 import { checkInlineCode, contentPolicy, htmlPage } from './html-page.ts'
 import { operationBlocks } from './operations/encode.ts'
 import type { PageFiles } from './page-build.ts'
@@ -20,7 +20,7 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
   const logs = (input.logs ?? []).map(({ lines }) => `${JSON.stringify(lines)}\n`)
   const blocks: string[] = []
   const messages = (input.messages ?? []).map(({ bytes }) => bytes)
-  for await (const block of attachmentBlocks({ operations, logs, messages })) blocks.push(block)
+  for await (const block of encodeAttachments({ operations, logs, messages })) blocks.push(block)
   return htmlPage(
     'schism report',
     files.style,

@@ -14,7 +14,7 @@ import {
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
-import { duration, formatCount, printableLine } from './text.ts'
+import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type Measures = ReturnType<typeof measureHistory>
 
@@ -72,21 +72,29 @@ const quantiles = (latencies: readonly number[]) => {
 }
 
 /** The headers of the table of outcomes and latencies per `f`, on the console and on the page. */
-export const kindHeaders: readonly string[] = ['f', 'ok', 'fail', 'info', 'p50', 'p99', 'max']
+export const outcomeTableHeaders: readonly string[] = [
+  'f',
+  'ok',
+  'fail',
+  'info',
+  'p50',
+  'p99',
+  'max',
+]
 
-export const kindRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
+export const formatOutcomeRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
   kinds.map(({ f, ok, fail, info, latency }) => [
     ...[printableLine(f, 60), formatCount(ok), formatCount(fail), formatCount(info)],
     ...(latency === undefined
       ? ['', '', '']
-      : [duration(latency.p50), duration(latency.p99), duration(latency.max)]),
+      : [formatDuration(latency.p50), formatDuration(latency.p99), formatDuration(latency.max)]),
   ])
 
 /** Returns the performance figures that Maelstrom users optimize, where they were measured. */
-export const performanceFacts = ({ checkers }: VerdictRecord) => {
+export const listPerformanceFigures = ({ checkers }: VerdictRecord) => {
   const stats = checkers.performance?.stats ?? {}
   const stable = ['p50', 'p99', 'max'].map(
-    (one) => `${one} ${duration(Number(stats[`stableMs.${one}`]))}`,
+    (one) => `${one} ${formatDuration(Number(stats[`stableMs.${one}`]))}`,
   )
   return [
     ...('messagesPerOp' in stats

@@ -57,5 +57,5 @@ export const findRelevantSpans = (
 }
 
 /** Returns the last five log lines of up to eight nodes, which often show why a run failed. */
-export const lastLines = (logs: readonly NodeLog[]): readonly LogLine[] =>
+export const selectLastLogLines = (logs: readonly NodeLog[]): readonly LogLine[] =>
   logs.slice(0, 8).flatMap(({ lines }) => lines.slice(-5))

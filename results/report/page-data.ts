@@ -7,18 +7,18 @@ import type { LongestPrefix } from '../../checkers/strong-consistency/linearizab
 import { type BranchesRecord, describeBranches } from '../machine.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
-import { fatePlot } from './fates.ts'
+import { buildFatePlot } from './fates.ts'
 import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from './findings.ts'
 import { buildVerdictOverview } from './first-screen.ts'
 import type { NodeLog } from './log-excerpt.ts'
-import { kindHeaders, kindRows, performanceFacts } from './measure.ts'
+import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
 import type { MessagePiece } from './message-pieces.ts'
-import { lastLines } from './node-logs.ts'
+import { selectLastLogLines } from './node-logs.ts'
 import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
-import { environment, type Fact, listRunSettings, planView } from './plan-view.ts'
+import { buildPlanView, environment, type Fact, listRunSettings } from './plan-view.ts'
 import { selectProofLines } from './proof-logs.ts'
-import { duration, formatCount, printableLine } from './text.ts'
+import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
 
@@ -55,7 +55,7 @@ export const pageData = (input: PageInput) => {
   const proofs = pageProofs(history, verdict, findings.events, replayCommand)
   const [firstProof] = proofs.proofs
   return {
-    ...buildVerdictOverview(findings, lastLines(logs)),
+    ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
     /** The log lines that most likely explain the first proof. */
     proofLines: firstProof === undefined ? [] : selectProofLines(firstProof.span, logs),
@@ -72,8 +72,11 @@ export const pageData = (input: PageInput) => {
     /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
     replicas: buildConvergenceSeries(history, verdict, POINTS_MAX),
     /** The counts of kept and lost elements over time. Undefined if the workload does not add elements. */
-    fates: fatePlot(history, verdict),
-    kinds: { heads: kindHeaders, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
+    fates: buildFatePlot(history, verdict),
+    kinds: {
+      heads: outcomeTableHeaders,
+      rows: formatOutcomeRows(findings.measures).slice(0, KINDS_MAX),
+    },
     errors: groupErrors(history).slice(0, ERRORS_MAX),
     /** Metadata of the node logs. The lines themselves are in the `logs` attachment. */
     logs: logs.map(({ lines, ...log }) => log),
@@ -81,7 +84,7 @@ export const pageData = (input: PageInput) => {
     logsAligned: run?.clockOrigin !== undefined || run?.environment.cluster !== undefined,
     /** The start time, in ns, of each piece of the `messages` attachment. */
     messages: messages.map(({ fromNs }) => fromNs),
-    plan: planView(run),
+    plan: buildPlanView(run),
     settings: listRunSettings(run),
     environment: environment(run),
     stats: hasStarted ? checkerStats(verdict) : [],
@@ -105,8 +108,8 @@ const figures = (findings: ReportInput): readonly Fact[] => {
           { name: 'leader changes', text: changes },
         ]
       : []),
-    ...performanceFacts(findings.verdict),
-    ...(recoveryMs === undefined ? [] : [{ name: 'recovery', text: duration(recoveryMs) }]),
+    ...listPerformanceFigures(findings.verdict),
+    ...(recoveryMs === undefined ? [] : [{ name: 'recovery', text: formatDuration(recoveryMs) }]),
   ]
 }
 

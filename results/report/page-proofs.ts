@@ -6,11 +6,11 @@ import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { layOutProof } from './drawing.ts'
 import { buildCycleGraph } from './graph.ts'
-import { partialView } from './partial-view.ts'
+import { buildPrefixView } from './partial-view.ts'
 import { buildProof } from './proof.ts'
-import { proofContext } from './proof-context.ts'
+import { describeProofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
-import { sessionViews } from './session-view.ts'
+import { buildSessionViews } from './session-view.ts'
 import { countLeadingSpaces, formatCount, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
@@ -34,7 +34,7 @@ export const pageProofs = (
   const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
   return {
     proofs: omitRepeatedContext(shown.map(view)),
-    partial: partial && partialView(history, partial),
+    partial: partial && buildPrefixView(history, partial),
     /** For a register history: the levels that it satisfies and violates, with proofs for the weakest violated ones. */
     placement: placement && {
       strongest: printableLine(placement.strongest),
@@ -78,7 +78,7 @@ const pageProof = (
   const cycle = buildCycleGraph(found)
   const drawn = layOutProof(found, cycle === undefined ? found.wrong : undefined)
   const { edges = [], elements = [], reasoning = [] } = anomaly
-  const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
+  const { heading, faults, quiet, leaderChanges } = describeProofContext(found, events.isRecorded)
   return {
     title: printableLine(anomaly.type, 60),
     /** The checker that found the anomaly. */
@@ -108,13 +108,11 @@ const pageProof = (
               ({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`,
             )
         : [],
-    reasoning: reasoning
-      .slice(0, ELEMENTS_MAX)
-      .map((step) => ({
-        text: printableLine(step.trimStart(), 1000),
-        indent: countLeadingSpaces(step),
-      })),
-    sessions: sessionViews(history, found),
+    reasoning: reasoning.slice(0, ELEMENTS_MAX).map((step) => ({
+      text: printableLine(step.trimStart(), 1000),
+      indent: countLeadingSpaces(step),
+    })),
+    sessions: buildSessionViews(history, found),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => printableLine(String(element), 60)),
     /** The faults and leader changes during the proof, or a note that no fault was active. */
     context: {

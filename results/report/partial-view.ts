@@ -7,14 +7,14 @@ import type { LongestPrefix } from '../../checkers/strong-consistency/linearizab
 import { type OperationView, operationAt, operationView } from './proof.ts'
 import { printableLine } from './text.ts'
 
-export type PartialView = NonNullable<ReturnType<typeof partialView>>
+export type PrefixView = NonNullable<ReturnType<typeof buildPrefixView>>
 
 const STEPS_MAX = 60
 const PENDING_MAX = 40
 const WIDTH = 120
 
 /** Prepares a linearizable prefix for display. Returns undefined if `partial.stuck` is not an operation of the history. */
-export const partialView = (history: History, partial: LongestPrefix) => {
+export const buildPrefixView = (history: History, partial: LongestPrefix) => {
   const view = (index: number): readonly OperationView[] => {
     const operation = operationAt(history, index)
     return operation === undefined ? [] : [operationView(operation, WIDTH)]

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { schedule } from '../schedule.ts'
-import { environment, listRunSettings, planView } from './plan-view.ts'
+import { buildPlanView, environment, listRunSettings } from './plan-view.ts'
 import { sampleRun } from './sample.test-helper.ts'
 
 const { run } = sampleRun('set')
@@ -24,7 +24,7 @@ test('the start and end triggers of episodes are described in words', () => {
     ],
     calls: [{ at: 1, thread: 0, f: 'read', value: null }],
   })
-  const { episodes, more } = planView({ ...run, schedule: planned })!
+  const { episodes, more } = buildPlanView({ ...run, schedule: planned })!
   expect(episodes.rows.map(([, , begins]) => begins)).toEqual([
     '5 s',
     'when 1,000 operations are ok, and 2 s more',
@@ -39,7 +39,7 @@ test('the start and end triggers of episodes are described in words', () => {
 })
 
 test('an imported history has no plan, settings or environment', () => {
-  expect(planView(undefined)).toBeUndefined()
+  expect(buildPlanView(undefined)).toBeUndefined()
   expect([...listRunSettings(undefined), ...environment(undefined)]).toEqual([])
 })
 

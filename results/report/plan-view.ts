@@ -17,7 +17,7 @@ export interface TableData {
 
 const EPISODES_MAX = 500
 
-export const planView = (run: RunRecord | undefined) => {
+export const buildPlanView = (run: RunRecord | undefined) => {
   if (run === undefined) return undefined
   const { episodes, quiet = [], calls = [] } = run.schedule
   const left = episodes.length - EPISODES_MAX

@@ -8,13 +8,13 @@ import { buildReportInput } from './findings.ts'
 import { headline } from './headline.ts'
 import { buildProof, type Proof } from './proof.ts'
 import { describeFault, describeLeaderChange } from './run-events.ts'
-import { pluralize, seconds } from './text.ts'
+import { formatSeconds, pluralize } from './text.ts'
 
 /**
  * Describes the faults and leader changes during a proof. `isRecorded` says whether the history records faults; if it does
  * not, the result never claims that no fault was active.
  */
-export const proofContext = (
+export const describeProofContext = (
   { active, lastBefore, leaderChanges, total, anomaly }: Proof,
   isRecorded: boolean,
 ) => {
@@ -23,7 +23,7 @@ export const proofContext = (
   const before =
     lastBefore === undefined
       ? ''
-      : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${seconds(lastBefore.toNs, 1)} s`
+      : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${formatSeconds(lastBefore.toNs, 1)} s`
   const isQuiet = active.length === 0 && (total > 0 || anomaly.time !== undefined) && isRecorded
   return {
     heading: `faults ${span}`,
@@ -52,7 +52,7 @@ export const summarizeVerdict = (
   if (anomaly === undefined) return { says }
   const { events } = findings
   const found = buildProof(history, anomaly, events, { limit: 1, width: 0 })
-  const { heading, faults, quiet } = proofContext(found, events.isRecorded)
+  const { heading, faults, quiet } = describeProofContext(found, events.isRecorded)
   if (faults.length === 0) return quiet === undefined ? { says } : { says, proofFaults: quiet }
   const names = faults.slice(0, FAULTS_MAX).map((fault) => fault.says)
   const left = faults.length - names.length

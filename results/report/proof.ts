@@ -7,7 +7,7 @@ import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
-import { duration, formatValue, pluralize, printableLine, seconds } from './text.ts'
+import { formatDuration, formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = ReturnType<typeof operationView>
@@ -119,7 +119,7 @@ const findMissing = (
 const digitsFor = (operations: readonly OperationView[]): number => {
   const ends = new Set(operations.flatMap(({ fromNs, toNs }) => [fromNs, toNs ?? fromNs]))
   const areDistinct = (digits: number) =>
-    new Set([...ends].map((ns) => seconds(ns, digits))).size === ends.size
+    new Set([...ends].map((ns) => formatSeconds(ns, digits))).size === ends.size
   return [3, 4, 5].find(areDistinct) ?? 6
 }
 
@@ -152,14 +152,14 @@ export const operationHeaders: readonly string[] = [
   ...['time s', 'process', 'f', 'key', 'value', 'outcome', 'node', 'took'],
 ]
 
-export const operationCells = (
+export const formatOperationCells = (
   { fromNs, toNs, process, f, key, value, outcome, error, node }: OperationView,
   digits: number,
 ): readonly string[] => [
-  ...[seconds(fromNs, digits), String(process), f, key, value],
+  ...[formatSeconds(fromNs, digits), String(process), f, key, value],
   error === '' ? outcome : `${outcome}: ${error}`,
   node,
-  toNs === undefined ? 'never' : duration((toNs - fromNs) / 1e6),
+  toNs === undefined ? 'never' : formatDuration((toNs - fromNs) / 1e6),
 ]
 
 /** Formats a value. A transaction is shown as its micro-operations: `append x 1 · r y [1]`. */

@@ -10,7 +10,7 @@ import {
   readObservations,
   readSkippedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
-import { formatValue, pluralize, printableLine, seconds } from './text.ts'
+import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
 export type FaultView = ReturnType<typeof faultView>
@@ -75,7 +75,7 @@ export const readRunEvents = (history: History): RunEvents => {
     recoveryMs: recoveries.at(-1),
     warnings: seen.flatMap((one) =>
       one.kind === 'warning'
-        ? [`${seconds(one.time, 1)} s: ${printableLine(String(one.message))}`]
+        ? [`${formatSeconds(one.time, 1)} s: ${printableLine(String(one.message))}`]
         : [],
     ),
   }
@@ -87,14 +87,16 @@ export const countLeaderChanges = ({ leaders, leaderChanges }: RunEvents): strin
 
 /** Returns a sentence such as `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
 export const describeLeaderChange = ({ timeNs, from, to, during }: LeaderChange): string =>
-  `leader changed ${from.join(' + ')} → ${to.join(' + ')} at ${seconds(timeNs, 1)} s` +
+  `leader changed ${from.join(' + ')} → ${to.join(' + ')} at ${formatSeconds(timeNs, 1)} s` +
   (during === undefined ? '' : `, during ${during}`)
 
 /** Returns a description such as `partition #2 on n2 (isolate primary) from 24.0 to 30.1 s`. */
 export const describeFault = ({ name, targets, planned, fromNs, healedNs }: FaultView): string => {
   const plan = planned === '' ? '' : ` (${planned})`
-  const from = `${name} on ${targets}${plan} from ${seconds(fromNs, 1)}`
-  return healedNs === undefined ? `${from} s, never healed` : `${from} to ${seconds(healedNs, 1)} s`
+  const from = `${name} on ${targets}${plan} from ${formatSeconds(fromNs, 1)}`
+  return healedNs === undefined
+    ? `${from} s, never healed`
+    : `${from} to ${formatSeconds(healedNs, 1)} s`
 }
 
 /** `partition #2`. Reports number episodes from 1; the history numbers them from 0. */

@@ -2,7 +2,7 @@
 import chalk from 'chalk'
 import type { RunRow } from '../archive/row.ts'
 import { textTable } from './terminal.ts'
-import { duration, formatCount, printableLine } from './text.ts'
+import { formatCount, formatDuration, printableLine } from './text.ts'
 
 /** Formats the runs as table rows that fit `width` columns. */
 export const formatRunList = (rows: readonly RunRow[], width: number): readonly string[] => {
@@ -11,7 +11,7 @@ export const formatRunList = (rows: readonly RunRow[], width: number): readonly 
     verdicts[outcome][0],
     printableLine(faults.join(', '), 200),
     counts === undefined ? '' : formatCount(counts.ok),
-    counts?.p99Ms === undefined ? '' : duration(counts.p99Ms),
+    counts?.p99Ms === undefined ? '' : formatDuration(counts.p99Ms),
     printableLine(says, 200),
   ])
   const heads = ['run', 'verdict', 'faults', 'ok', 'p99', 'found']

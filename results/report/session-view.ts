@@ -10,7 +10,7 @@ const OPERATIONS_MAX = 24
 const WIDTH = 80
 
 /** Returns no sessions unless the proof has a process-order edge. O(events). */
-export const sessionViews = (history: History, { anomaly, operations }: Proof) => {
+export const buildSessionViews = (history: History, { anomaly, operations }: Proof) => {
   if (!anomaly.edges?.some(({ relation }) => relation === 'process')) return []
   const sessions = new Map<number, number[]>()
   for (const { process, index } of operations)

@@ -1,7 +1,7 @@
 import stringWidth from 'string-width'
 import { describe, expect, test } from 'vitest'
 import { textTable, wrap } from './terminal.ts'
-import { duration, formatValue, printableLine } from './text.ts'
+import { formatDuration, formatValue, printableLine } from './text.ts'
 
 /** Matches text without control characters, direction changes or lone surrogates. */
 const SAFE = /^[^\p{C}\p{Zl}\p{Zp}]*$/u
@@ -68,7 +68,7 @@ test('a table stays aligned with wide and combining characters', () => {
 })
 
 test('durations have three digits and a unit', () => {
-  expect([0.0123, 0.87, 12.44, 250.4, 5000, 90_000].map(duration)).toEqual([
+  expect([0.0123, 0.87, 12.44, 250.4, 5000, 90_000].map(formatDuration)).toEqual([
     '0.012 ms',
     '0.87 ms',
     '12.4 ms',

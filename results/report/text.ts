@@ -27,10 +27,10 @@ export const pluralize = (n: number, noun: string, plural = `${noun}s`): string 
   `${n === 0 ? 'no' : formatCount(n)} ${n === 1 ? noun : plural}`
 
 /** Nanoseconds since the run began as seconds: `14.203`. */
-export const seconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
+export const formatSeconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
 
 /** A duration in ms with three significant digits and its unit: `0.87 ms`, `12.4 ms`, `5.00 s`. */
-export const duration = (ms: number): string => {
+export const formatDuration = (ms: number): string => {
   if (ms >= 60_000) return `${(ms / 60_000).toFixed(1)} min`
   if (ms >= 1000) return `${(ms / 1000).toPrecision(3)} s`
   return ms >= 100 ? `${Math.round(ms)} ms` : `${ms.toPrecision(ms < 1 ? 2 : 3)} ms`

@@ -3,11 +3,11 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import { sampleRun } from './sample.test-helper.ts'
-import { reportBrowser } from './testing/browser.ts'
+import { setUpReportBrowser } from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'
 import { recordedRun } from './testing/recorded-runs.ts'
 
-const open = reportBrowser()
+const open = setUpReportBrowser()
 
 /** Waits until the timeline is drawn. */
 const drawn = (page: Page) =>

@@ -1,6 +1,6 @@
 /** Live view of all campaigns: findings by cause, coverage over time, workers, and current runs. */
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
-import { duration, pluralize } from '../../../results/report/text.ts'
+import { formatDuration, pluralize } from '../../../results/report/text.ts'
 import type { CampaignOverview, CampaignsResponse } from '../campaigns.ts'
 import { useRequest } from './api.ts'
 import { formatNumber, WhenLoaded } from './elements.tsx'
@@ -40,7 +40,7 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
       </h1>
       <p class="quiet">{configuration.join(', ')}</p>
       <p class="campaign-counts">
-        <strong>{formatNumber(campaign.runs)}</strong> runs in {duration(campaign.tookMs)},{' '}
+        <strong>{formatNumber(campaign.runs)}</strong> runs in {formatDuration(campaign.tookMs)},{' '}
         <strong>{formatNumber(campaign.runsAnHour)}</strong> runs per hour:{' '}
         {formatNumber(outcomes.valid)} valid, {formatNumber(outcomes.violation)} violations,{' '}
         {formatNumber(outcomes.unknown)} unknown, {formatNumber(outcomes.error)} failed.{' '}
@@ -146,8 +146,8 @@ const Curve = ({ timeline, of }: CurveProps) => {
       <figcaption>
         {pluralize(last[of], of.slice(0, -1))}
         {of === 'runs' || last[of] === 0
-          ? ` in ${duration(1000 * last.s)}`
-          : `; the last new one after ${duration(1000 * since.s)}`}
+          ? ` in ${formatDuration(1000 * last.s)}`
+          : `; the last new one after ${formatDuration(1000 * since.s)}`}
       </figcaption>
     </figure>
   )

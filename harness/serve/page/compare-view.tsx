@@ -1,6 +1,6 @@
 /** Compares two runs side by side: anomalies, parameters and statistics. */
 import type { RunDifference } from '../../../results/archive/difference.ts'
-import { differenceTables } from '../../../results/report/difference-tables.ts'
+import { buildDifferenceTables } from '../../../results/report/difference-tables.ts'
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
 import { useRequest } from './api.ts'
 import { OutcomeBadge, WhenLoaded } from './elements.tsx'
@@ -22,7 +22,7 @@ export const CompareView = ({ a, b }: { readonly a: string; readonly b: string }
                 </li>
               ))}
             </ul>
-            {differenceTables(found).map(({ title, rows }) => (
+            {buildDifferenceTables(found).map(({ title, rows }) => (
               <section id={title} key={title}>
                 <h2>{title}</h2>
                 <Table heads={['', 'A', 'B']} rows={rows} />

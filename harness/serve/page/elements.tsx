@@ -1,7 +1,7 @@
 /** Components and formatters shared by several views. */
 import type { ComponentChildren } from 'preact'
 import type { RunRow } from '../../../results/archive/row.ts'
-import { duration, formatCount } from '../../../results/report/text.ts'
+import { formatCount, formatDuration } from '../../../results/report/text.ts'
 import type { RequestState } from './api.ts'
 
 /** Each outcome has a symbol and a label, so readers do not depend on colour. */
@@ -25,7 +25,7 @@ export const OutcomeBadge = ({ of }: { readonly of: RunRow['outcome'] }) => (
 export const formatStartTime = (row: RunRow): string => row.startedAt.slice(0, 19).replace('T', ' ')
 
 export const formatMilliseconds = (ms: number | undefined): string =>
-  ms === undefined ? '' : duration(ms)
+  ms === undefined ? '' : formatDuration(ms)
 
 export const formatNumber = (n: number | undefined): string =>
   n === undefined ? '' : formatCount(n)

@@ -1,7 +1,7 @@
 /** A run in progress: operations, rate and faults so far. */
 import { useEffect, useState } from 'preact/hooks'
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
-import { duration } from '../../../results/report/text.ts'
+import { formatDuration } from '../../../results/report/text.ts'
 import type { RunProgress } from '../follow.ts'
 import { formatNumber } from './elements.tsx'
 
@@ -39,8 +39,8 @@ export const LiveView = ({ id, onEnd }: LiveProps) => {
       </p>
       {quietS > QUIET_S ? (
         <p>
-          Nothing was recorded for {duration(1000 * quietS)}: the checkers are running, or the run
-          was killed.
+          Nothing was recorded for {formatDuration(1000 * quietS)}: the checkers are running, or the
+          run was killed.
         </p>
       ) : null}
       <Rate okPerSecond={progress.okPerSecond} />

@@ -24,7 +24,7 @@ import {
   OPEN,
   textCell,
 } from './operations.ts'
-import { plainText, valueText } from './value-text.ts'
+import { formatBoundedJson, truncateUntrustedText } from './value-text.ts'
 
 /** The first line of a block. */
 export interface BlockHeader {
@@ -124,7 +124,9 @@ class BlockWriter {
       (isOpen ? NOTHING : this.valueCell(value.at(completion), textLimit)) - input
     const error = isOpen ? undefined : history.error(completion)
     columns.error[place] =
-      error === undefined ? NONE : this.textId(plainText(error, Math.min(textLimit, 500)))
+      error === undefined
+        ? NONE
+        : this.textId(truncateUntrustedText(error, Math.min(textLimit, 500)))
     this.previous = position
   }
 
@@ -152,7 +154,7 @@ class BlockWriter {
     const key = this.history.keys[id]!
     this.keyCells[id] ??= isCellNumber(key)
       ? numberCell(key)
-      : textCell(this.addText(plainText(String(key), 500)))
+      : textCell(this.addText(truncateUntrustedText(String(key), 500)))
     return this.keyCells[id]
   }
 
@@ -160,7 +162,7 @@ class BlockWriter {
     if (value === undefined) return NOTHING
     if (value === null) return NULL
     if (isCellNumber(value)) return numberCell(value)
-    return textCell(this.textId(valueText(value, textLimit)))
+    return textCell(this.textId(formatBoundedJson(value, textLimit)))
   }
 
   /** Returns a string's ID, reusing an earlier ID where possible. */
@@ -184,7 +186,7 @@ class BlockWriter {
 }
 
 const shortNames = (names: readonly string[]): readonly string[] =>
-  names.map((name) => plainText(name, 200))
+  names.map((name) => truncateUntrustedText(name, 200))
 
 const outcomeOf = (type: number | undefined): number =>
   type === undefined ? OPEN : type === COMPLETED ? OK : type === FAILED ? FAIL : INFO

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
-import { attachmentBlocks } from '../attachments.ts'
+import { encodeAttachments } from '../attachments.ts'
 import { inflate } from '../page/data/inflate.ts'
 import { sampleRun } from '../sample.test-helper.ts'
 import { roundTripOperations } from '../testing/operations.ts'
 import { decodeOperations } from './decode.ts'
 import { operationBlocks } from './encode.ts'
 import { NONE, Operations } from './operations.ts'
-import { plainText, valueText } from './value-text.ts'
+import { formatBoundedJson, truncateUntrustedText } from './value-text.ts'
 
 /** The expected decoded operations, computed directly from the history. */
 const expected = (history: History) =>
@@ -19,12 +19,12 @@ const expected = (history: History) =>
     to: completion?.time,
     outcome,
     process: invoke.process,
-    f: plainText(invoke.f, 200),
-    node: plainText(invoke.node ?? completion?.node ?? '', 200),
-    key: invoke.key === undefined ? '' : plainText(String(invoke.key), 500),
-    input: invoke.value === undefined ? '' : valueText(invoke.value, 4096),
-    output: completion?.value === undefined ? '' : valueText(completion.value, 4096),
-    error: plainText(completion?.error ?? '', 500),
+    f: truncateUntrustedText(invoke.f, 200),
+    node: truncateUntrustedText(invoke.node ?? completion?.node ?? '', 200),
+    key: invoke.key === undefined ? '' : truncateUntrustedText(String(invoke.key), 500),
+    input: invoke.value === undefined ? '' : formatBoundedJson(invoke.value, 4096),
+    output: completion?.value === undefined ? '' : formatBoundedJson(completion.value, 4096),
+    error: truncateUntrustedText(completion?.error ?? '', 500),
   }))
 
 const facts = (operations: Operations) =>
@@ -152,7 +152,7 @@ describe('operation encoding', () => {
       { type: 'ok', process: n, f: 'write', key: `k${n % 3}`, value: `${n}`.repeat(n) },
     ]).flat()
     const [block] = operationBlocks(History.from(events))
-    const { value: element } = await attachmentBlocks({ operations: [block!] }).next()
+    const { value: element } = await encodeAttachments({ operations: [block!] }).next()
     const bytes = Buffer.from(/>(.*)</.exec(element!)![1]!, 'base64')
     const read = async (changed: Buffer) =>
       Buffer.from(await inflate(changed.toString('base64')).arrayBuffer())
@@ -184,22 +184,22 @@ describe('operation encoding', () => {
 
 describe('the text of a value', () => {
   test('is its JSON, or a prefix followed by the full size', () => {
-    expect(valueText({ a: [1, 'x'] }, 100)).toBe('{"a":[1,"x"]}')
-    expect(valueText('x'.repeat(1_000_000), 60)).toMatch(/^"x+…?"… 1,000,000 characters$/)
+    expect(formatBoundedJson({ a: [1, 'x'] }, 100)).toBe('{"a":[1,"x"]}')
+    expect(formatBoundedJson('x'.repeat(1_000_000), 60)).toMatch(/^"x+…?"… 1,000,000 characters$/)
     expect(
-      valueText(
+      formatBoundedJson(
         Array.from({ length: 1e6 }, (_, n) => n),
         60,
       ),
     ).toMatch(/1,000,000 items$/)
-    expect(plainText('\ud83dx', 10)).toBe('\\ud83dx')
-    expect(plainText('x'.repeat(20), 10)).toBe(`${'x'.repeat(10)}… 20 characters`)
+    expect(truncateUntrustedText('\ud83dx', 10)).toBe('\\ud83dx')
+    expect(truncateUntrustedText('x'.repeat(20), 10)).toBe(`${'x'.repeat(10)}… 20 characters`)
   })
 
   test('stays short for a very deeply nested value', () => {
     let deep: unknown = 1
     for (let depth = 0; depth < 200_000; depth++) deep = [deep]
-    expect(valueText(deep, 4096).length).toBeLessThan(10_000)
+    expect(formatBoundedJson(deep, 4096).length).toBeLessThan(10_000)
   })
 })
 

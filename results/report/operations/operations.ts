@@ -18,16 +18,17 @@ export const outcomeNames = ['ok', 'fail', 'info', 'info'] as const
 export const NONE = -1
 
 /** A value or key encoded as a number: 2n for the integer n, 2i + 1 for the string with ID i, or NOTHING or NULL. */
-export type Cell = number
-export const NOTHING: Cell = -1
-export const NULL: Cell = -3
+export type EncodedValue = number
+export const NOTHING: EncodedValue = -1
+export const NULL: EncodedValue = -3
 
 export const isCellNumber = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && Math.abs(value) <= 2 ** 50
-export const numberCell = (n: number): Cell => 2 * n
-export const textCell = (id: number): Cell => 2 * id + 1
+export const numberCell = (n: number): EncodedValue => 2 * n
+export const textCell = (id: number): EncodedValue => 2 * id + 1
 /** Returns the cell's string ID, or NONE if the cell is not a string. */
-export const textIdOf = (cell: Cell): number => (cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE)
+export const textIdOf = (cell: EncodedValue): number =>
+  cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE
 
 /** Allocates one array per field, with one row per operation in invocation order. Times are in ns since the run began. */
 export const newColumns = (length: number) => ({
@@ -79,7 +80,7 @@ export class Operations {
   }
 
   /** Decodes a value or key to JSON-like text. Returns '' for NOTHING. Keys have no quotation marks. */
-  text(cell: Cell): string {
+  text(cell: EncodedValue): string {
     if (cell === NOTHING) return ''
     if (cell === NULL) return 'null'
     return cell % 2 === 0 ? String(cell / 2) : this.textOf(textIdOf(cell))

@@ -5,14 +5,14 @@
 import { formatCount, formatValue } from '../text.ts'
 
 /** Returns the value's JSON, or a prefix of about `max` characters with a note on the full size. */
-export const valueText = (value: unknown, max: number): string => {
+export const formatBoundedJson = (value: unknown, max: number): string => {
   if (roomAfter(value, max) < 0) return formatValue(value, max)
   const text = JSON.stringify(value) ?? 'undefined'
   return text.length <= max ? text : formatValue(value, max)
 }
 
 /** Truncates an untrusted string, such as an error or a key, and escapes lone surrogates. */
-export const plainText = (text: string, max: number): string => {
+export const truncateUntrustedText = (text: string, max: number): string => {
   const part = text
     .slice(0, max)
     .replace(/\p{Cs}/gu, (half) => `\\u${half.charCodeAt(0).toString(16)}`)

@@ -2,7 +2,7 @@
 import type { Outcome } from './elements.tsx'
 
 /** Reads a colour variable from the style sheet, in the current colour scheme. */
-export const colour = (name: string): string =>
+export const readThemeColour = (name: string): string =>
   getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim()
 
 const NAMES = [
@@ -14,7 +14,7 @@ const NAMES = [
 export type Palette = Readonly<Record<(typeof NAMES)[number], string>>
 
 export const palette = (): Palette =>
-  Object.fromEntries(NAMES.map((name) => [name, colour(name)])) as Palette
+  Object.fromEntries(NAMES.map((name) => [name, readThemeColour(name)])) as Palette
 
 /** Calls `draw` whenever the element's size or the colour scheme changes, until the returned function is called. */
 export const onResizeOrThemeChange = (element: Element, draw: () => void): (() => void) => {

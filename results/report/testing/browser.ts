@@ -21,7 +21,7 @@ export interface OpenReportOptions {
 }
 
 /** Starts a browser for one test file and closes it afterwards. Returns a function that opens a report's HTML. */
-export const reportBrowser = () => {
+export const setUpReportBrowser = () => {
   let browser: Browser
   let folder = ''
   let opened = 0

@@ -2,10 +2,10 @@
 import type uPlot from 'uplot'
 import type { Fate, FatePlot } from '../../fates.ts'
 import { formatCount } from '../../text.ts'
-import { colour } from '../canvas.ts'
+import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
 import { type ChartContext, lineStyle, zeroBasedScale } from './line-chart.tsx'
-import { timeOptions } from './plot.ts'
+import { buildTimeChartOptions } from './plot.ts'
 import { TimeChart } from './time-chart.tsx'
 
 interface FateGroup {
@@ -33,7 +33,11 @@ interface FateChartProps extends ChartContext {
 
 export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => {
   const options = (place: HTMLElement): uPlot.Options => ({
-    ...timeOptions(place, timeline, { format: formatCount, scale: zeroBasedScale, height }),
+    ...buildTimeChartOptions(place, timeline, {
+      format: formatCount,
+      scale: zeroBasedScale,
+      height,
+    }),
     series: [{}, ...groups.toReversed().map(areaStyle)],
   })
   const legend = groups.flatMap(({ name, fates: some }) => {
@@ -70,7 +74,7 @@ const stackedData = ({ x, counts, stepS }: FatePlot): uPlot.AlignedData => {
 const areaStyle = (group: FateGroup): uPlot.Series => ({
   ...lineStyle(0),
   width: 0.8,
-  stroke: () => colour(group.colour),
+  stroke: () => readThemeColour(group.colour),
   fill: ({ ctx }: uPlot) => fillOf(ctx, group),
 })
 
@@ -81,13 +85,13 @@ const fillOf = (
   canvas: CanvasRenderingContext2D,
   { colour: name, pattern }: FateGroup,
 ): CanvasPattern | string => {
-  if (pattern === 'plain') return colour(name)
+  if (pattern === 'plain') return readThemeColour(name)
   const size = TILE * devicePixelRatio
   const tile = new OffscreenCanvas(size, size)
   const pen = tile.getContext('2d')!
-  pen.fillStyle = colour('page')
+  pen.fillStyle = readThemeColour('page')
   pen.fillRect(0, 0, size, size)
-  pen.fillStyle = pen.strokeStyle = colour(name)
+  pen.fillStyle = pen.strokeStyle = readThemeColour(name)
   if (pattern === 'dots') pen.fillRect(size / 3, size / 3, size / 3, size / 3)
   else {
     pen.lineWidth = size / 3
@@ -98,5 +102,5 @@ const fillOf = (
     }
     pen.stroke()
   }
-  return canvas.createPattern(tile, 'repeat') ?? colour(name)
+  return canvas.createPattern(tile, 'repeat') ?? readThemeColour(name)
 }

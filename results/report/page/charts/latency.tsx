@@ -5,10 +5,10 @@
 import type uPlot from 'uplot'
 import type { Operations } from '../../operations/operations.ts'
 import { formatCount } from '../../text.ts'
-import { addShape, colour } from '../canvas.ts'
+import { addShape, readThemeColour } from '../canvas.ts'
 import { Legend, OUTCOMES, type Outcome, OutcomeIcon } from '../elements.tsx'
 import type { ChartContext } from './line-chart.tsx'
-import { timeOptions } from './plot.ts'
+import { buildTimeChartOptions } from './plot.ts'
 import {
   findRowsInWindow,
   latencyMs,
@@ -42,7 +42,11 @@ interface LatencyProps extends ChartContext {
 export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => {
   const options = (place: HTMLElement): uPlot.Options => {
     const scale = { distr: 3, range } as const
-    const common = timeOptions(place, timeline, { format: formatLatency, scale, height: 280 })
+    const common = buildTimeChartOptions(place, timeline, {
+      format: formatLatency,
+      scale,
+      height: 280,
+    })
     const draw = [...(common.hooks!.draw as []), (plot: uPlot) => drawPoints(plot, shown)]
     return {
       ...common,
@@ -90,7 +94,7 @@ const drawPoints = (plot: uPlot, shown: OperationsOfKind): void => {
   canvas.clip()
   // Draw fails and infos after oks, so that these rare outcomes appear on top.
   for (const outcome of OUTCOMES) {
-    canvas.fillStyle = canvas.strokeStyle = colour(outcome)
+    canvas.fillStyle = canvas.strokeStyle = readThemeColour(outcome)
     canvas.lineWidth = 1.4 * devicePixelRatio
     canvas.beginPath()
     addPoints(plot, shown, outcome)

@@ -3,10 +3,10 @@ import type { ComponentChildren } from 'preact'
 import uPlot from 'uplot'
 import type { NodeSeries } from '../../node-series.ts'
 import type { TimelineData } from '../../page-data.ts'
-import { colour } from '../canvas.ts'
+import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
 import type { View, Window } from '../view-state.ts'
-import { type Axis, timeOptions } from './plot.ts'
+import { type Axis, buildTimeChartOptions } from './plot.ts'
 import { type ChartText, TimeChart } from './time-chart.tsx'
 
 /** The line styles, which match the CSS classes `line-0`, `line-1` and so on. Further lines reuse them in order. */
@@ -52,7 +52,7 @@ export const LineChart = (props: LineChartProps) => {
   const { timeline, names, data, inputs, marks, children, ...rest } = props
   const { format, scale = zeroBasedScale, height = 190 } = props
   const options = (place: HTMLElement): uPlot.Options => {
-    const common = timeOptions(place, timeline, { format, scale, height })
+    const common = buildTimeChartOptions(place, timeline, { format, scale, height })
     const [bottom, left] = common.axes!
     return {
       ...common,
@@ -84,7 +84,7 @@ export const LineChart = (props: LineChartProps) => {
 export const lineStyle = (at: number): uPlot.Series => {
   const { name, dash } = LINES[at % LINES.length]!
   return {
-    stroke: () => colour(name),
+    stroke: () => readThemeColour(name),
     width: 1.6,
     dash: [...dash],
     paths: uPlot.paths.stepped!({ align: 1 }),

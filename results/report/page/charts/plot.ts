@@ -5,7 +5,7 @@
 import type uPlot from 'uplot'
 import type { TimelineData } from '../../page-data.ts'
 import { describeLeaderChange } from '../../run-events.ts'
-import { colour } from '../canvas.ts'
+import { readThemeColour } from '../canvas.ts'
 
 export interface Axis {
   /** Formats a tick label. */
@@ -15,14 +15,14 @@ export interface Axis {
   readonly height: number
 }
 
-export const timeOptions = (
+export const buildTimeChartOptions = (
   place: HTMLElement,
   timeline: TimelineData,
   { format, scale, height }: Axis,
 ): Omit<uPlot.Options, 'series'> => {
   const axis = {
-    stroke: () => colour('quiet'),
-    ticks: { stroke: () => colour('line'), width: 1, size: 4 },
+    stroke: () => readThemeColour('quiet'),
+    ticks: { stroke: () => readThemeColour('line'), width: 1, size: 4 },
     font: '12px system-ui, sans-serif',
   }
   return {
@@ -42,7 +42,7 @@ export const timeOptions = (
       {
         ...axis,
         size: 60,
-        grid: { stroke: () => colour('line'), width: 1, filter: gridLines },
+        grid: { stroke: () => readThemeColour('line'), width: 1, filter: gridLines },
         values: (_, at) => at.map((value) => (value === null ? '' : format(value))),
       },
     ],

@@ -1,6 +1,6 @@
 /** Lists the errors of fail and info operations. Errors that differ only in numbers or IDs share a row. */
 import type { ErrorGroup } from '../../errors.ts'
-import { formatCount, printableLine, seconds } from '../../text.ts'
+import { formatCount, formatSeconds, printableLine } from '../../text.ts'
 import { OutcomeIcon, Table } from '../elements.tsx'
 import { OperationButton } from '../proof/operation-button.tsx'
 import type { PanelProps } from '../run-data.ts'
@@ -21,7 +21,11 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
         <bdi title={group.example}>{group.error}</bdi>,
         formatCount(group.count),
         ...[group.first, group.last].map((operation) => (
-          <OperationButton view={view} {...operation} text={`${seconds(operation.fromNs)} s`} />
+          <OperationButton
+            view={view}
+            {...operation}
+            text={`${formatSeconds(operation.fromNs)} s`}
+          />
         )),
         <button type="button" onClick={() => showAll(view, group)}>
           Show all

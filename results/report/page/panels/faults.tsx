@@ -1,6 +1,6 @@
 /** Every planned fault: what was done, and the evidence that it took effect and that it was healed. */
 import type { FaultView } from '../../run-events.ts'
-import { duration } from '../../text.ts'
+import { formatDuration } from '../../text.ts'
 import { Table } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import type { View } from '../view-state.ts'
@@ -49,7 +49,7 @@ export const Faults = ({ data: { page }, view }: PanelProps) => {
 
 const effectText = ({ shown, installMs }: FaultView): string => {
   if (!shown) return 'not shown'
-  return installMs === undefined ? 'yes' : `yes, after ${duration(installMs)}`
+  return installMs === undefined ? 'yes' : `yes, after ${formatDuration(installMs)}`
 }
 
 interface EvidenceProps {

@@ -1,7 +1,7 @@
 /** A line of a node's log: its time, the node, and the text as it was printed. */
 import './log-row.css'
 import type { LogLine } from '../../log-excerpt.ts'
-import { pluralize, seconds } from '../../text.ts'
+import { formatSeconds, pluralize } from '../../text.ts'
 
 interface LogRowProps extends LogLine {
   /** How many of this node's lines were omitted just before this one. */
@@ -17,10 +17,10 @@ export const LogRow = ({ node, at, text, trouble, omitted = 0, onTime }: LogRowP
     ) : null}
     <div class={trouble ? 'log-line trouble' : 'log-line'}>
       {at === undefined || onTime === undefined ? (
-        <span class="log-time">{at === undefined ? '' : `${seconds(at)} s`}</span>
+        <span class="log-time">{at === undefined ? '' : `${formatSeconds(at)} s`}</span>
       ) : (
         <button type="button" class="log-time" title="Show this moment" onClick={() => onTime(at)}>
-          {`${seconds(at)} s`}
+          {`${formatSeconds(at)} s`}
         </button>
       )}
       <bdi class="log-node">{node}</bdi>

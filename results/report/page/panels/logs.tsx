@@ -4,7 +4,7 @@
  */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { LogLine } from '../../log-excerpt.ts'
-import { formatCount, pluralize, seconds } from '../../text.ts'
+import { formatCount, formatSeconds, pluralize } from '../../text.ts'
 import { attachmentText } from '../data/attachments.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
@@ -72,7 +72,9 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
         />
         <span class="quiet" aria-live="polite">
           {pluralize(rows.filter((row) => 'node' in row).length, 'line')}
-          {view.showsAll ? '' : ` from ${seconds(window.from, 2)} to ${seconds(window.to, 2)} s`}
+          {view.showsAll
+            ? ''
+            : ` from ${formatSeconds(window.from, 2)} to ${formatSeconds(window.to, 2)} s`}
         </span>
       </p>
       <div class="log log-window scroll">
@@ -136,7 +138,7 @@ const mergeLogs = (text: string): readonly TimedLine[] =>
 
 export const MarkRow = ({ kind, at, text }: Mark) => (
   <div class={`log-mark ${kind}`}>
-    <span class="log-time">{`${seconds(at)} s`}</span> <bdi>{text}</bdi>
+    <span class="log-time">{`${formatSeconds(at)} s`}</span> <bdi>{text}</bdi>
   </div>
 )
 

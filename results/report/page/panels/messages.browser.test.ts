@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { htmlReport } from '../../html.ts'
 import { cutMessageLog } from '../../message-pieces.ts'
-import { reportBrowser } from '../../testing/browser.ts'
+import { setUpReportBrowser } from '../../testing/browser.ts'
 import { recordedRun } from '../../testing/recorded-runs.ts'
 
-const open = reportBrowser()
+const open = setUpReportBrowser()
 
 test('the diagram of 100,000 messages begins at the proof, and can be searched and zoomed', async () => {
   const lines = Array.from({ length: 100_000 }, (_, nth) => {

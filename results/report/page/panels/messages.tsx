@@ -5,7 +5,7 @@
 import './messages.css'
 import { useEffect, useState } from 'preact/hooks'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../../message-lines.ts'
-import { printableLine, seconds } from '../../text.ts'
+import { formatSeconds, printableLine } from '../../text.ts'
 import { readAttachmentBlocks } from '../data/attachments.ts'
 import { inflate } from '../data/inflate.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
@@ -173,7 +173,7 @@ const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowPr
   return (
     <div class={isLost ? 'message lost' : 'message'}>
       <button type="button" class="log-time" title="Show this moment" onClick={zoom}>
-        {`${seconds(at, 4)} s`}
+        {`${formatSeconds(at, 4)} s`}
       </button>
       <svg width={columns.length * widthOf(columns)} aria-hidden="true">
         <path

@@ -13,11 +13,11 @@ import { htmlReport } from '../../html.ts'
 import { logExcerpt } from '../../log-excerpt.ts'
 import type { PageInput } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
-import { reportBrowser } from '../../testing/browser.ts'
+import { setUpReportBrowser } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'
 import { type Recorded, recordedRun } from '../../testing/recorded-runs.ts'
 
-const opened = reportBrowser()
+const opened = setUpReportBrowser()
 let page: Page
 let complaints: readonly string[]
 

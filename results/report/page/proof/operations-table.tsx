@@ -1,5 +1,5 @@
 /** Operations in a table, each with a button that shows it on the timeline. */
-import { type OperationView, operationCells, operationHeaders } from '../../proof.ts'
+import { formatOperationCells, type OperationView, operationHeaders } from '../../proof.ts'
 import { OutcomeIcon, Table } from '../elements.tsx'
 import type { View } from '../view-state.ts'
 import { OperationButton } from './operation-button.tsx'
@@ -24,7 +24,7 @@ export const OperationsTable = (props: OperationsTableProps) => {
       heads={['operation', ...operationHeaders.toSpliced(OUTCOME + 1, 0, extra?.name ?? '')]}
       rowClass={(row) => (marked?.includes(operations[row]!.index) ? 'marked' : '')}
       rows={operations.map((operation, row) => {
-        const cells = operationCells(operation, digits)
+        const cells = formatOperationCells(operation, digits)
         return [
           <OperationButton view={view} {...operation} />,
           ...cells.slice(0, OUTCOME),

@@ -1,11 +1,11 @@
 /** Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized. */
-import type { PartialView } from '../../partial-view.ts'
+import type { PrefixView } from '../../partial-view.ts'
 import { formatCount } from '../../text.ts'
 import type { View } from '../view-state.ts'
 import { OperationsTable } from './operations-table.tsx'
 
 interface PartialOrderProps {
-  readonly partial: PartialView
+  readonly partial: PrefixView
   readonly view: View
 }
 

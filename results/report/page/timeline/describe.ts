@@ -1,6 +1,6 @@
 /** The timeline's text: tooltips, bar labels, and descriptions for screen readers. */
 import { describeFault, type FaultView } from '../../run-events.ts'
-import { duration, printableLine, seconds } from '../../text.ts'
+import { formatDuration, formatSeconds, printableLine } from '../../text.ts'
 import { describeOffset } from './draw-nodes.ts'
 import type { Hit } from './hit.ts'
 import type { NodeRow, Scene } from './scene.ts'
@@ -22,12 +22,12 @@ export const formatBarLabel = ({ operations }: Scene, place: number): string => 
 
 export const describeOperation = (scene: Scene, place: number): readonly string[] => {
   const { index, outcome, process, node, from, to, error } = scene.operations.facts(place)
-  const took = to === undefined ? 'never completed' : `took ${duration((to - from) / 1e6)}`
+  const took = to === undefined ? 'never completed' : `took ${formatDuration((to - from) / 1e6)}`
   const where = node === '' ? '' : ` on ${printableLine(node, 40)}`
   return [
     formatBarLabel(scene, place),
     `${outcome}${error === '' ? '' : `: ${printableLine(error, 160)}`}`,
-    `#${index}, process ${process}${where}, at ${seconds(from, 6)} s, ${took}`,
+    `#${index}, process ${process}${where}, at ${formatSeconds(from, 6)} s, ${took}`,
     ...(scene.violations.has(place) ? ['proves a violation'] : []),
   ]
 }
@@ -46,7 +46,9 @@ const describeNode = ({ name, led, faults, clock }: NodeRow, ns: number): readon
     name,
     ...(leadership === undefined
       ? []
-      : [`leads from ${seconds(leadership.from)} to ${seconds(leadership.to)} s, as it reported`]),
+      : [
+          `leads from ${formatSeconds(leadership.from)} to ${formatSeconds(leadership.to)} s, as it reported`,
+        ]),
     ...(offset === 0 ? [] : [describeOffset(offset)]),
     ...active.flatMap(describeWithEvidence),
   ]

@@ -1,7 +1,7 @@
 /** The details panel for the selected operation or fault. */
 import type { TimelineData } from '../../page-data.ts'
 import type { FaultView } from '../../run-events.ts'
-import { duration, formatCount, printableLine, seconds } from '../../text.ts'
+import { formatCount, formatDuration, formatSeconds, printableLine } from '../../text.ts'
 import { FactList, OutcomeIcon } from '../elements.tsx'
 import { describeWithEvidence } from './describe.ts'
 import type { Scene } from './scene.ts'
@@ -42,13 +42,15 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
           { name: 'outcome', text: to === undefined ? `${outcome}: it never completed` : outcome },
           { name: 'process', text: String(process) },
           { name: 'node', text: printableLine(facts.node, 60) },
-          { name: 'invoked', text: `${seconds(from, 9)} s` },
+          { name: 'invoked', text: `${formatSeconds(from, 9)} s` },
           {
             name: 'completed',
             text:
-              to === undefined ? 'never' : `${seconds(to, 9)} s, event ${formatCount(completion!)}`,
+              to === undefined
+                ? 'never'
+                : `${formatSeconds(to, 9)} s, event ${formatCount(completion!)}`,
           },
-          { name: 'took', text: to === undefined ? '' : duration((to - from) / 1e6) },
+          { name: 'took', text: to === undefined ? '' : formatDuration((to - from) / 1e6) },
           ...valueFacts(scene, place, timeline.states),
         ].filter(({ text }) => text !== '')}
       />
@@ -99,10 +101,10 @@ export const FaultDetails = ({ fault }: { readonly fault: FaultView }) => {
   const texts = {
     nodes: fault.targets,
     planned: fault.planned,
-    requested: `${seconds(fault.fromNs, 6)} s`,
-    installed: installMs === undefined ? 'no' : `within ${duration(installMs)}`,
+    requested: `${formatSeconds(fault.fromNs, 6)} s`,
+    installed: installMs === undefined ? 'no' : `within ${formatDuration(installMs)}`,
     evidence: fault.evidence,
-    healed: healedNs === undefined ? 'no' : `${seconds(healedNs, 6)} s`,
+    healed: healedNs === undefined ? 'no' : `${formatSeconds(healedNs, 6)} s`,
     'evidence of healing': fault.healEvidence,
   }
   return (

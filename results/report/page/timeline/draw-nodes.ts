@@ -1,5 +1,5 @@
 /** Draws a node's row: its periods as leader, the faults that targeted it, and its clock offset. */
-import { duration } from '../../text.ts'
+import { formatDuration } from '../../text.ts'
 import { GUTTER, NODE_ROW, timeToX } from './geometry.ts'
 import { type DrawingContext, fitText, writeOutlined } from './pen.ts'
 import type { NodeRow } from './scene.ts'
@@ -69,7 +69,7 @@ const drawClock = (pen: DrawingContext, clock: NodeRow['clock'], top: number): v
 
 /** Describes a clock offset, for example `clock 1.5 min behind`. */
 export const describeOffset = (ms: number): string =>
-  `clock ${duration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
+  `clock ${formatDuration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
 
 /** Draws a fault as diagonal hatching. */
 const drawHatching = (

@@ -1,7 +1,7 @@
 /** Draws one frame of the timeline, back to front: faults and leader changes, operations, labels. */
 import { NONE } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
-import { ticks } from './axis.ts'
+import { computeTicks } from './axis.ts'
 import { drawLanes } from './draw-lanes.ts'
 import { drawNode } from './draw-nodes.ts'
 import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, timeToX } from './geometry.ts'
@@ -42,7 +42,7 @@ const drawBackground = (pen: DrawingContext): void => {
   for (const fault of faults) drawBand(pen, fault)
   canvas.fillStyle = palette.line
   canvas.globalAlpha = 0.5
-  for (const { ns } of ticks(geometry.window, width - GUTTER, TICK_ROOM))
+  for (const { ns } of computeTicks(geometry.window, width - GUTTER, TICK_ROOM))
     canvas.fillRect(Math.round(timeToX(geometry, ns)), FAULTS_TOP, 1, height)
   for (const { top } of visibleRows(pen)) {
     const y = Math.round(top + laneHeight / 2)
@@ -124,7 +124,7 @@ const drawAxis = ({ canvas, geometry, palette }: DrawingContext): void => {
   canvas.fillRect(GUTTER, FAULTS_TOP - 1, width - GUTTER, 1)
   canvas.font = NAMES_FONT
   canvas.fillStyle = palette.quiet
-  for (const { ns, label } of ticks(window, width - GUTTER, TICK_ROOM)) {
+  for (const { ns, label } of computeTicks(window, width - GUTTER, TICK_ROOM)) {
     const x = Math.round(timeToX(geometry, ns))
     canvas.fillRect(x, FAULTS_TOP - 6, 1, 6)
     const room = canvas.measureText(label).width

@@ -12,7 +12,12 @@ export type Hit =
 const OPERATION_REACH = 5
 const FAULT_REACH = 2
 
-export const hitAt = (scene: Scene, geometry: Geometry, x: number, y: number): Hit | undefined => {
+export const findItemAt = (
+  scene: Scene,
+  geometry: Geometry,
+  x: number,
+  y: number,
+): Hit | undefined => {
   if (x < GUTTER || y < FAULTS_TOP) return undefined
   const { nodesTop, lanesTop, laneHeight, scroll } = geometry
   const { faults } = scene.timeline

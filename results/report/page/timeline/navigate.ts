@@ -45,7 +45,7 @@ export const findNearestOperation = ({ index, rows }: Scene, ns: number): number
 }
 
 /** Returns the operation rows of the violation whose last operation was invoked first. Empty if there is no violation. */
-export const firstViolation = (
+export const findFirstViolation = (
   operations: Operations,
   { violations }: Pick<TimelineData, 'violations'>,
 ): readonly number[] =>

@@ -14,7 +14,7 @@ import {
   rowTop,
   xToTime,
 } from './geometry.ts'
-import { type Hit, hitAt } from './hit.ts'
+import { findItemAt, type Hit } from './hit.ts'
 import type { Scene } from './scene.ts'
 
 export interface PictureHost {
@@ -167,7 +167,7 @@ export class TimelineCanvas {
   }
 
   private hitOf({ offsetX, offsetY }: MouseEvent): Hit | undefined {
-    return this.scene && hitAt(this.scene, this.geometry, offsetX, offsetY)
+    return this.scene && findItemAt(this.scene, this.geometry, offsetX, offsetY)
   }
 
   private nsOf({ offsetX }: MouseEvent): number {

@@ -13,7 +13,7 @@ import {
   timeToX,
   xToTime,
 } from './geometry.ts'
-import { hitAt } from './hit.ts'
+import { findItemAt } from './hit.ts'
 import { assignLanes } from './lanes.ts'
 import { buildScene } from './scene.ts'
 
@@ -39,7 +39,7 @@ const scene = buildScene({ operations, lanes, matches: undefined, timeline, cloc
 const geometry = computeGeometry(scene, 1000, { from: 0, to: timeline.endNs }, 0)
 
 const textAt = (seconds: number, y: number): string => {
-  const hit = hitAt(scene, geometry, timeToX(geometry, seconds * 1e9), y)
+  const hit = findItemAt(scene, geometry, timeToX(geometry, seconds * 1e9), y)
   return hit === undefined ? 'nothing' : describeHit(scene, hit).join('\n')
 }
 const nodeY = (at: number) => geometry.nodesTop + at * 22 + 11
@@ -80,7 +80,7 @@ test('overlapping faults get separate label lines, up to three', () => {
 })
 
 test('hit testing finds the fault or operation drawn at a point', () => {
-  expect(hitAt(scene, geometry, GUTTER - 1, 300)).toBe(undefined)
+  expect(findItemAt(scene, geometry, GUTTER - 1, 300)).toBe(undefined)
   expect(textAt(10, FAULTS_TOP + 8)).toMatch(/^partition #1 on n1/)
   const { columns } = operations
   for (const place of [0, 17, 400, operations.length - 1]) {
@@ -89,7 +89,7 @@ test('hit testing finds the fault or operation drawn at a point', () => {
     const y = rowTop(close, scene.rowOf(place)!) + close.laneHeight / 2
     const x = timeToX(close, from) + 1
     expect(xToTime(close, x - 1)).toBeCloseTo(from, -1)
-    expect(hitAt(scene, close, x, y)).toEqual({ kind: 'operation', place })
+    expect(findItemAt(scene, close, x, y)).toEqual({ kind: 'operation', place })
   }
 })
 

@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import { findTexts, type Operations } from '../../operations/operations.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
-import { digitsFor, ticks } from './axis.ts'
+import { computeTicks, countDecimalsNeeded } from './axis.ts'
 import { matchOperations } from './filter.ts'
 import { LaneIndex } from './lane-index.ts'
 import { assignLanes, laneName } from './lanes.ts'
-import { firstViolation } from './navigate.ts'
+import { findFirstViolation } from './navigate.ts'
 
 const THREADS = 4
 
@@ -184,9 +184,9 @@ test('the first violation is the one whose last operation came first', () => {
       { type: 'b', ops: [2, 99] },
     ],
   }
-  expect(firstViolation(operations, timeline)).toEqual([1])
-  expect(firstViolation(operations, { violations: [] })).toEqual([])
-  expect(firstViolation(operations, { violations: [{ type: 'a', ops: [77] }] })).toEqual([])
+  expect(findFirstViolation(operations, timeline)).toEqual([1])
+  expect(findFirstViolation(operations, { violations: [] })).toEqual([])
+  expect(findFirstViolation(operations, { violations: [{ type: 'a', ops: [77] }] })).toEqual([])
 })
 
 test('ticks lie inside the window and have distinct labels', () => {
@@ -195,7 +195,7 @@ test('ticks lie inside the window and have distinct labels', () => {
       fc.double({ min: 0, max: 1e13, noNaN: true }),
       fc.double({ min: 1000, max: 1e13, noNaN: true }),
       (from, span) => {
-        const all = ticks({ from, to: from + span }, 1000, 100)
+        const all = computeTicks({ from, to: from + span }, 1000, 100)
         expect(all.length).toBeLessThanOrEqual(11)
         expect(all.length).toBeGreaterThan(2)
         expect(new Set(all.map(({ label }) => label)).size).toBe(all.length)
@@ -206,5 +206,5 @@ test('ticks lie inside the window and have distinct labels', () => {
       },
     ),
   )
-  expect([1, 1e3, 1e6, 2e8, 1e9, 5e9].map(digitsFor)).toEqual([9, 6, 3, 1, 0, 0])
+  expect([1, 1e3, 1e6, 2e8, 1e9, 5e9].map(countDecimalsNeeded)).toEqual([9, 6, 3, 1, 0, 0])
 })

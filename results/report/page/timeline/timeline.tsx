@@ -6,7 +6,7 @@ import './timeline.css'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { NONE, type Operations } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
-import { formatCount, seconds } from '../../text.ts'
+import { formatCount, formatSeconds } from '../../text.ts'
 import { Legend, OutcomeIcon } from '../elements.tsx'
 import { moveByKey } from '../keys.ts'
 import type { PanelProps, RunData } from '../run-data.ts'
@@ -18,8 +18,8 @@ import { assignLanes } from './lanes.ts'
 import { Minimap } from './minimap.tsx'
 import {
   findAdjacentOperation,
+  findFirstViolation,
   findNearestOperation,
-  firstViolation,
   jumpToOperation,
   showViolation,
 } from './navigate.ts'
@@ -68,7 +68,7 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
     [operations, lanes, matches, timeline, clocks],
   )
   const selected = op === undefined ? NONE : operations.findRow(op)
-  const violation = useMemo(() => firstViolation(operations, timeline), [operations, timeline])
+  const violation = useMemo(() => findFirstViolation(operations, timeline), [operations, timeline])
   const step = (by: 1 | -1, among: 'all' | 'lane') => {
     const { from, to } = view.state.window
     const place =
@@ -241,7 +241,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
         role="application"
         aria-label={
           `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads in ` +
-          `${seconds(timeline.endNs, 1)} s, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
+          `${formatSeconds(timeline.endNs, 1)} s, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
         onKeyDown={(event) => moveByKey(event, view, keys)}
       >

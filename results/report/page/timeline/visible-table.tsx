@@ -1,7 +1,7 @@
 /** The operations in the window as a table, for people who cannot see the picture or want to copy from it. */
 import { useState } from 'preact/hooks'
 import type { OperationView } from '../../proof.ts'
-import { formatCount, printableLine, seconds } from '../../text.ts'
+import { formatCount, formatSeconds, printableLine } from '../../text.ts'
 import { OperationsTable } from '../proof/operations-table.tsx'
 import { useSettledWindow, type View } from '../view-state.ts'
 import type { Scene } from './scene.ts'
@@ -19,7 +19,7 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
       onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
     >
       <summary>
-        {`Table of the ${formatCount(total)} operations from ${seconds(window.from)} to ${seconds(window.to)} s`}
+        {`Table of the ${formatCount(total)} operations from ${formatSeconds(window.from)} to ${formatSeconds(window.to)} s`}
       </summary>
       {isOpen ? (
         <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} />
