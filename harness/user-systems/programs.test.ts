@@ -280,7 +280,7 @@ test.for([
   { tool: 'maelstrom', count: 2 },
   { tool: 'porcupine', count: 3 },
 ])(
-  'the guide for users of $tool works block by block',
+  'every code block in the guide for users of $tool works',
   { tags: ['slow'], timeout: 300_000 },
   async ({ tool, count }) => {
     const folder = join(cwd, `coming-from-${tool}`)
