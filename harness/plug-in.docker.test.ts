@@ -11,20 +11,21 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 const root = join(import.meta.dirname, '..')
 const house = mkdtempSync(join(tmpdir(), 'schism-house-'))
 const parts = [
-  ...[
-    'checkers',
-    'results',
-    'harness',
-    'workloads',
-    'nemesis',
-    'systems',
-    'bench',
-    'bin',
-    'scripts',
-  ],
+  'checkers',
+  'results',
+  'harness',
+  'workloads',
+  'nemesis',
+  'systems',
+  'bench',
+  'bin',
+  'scripts',
   // With the existing build output, the compiler only has to compile the new files.
   'dist',
-  ...['package.json', 'downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json'],
+  'package.json',
+  'downloads.lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
 ]
 
 const toys: Readonly<Record<string, string>> = {
@@ -158,7 +159,8 @@ test('a new system, workload, fault and checker are found by name', async () => 
 test('the new plug-ins work together: the fault takes effect and the checker gives a verdict', async () => {
   const { exitCode, stderr } = await schism(
     ...'test toy-cache --workload toy-count --faults toy-nap --time-limit 8 --rate 50'.split(' '),
-    ...['--store', join(house, 'runs')],
+    '--store',
+    join(house, 'runs'),
   )
   expect(stderr).toContain('toy-nap')
   expect(exitCode, stderr).toBe(0)

@@ -67,8 +67,14 @@ describe('--promise', () => {
 
 test('a best-effort register is checked against the withoutLoss model of its claim', () => {
   const history = lines(
-    ...['0 invoke write@0 1', '0 ok write@0 1', '0 invoke write@0 2', '0 ok write@0 2'],
-    ...['1 invoke cas@0 [1,3]', '1 ok cas@0 [1,3]', '0 invoke read@0', '0 ok read@0 3'],
+    '0 invoke write@0 1',
+    '0 ok write@0 1',
+    '0 invoke write@0 2',
+    '0 ok write@0 2',
+    '1 invoke cas@0 [1,3]',
+    '1 ok cas@0 [1,3]',
+    '0 invoke read@0',
+    '0 ok read@0 3',
   )
   const run = plan('redis-sentinel', { workload: 'register' })
   const { checkers } = planWorkload(run, catalog.workloads.get('register')!)

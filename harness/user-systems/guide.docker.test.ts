@@ -99,8 +99,17 @@ describe('the guide to testing your own system', () => {
     const compose = join(root, 'examples', 'stdio', 'docker-compose.yml')
     const client = `read -r init; echo '{"type":"init_ok"}'; read -r request; echo out of cheese`
     const words = [
-      ...['test', '--compose', compose, '--service', 'redis', '--client', `stdio:${client}`],
-      ...['--workload', 'register', '--time-limit', '30'],
+      'test',
+      '--compose',
+      compose,
+      '--service',
+      'redis',
+      '--client',
+      `stdio:${client}`,
+      '--workload',
+      'register',
+      '--time-limit',
+      '30',
     ]
     const argv = [join(root, 'bin', 'schism.mjs'), ...words, '--name', 'garbage']
     const result = await execa('node', argv, { cwd: folder, reject: false, env: { NO_COLOR: '1' } })

@@ -73,8 +73,19 @@ const project = {
 }
 
 const oddTexts = [
-  ...['.', 'c0.yml', 'more.env/x:/x', './more.env/x:/x', `/${'x'.repeat(5000)}:/x`],
-  ...['1-99999999999', '$constructor', '${', "$'a\\'", '"', 'a', 'b', 'BIG_NUMBER'],
+  '.',
+  'c0.yml',
+  'more.env/x:/x',
+  './more.env/x:/x',
+  `/${'x'.repeat(5000)}:/x`,
+  '1-99999999999',
+  '$constructor',
+  '${',
+  "$'a\\'",
+  '"',
+  'a',
+  'b',
+  'BIG_NUMBER',
 ]
 
 test('a randomly mutated project either loads or is rejected with an error that names a file', () => {

@@ -21,7 +21,16 @@ export interface EventFields {
 }
 
 export const eventFieldNames: ReadonlySet<string> = new Set([
-  ...['index', 'time', 'type', 'process', 'f', 'key', 'value', 'node', 'error', 'exception'],
+  'index',
+  'time',
+  'type',
+  'process',
+  'f',
+  'key',
+  'value',
+  'node',
+  'error',
+  'exception',
   'seek-to-beginning?',
   'rebalance-log',
 ])

@@ -24,7 +24,12 @@ test('errors that differ only in numbers or IDs are grouped, with first and last
     ]),
   )
   const brief = groups.map(({ f, outcome, error, count, first, last }) => [
-    ...[f, outcome, error, count, first.index, last.index],
+    f,
+    outcome,
+    error,
+    count,
+    first.index,
+    last.index,
   ])
   expect(brief).toEqual([
     ['read', 'fail', 'peer … is gone', 3, 10, 14],

@@ -145,7 +145,10 @@ describe('in other replicated workloads', () => {
       ofReplicas,
     )!
     expect([1, 2, 3, 4].map((element) => fateOf(plot, element))).toEqual([
-      ...['kept', 'unknown', 'recovered', 'removed'],
+      'kept',
+      'unknown',
+      'recovered',
+      'removed',
     ])
   })
 

@@ -84,7 +84,10 @@ export const outcomeTableHeaders: readonly string[] = [
 
 export const formatOutcomeRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
   kinds.map(({ f, ok, fail, info, latency }) => [
-    ...[printableLine(f, 60), formatCount(ok), formatCount(fail), formatCount(info)],
+    printableLine(f, 60),
+    formatCount(ok),
+    formatCount(fail),
+    formatCount(info),
     ...(latency === undefined
       ? ['', '', '']
       : [formatDuration(latency.p50), formatDuration(latency.p99), formatDuration(latency.max)]),

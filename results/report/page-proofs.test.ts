@@ -58,18 +58,14 @@ describe('a cycle', () => {
     const edges = [edge(0, 2), edge(2, 4, 'wr'), edge(4, 0, 'rw'), edge(0, 4, 'process')]
     const { graph, order } = proofsOf(three, { ops: [0, 2, 4], edges }).proofs[0]!
     expect(graph!.nodes.map(({ index, name }) => [name, index])).toEqual([
-      ...[
-        ['T1', 0],
-        ['T2', 2],
-        ['T3', 4],
-      ],
+      ['T1', 0],
+      ['T2', 2],
+      ['T3', 4],
     ])
     expect(graph!.cycle.map(({ from, to, relation }) => [from, to, relation])).toEqual([
-      ...[
-        [0, 1, 'ww'],
-        [1, 2, 'wr'],
-        [2, 0, 'rw'],
-      ],
+      [0, 1, 'ww'],
+      [1, 2, 'wr'],
+      [2, 0, 'rw'],
     ])
     expect(graph!.support).toHaveLength(1)
     expect(order).toEqual([])
@@ -143,10 +139,8 @@ test('the linearizable prefix shows its states, the stuck operation and the pend
   const found = findWitness(history, register, unlimited)
   const { partial } = proofsOf(history, { ops: [0] }, { witness: found })
   expect(partial!.steps.map(({ operation, state }) => [operation.value, state])).toEqual([
-    ...[
-      ['1', '1'],
-      ['2', '2'],
-    ],
+    ['1', '1'],
+    ['2', '2'],
   ])
   expect(partial).toMatchObject({
     key: '',
@@ -173,12 +167,10 @@ describe('sessions', () => {
     expect(
       session!.operations.map(({ index }) => [index, session!.inProof.includes(index)]),
     ).toEqual([
-      ...[
-        [0, true],
-        [4, true],
-        [6, true],
-        [8, false],
-      ],
+      [0, true],
+      [4, true],
+      [6, true],
+      [8, false],
     ])
   })
 

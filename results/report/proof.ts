@@ -149,14 +149,25 @@ export const operationView = ({ invoke, completion, outcome }: Operation, width:
 
 /** The columns of a table of operations, on the console and on the page. */
 export const operationHeaders: readonly string[] = [
-  ...['time s', 'process', 'f', 'key', 'value', 'outcome', 'node', 'took'],
+  'time s',
+  'process',
+  'f',
+  'key',
+  'value',
+  'outcome',
+  'node',
+  'took',
 ]
 
 export const formatOperationCells = (
   { fromNs, toNs, process, f, key, value, outcome, error, node }: OperationView,
   digits: number,
 ): readonly string[] => [
-  ...[formatSeconds(fromNs, digits), String(process), f, key, value],
+  formatSeconds(fromNs, digits),
+  String(process),
+  f,
+  key,
+  value,
   error === '' ? outcome : `${outcome}: ${error}`,
   node,
   toNs === undefined ? 'never' : formatDuration((toNs - fromNs) / 1e6),

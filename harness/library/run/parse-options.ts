@@ -17,7 +17,7 @@ import { entrySystem, parseSettings, plugInOptions, schemaFromParser } from '../
 import { optionRanges } from '../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
-/** Like `parsedAs`, but the error message quotes the invalid value, because the caller may have computed it. */
+/** Like `schemaFromParser`, but the error message quotes the invalid value, because the caller may have computed it. */
 const parsedWithQuotedValue: typeof schemaFromParser = (parse) =>
   schemaFromParser((text) => {
     const parsed = parse(text)

@@ -27,8 +27,10 @@ export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
             ) : (
               <OperationButton view={view} index={op} fromNs={addedS! * 1e9} />
             ),
-            ...[time(addedS), time(times.acknowledgedS)],
-            ...[time(times.firstSeenS), time(times.lastSeenS)],
+            time(addedS),
+            time(times.acknowledgedS),
+            time(times.firstSeenS),
+            time(times.lastSeenS),
           ])}
         />
       </div>

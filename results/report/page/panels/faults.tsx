@@ -23,7 +23,9 @@ export const Faults = ({ data: { page }, view }: PanelProps) => {
           <button type="button" title="Show this time" onClick={() => showFault(view, fault)}>
             <bdi>{fault.name}</bdi>
           </button>,
-          ...[fault.planned, fault.targets, `${(fault.fromNs / 1e9).toFixed(2)} s`],
+          fault.planned,
+          fault.targets,
+          `${(fault.fromNs / 1e9).toFixed(2)} s`,
           fault.healedNs === undefined ? '' : `${(fault.healedNs / 1e9).toFixed(2)} s`,
           <Evidence isShown={fault.shown} word={effectText(fault)} text={fault.evidence} />,
           // A fault that never took effect has nothing to heal.
@@ -38,7 +40,11 @@ export const Faults = ({ data: { page }, view }: PanelProps) => {
           ),
         ]),
         ...skipped.map(({ name, reason }) => [
-          ...[name, '', '', '', ''],
+          name,
+          '',
+          '',
+          '',
+          '',
           <Evidence isShown={false} word="never began" text={reason} />,
           '',
         ]),

@@ -28,7 +28,9 @@ const clock = (second: number, offsets: Readonly<Record<string, number>>) => ({
 const history = History.from(
   [
     ...[...sample.history].map(({ index, ...event }) => event),
-    ...[clock(5, { n1: 0, n2: 0 }), clock(20, { n1: 0, n2: -90_000 }), clock(22, { n1: 0, n2: 0 })],
+    clock(5, { n1: 0, n2: 0 }),
+    clock(20, { n1: 0, n2: -90_000 }),
+    clock(22, { n1: 0, n2: 0 }),
   ].toSorted((a, b) => a.time - b.time),
 )
 const page = pageData({ ...sample, history })
@@ -64,14 +66,12 @@ test('a leader change is recorded when a new leader appears, not when an old one
 test('overlapping faults get separate label lines, up to three', () => {
   const [fault] = timeline.faults
   const spans = [
-    ...[
-      [0, 10],
-      [5, 15],
-      [6, 7],
-      [8, 9],
-      [10, 12],
-      [16, 20],
-    ],
+    [0, 10],
+    [5, 15],
+    [6, 7],
+    [8, 9],
+    [10, 12],
+    [16, 20],
   ] as const
   const faults = spans.map(([fromNs, toNs]) => ({ ...fault!, fromNs: fromNs!, toNs: toNs! }))
   const crowded = { ...timeline, faults }
