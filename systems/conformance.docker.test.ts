@@ -281,7 +281,7 @@ describe.each(tested)('%s', (systemName, system) => {
   const keepsPrimary = system.sizes.default === 1 || withoutFailover.has(systemName)
   const recovery = keepsPrimary ? 'restarts' : 'fails over, restarts'
   if (!isLeaderless)
-    it(`${recovery} the killed primary, and then serves on every node without showing a failed write`, async ({
+    it(`${recovery} the killed primary, then serves on every node, and no read returns a failed write`, async ({
       signal,
     }) => {
       const failed: unknown[] = []

@@ -8,7 +8,7 @@ import type { Topology } from '../plugin/topology.ts'
 import { minorityOf, retarget } from '../schedule/targets.ts'
 import { roundSeconds } from '../schedule/times.ts'
 
-export interface AimedScheduleRequest {
+export interface SameTargetScheduleRequest {
   /** The faults that the schedule may use, by name. A template ignores this and uses its own faults. */
   readonly faults: ReadonlyMap<string, Fault>
   readonly topology: Topology
@@ -41,7 +41,7 @@ class ScheduleBuilder {
   private readonly degradingFaults: readonly (readonly string[])[]
 
   constructor(
-    private readonly request: AimedScheduleRequest,
+    private readonly request: SameTargetScheduleRequest,
     private readonly chance: Random,
   ) {
     const { faults } = request
@@ -126,7 +126,7 @@ const MAX_STOPS = 3
  *
  * Many bugs appear only if a node fails while it is ahead of the others or behind them.
  */
-export const generateStrikeSchedule = (request: AimedScheduleRequest): Schedule => {
+export const generateStrikeSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { topology, timeLimitS, random } = request
   const chance = random.fork('strikes')
   const builder = new ScheduleBuilder(request, chance)
@@ -169,7 +169,7 @@ const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) =>
  * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
  * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
-export const generateRelaySchedule = (request: AimedScheduleRequest): Schedule => {
+export const generateRelaySchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('relays')
   const builder = new ScheduleBuilder(request, chance)
@@ -208,7 +208,7 @@ const MAX_FLICKERS = 4
  * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
  * restart first, so that the links fail while they reconnect.
  */
-export const generateFlickerSchedule = (request: AimedScheduleRequest): Schedule => {
+export const generateFlickerSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('flickers')
   const builder = new ScheduleBuilder(request, chance)

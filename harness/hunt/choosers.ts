@@ -23,8 +23,8 @@ export const createSeedOrderChooser = (
 }
 
 /**
- * Plans runs with feedback. After a run reaches new coverage, a simulated hunt reuses its configuration, and a slower hunt
- * mutates its schedule.
+ * Plans runs with feedback. If a run reaches new coverage in the simulation, later runs reuse that run's configuration.
+ * On other backends, later runs mutate that run's fault schedule.
  */
 export const createGuidedChooser = (
   hunt: Hunt,

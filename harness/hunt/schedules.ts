@@ -21,7 +21,7 @@ import type { Topology } from '../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../schedule/generate.ts'
 import { earliestStarts, roundSeconds } from '../schedule/times.ts'
 import {
-  type AimedScheduleRequest,
+  type SameTargetScheduleRequest,
   generateFlickerSchedule,
   generateRelaySchedule,
   generateStrikeSchedule,
@@ -31,7 +31,7 @@ import {
 /** `turns`, `storm`, `strikes`, `relays`, `flickers`, or a template by its name. */
 export type ScheduleKind = 'turns' | keyof typeof overlapping | { readonly template: string }
 
-export interface HuntScheduleRequest extends AimedScheduleRequest {
+export interface HuntScheduleRequest extends SameTargetScheduleRequest {
   readonly kind: ScheduleKind
   readonly templates: ReadonlyMap<string, Template>
 }

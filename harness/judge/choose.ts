@@ -15,7 +15,7 @@ import type { OptionTexts } from '../plugin/options.ts'
 import { suggestion } from '../suggestion.ts'
 import { builtInCheckers, builtInModels } from './built-in.ts'
 import type { CheckerChoice } from './input.ts'
-import { hideRealTime, STRONGEST_ISOLATION } from './no-real-time.ts'
+import { omitRealTimeLevelsFromStats, STRONGEST_ISOLATION } from './no-real-time.ts'
 
 /** An error in the command-line options themselves, as opposed to an error in one input file. */
 export class OptionError extends UsageError {}
@@ -123,7 +123,7 @@ const selectIsolationCheckers = async (
         `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL_LEVELS])}`,
       )
     const title = consistency === undefined ? name : level === ALL_LEVELS ? SPECTRUM : level
-    return [title, hasRealTime ? checker : hideRealTime(checker)] as const
+    return [title, hasRealTime ? checker : omitRealTimeLevelsFromStats(checker)] as const
   })
   return Object.fromEntries(levels)
 }

@@ -84,7 +84,7 @@ export const describeDefaults = ({ model, consistency = [] }: CheckerChoice): st
   consistency.map((level) => ` --consistency ${level}`).join('')
 
 /** Removes real-time levels and anomalies from the statistics of a transaction checker. */
-export const hideRealTime =
+export const omitRealTimeLevelsFromStats =
   (check: Checker): Checker =>
   (history, limits) => {
     const verdict = check(history, limits)

@@ -49,9 +49,11 @@ const PATIENCE_S = 150
 const FEW = { calls: 12, patienceS: 3000 }
 /** Calls on the same keys within this time of the proof are probably relevant, s. */
 const NEAR_S = 0.1
-/** A variant is reliable if `RELIABLE_SEEDS` of this many seeds reproduce it. `STRETCHES` are the slowdown factors to try. */
-const STEADY_SEEDS = 16
+/** The number of seeds with which each variant of a run is tried. */
+const SEEDS_PER_VARIANT = 16
+/** A variant is reliable if this many of those seeds reproduce the violation. */
 const RELIABLE_SEEDS = 12
+/** The factors by which the minimizer tries to slow a run down. */
 const STRETCHES = [1, 2, 4, 8]
 /** Tries keeping every nth call, for these values of n. */
 const THINNING_FACTORS = [64, 16, 4, 2]
@@ -161,14 +163,14 @@ const chooseMostReliable: MinimizerPass = async (minimizer) => {
   const { run } = minimizer.best
   let most = 0
   const measure = async (candidate: RunRecord): Promise<void> => {
-    const showing = await minimizer.findAll(candidate, STEADY_SEEDS)
+    const showing = await minimizer.findAll(candidate, SEEDS_PER_VARIANT)
     if (showing.length <= most) return
     most = showing.length
     minimizer.best = showing[0]!
   }
   for (const stay of STRETCHES)
     for (const pace of STRETCHES)
-      if (most < STEADY_SEEDS) await measure(slowDownRun(run, pace, stay))
+      if (most < SEEDS_PER_VARIANT) await measure(slowDownRun(run, pace, stay))
   const chance = random(run.seed).fork('neighbours')
   while (most < RELIABLE_SEEDS && isSmallEnough(minimizer.best)) {
     const next = await minimizer.find(generateMutations(minimizer.best, minimizer.system, chance))

@@ -120,7 +120,7 @@ describe("Jepsen's EDN", () => {
     }
   })
 
-  test("puts the fields of Jepsen's Kafka tests into the values", () => {
+  test("moves the extra keys of operations in Jepsen's Kafka tests into :value", () => {
     const { history, notes } = read(
       `{:type :invoke, :process 0, :f :assign, :value (1 2 3), :seek-to-beginning? true}
        {:type :invoke, :process 1, :f :poll, :value [[:poll]]}

@@ -34,7 +34,7 @@ const VACUOUS: readonly ReasonCode[] = [
   'fault-unnoticed',
 ]
 
-/** Returns the reason why an unknown run was vacuous. Undefined if, for example, it only needs more time or memory. */
+/** If the verdict is unknown because the run did too little to be judged, returns that reason. */
 export const findVacuity = ({ verdict }: ReportInput): Reason | undefined =>
   verdict.outcome === 'unknown'
     ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))

@@ -44,7 +44,7 @@ export interface TotalOptions {
 export class TotalOrder implements OrderLayer {
   private readonly messages = new Map<string, BroadcastItem>()
   private readonly delivered = new Set<BroadcastItem>()
-  /** Sequence-number assignments, keyed by incarnation and sequence number. */
+  /** The sequencer's decisions, keyed by the sequencer's incarnation and the position in the total order that it assigned. */
   private readonly sequences = new Map<string, BroadcastItem>()
   private epochs: readonly Epoch[] = []
   /** The index of the epoch being delivered, and the last sequence number delivered in it. */
