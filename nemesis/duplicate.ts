@@ -25,8 +25,10 @@ export default defineLinkFault({
           ? counts.length === 0
           : twice > 0 && isPlausibleCount(copied, packets, percent)),
       summary:
-        `the kernel copied ${copied} of ${packets} packets (planned: ${percent} %); ` +
-        `${twice} answers came twice over ${shaped.length} links, ${elsewhere} over others`,
+        shaped.length === 0
+          ? `${elsewhere} answers came twice`
+          : `the kernel copied ${copied} of ${packets} packets (planned: ${percent} %); ` +
+            `${twice} answers came twice over ${shaped.length} links, ${elsewhere} over others`,
     }
   },
 })

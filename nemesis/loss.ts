@@ -30,6 +30,7 @@ export default defineLinkFault({
   async check(cluster, { percent, burst = 1 }, shaped) {
     const { others } = await compareRoundTrips(cluster, shaped, { count: 100 })
     const worstOtherLoss = Math.max(0, ...others.map(lossRate))
+    const worstPercent = (100 * worstOtherLoss).toFixed(1)
     const counts = await cluster.traffic.counts('loss')
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const lost = counts.reduce((sum, count) => sum + count.touched, 0)
@@ -46,8 +47,10 @@ export default defineLinkFault({
         worstOtherLoss <= TOLERATED_LOSS_RATE &&
         (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
       summary:
-        `the kernel dropped ${lost} of ${packets} packets over ${shaped.length} links (planned: ${percent} %); ` +
-        `${others.length} other connections lost at most ${(100 * worstOtherLoss).toFixed(1)} %`,
+        shaped.length === 0
+          ? `${others.length} connections lost at most ${worstPercent} %`
+          : `the kernel dropped ${lost} of ${packets} packets over ${shaped.length} links (planned: ${percent} %); ` +
+            `${others.length} other connections lost at most ${worstPercent} %`,
     }
   },
 })

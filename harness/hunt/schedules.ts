@@ -21,10 +21,10 @@ import type { Topology } from '../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../schedule/generate.ts'
 import { earliestStarts, roundSeconds } from '../schedule/times.ts'
 import {
-  type SameTargetScheduleRequest,
   generateFlickerSchedule,
   generateRelaySchedule,
   generateStrikeSchedule,
+  type SameTargetScheduleRequest,
   STORM_DURATIONS_S,
 } from './aimed-schedules.ts'
 
