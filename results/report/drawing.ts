@@ -101,7 +101,9 @@ const laneOf = ({ node, process }: OperationView): string =>
 const LABEL_MAX = 56
 
 /** Returns the label of an operation's bar, such as `add 7` or `read without 7`. */
-const labelOf = ({ f, value, outcome, error }: OperationView): string => {
+const labelOf = (operation: OperationView): string => {
+  const { f, outcome, error } = operation
+  const value = operation.shortValue ?? operation.value
   const call = value.startsWith(`${f} `)
     ? value
     : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`

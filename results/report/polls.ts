@@ -24,6 +24,7 @@ export const narrowPolls = (operations: readonly Operation[]): readonly Operatio
   const common = first.filter((key) => others.every((keys) => keys.includes(key)))
   if (common.length === 0) return operations
   return operations.map((one) => {
+    if (one.invoke.f === 'assign') return reorderAssignment(one, common)
     const logs = Object.entries(readPoll(one.completion?.value) ?? {})
     if (logs.length <= common.length) return one
     const value = [['poll', Object.fromEntries(logs.filter(([key]) => common.includes(key)))]]
@@ -57,3 +58,27 @@ export const formatPoll = (value: unknown): string | undefined => {
   )
   return `poll ${parts.join(' · ') || 'nothing'}`
 }
+
+type Assignment = readonly (readonly [key: unknown, offset: unknown])[]
+
+const isAssignment = (value: unknown): value is Assignment =>
+  Array.isArray(value) &&
+  value.length > 0 &&
+  value.every((pair) => Array.isArray(pair) && pair.length === 2)
+
+/** Moves the proof's keys to the front of an `assign`, so that truncating its text cannot hide them. */
+const reorderAssignment = (operation: Operation, keys: readonly string[]): Operation => {
+  const { completion } = operation
+  if (completion === undefined || !isAssignment(completion.value)) return operation
+  const rank = ([key]: Assignment[number]) => (keys.includes(String(key)) ? 0 : 1)
+  const value = completion.value.toSorted((a, b) => rank(a) - rank(b))
+  return { ...operation, completion: { ...completion, value } as typeof completion }
+}
+
+/** `2 from offset 0 · 9 from offset 4` for an `assign` of keys with their start offsets; undefined for other values. */
+export const formatAssignment = (value: unknown): string | undefined =>
+  isAssignment(value)
+    ? value
+        .map(([key, offset]) => `${formatValue(key, 24)} from offset ${formatValue(offset, 20)}`)
+        .join(' · ')
+    : undefined

@@ -5,18 +5,23 @@
 import type { History, Operation } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
-import { formatPoll, narrowPolls } from './polls.ts'
+import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
 import { formatDuration, formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
+import { type Focus, findFocus, formatTransaction } from './transactions.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
-export type OperationView = ReturnType<typeof operationView>
+export type OperationView = Omit<ReturnType<typeof operationView>, 'shortValue'> & {
+  readonly shortValue?: string | undefined
+}
 
 export type Proof = ReturnType<typeof buildProof>
 
 /** Leader changes this long before or after a proof count as related to it. */
 const BEFORE_NS = 2e9
 const AFTER_NS = 5e9
+
+const LABEL_WIDTH = 40
 
 /**
  * Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. `stuck` is the
@@ -41,11 +46,12 @@ export const buildProof = (
     (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
   // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
-  const operations = narrowPolls(all.filter((one) => chosen.has(one))).map((operation) => {
-    const view = operationView(operation, width)
+  const shown = narrowPolls(all.filter((one) => chosen.has(one)))
+  const operations = shown.map((operation) => {
+    const view = operationView(operation, width, findFocus(operation, shown, anomaly))
     const missing =
       view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
-    return { ...view, value: missing ?? view.value }
+    return missing === undefined ? view : { ...view, value: missing, shortValue: missing }
   })
   // An anomaly such as a crash has a time instead of operations.
   const moment = anomaly.time === undefined ? [] : [anomaly.time]
@@ -132,13 +138,19 @@ export const operationAt = (history: History, index: number): Operation | undefi
 }
 
 /** Formats an operation, truncating its value to about `width` characters. */
-export const operationView = ({ invoke, completion, outcome }: Operation, width: number) => ({
+export const operationView = (
+  { invoke, completion, outcome }: Operation,
+  width: number,
+  focus?: Focus,
+) => ({
   index: invoke.index,
   process: invoke.process as number,
   f: printableLine(invoke.f, 24),
   key: invoke.key === undefined ? '' : printableLine(String(invoke.key), 24),
   // A read is invoked with null; a write may complete without a value.
-  value: valueText(completion?.value ?? invoke.value, width),
+  value: valueText(invoke.f, completion?.value ?? invoke.value, width, focus),
+  /** A transaction's value, shortened for the labels of drawings. Undefined for other operations. */
+  shortValue: formatTransaction(completion?.value ?? invoke.value, LABEL_WIDTH, focus),
   outcome,
   error: printableLine(completion?.error ?? '', 80),
   node: printableLine(invoke.node ?? completion?.node ?? '', 24),
@@ -173,24 +185,8 @@ export const formatOperationCells = (
   toNs === undefined ? 'never' : formatDuration((toNs - fromNs) / 1e6),
 ]
 
-/** Formats a value. A transaction is shown as its micro-operations: `append x 1 · r y [1]`. */
-const valueText = (value: unknown, width: number): string => {
-  const poll = formatPoll(value)
-  if (poll !== undefined) return printableLine(poll, width)
-  if (!Array.isArray(value) || value.length === 0 || !value.every(isMicroOperation))
-    return formatValue(value, width)
-  const each = Math.max(12, Math.floor(width / value.length))
-  const steps = value.map(([f, key, argument]) => {
-    const target = `${printableLine(f, 12)} ${typeof key === 'object' ? formatValue(key, 24) : printableLine(String(key), 24)}`
-    if (f === 'w' && argument === null) return `${target} nil`
-    return argument == null ? target : `${target} ${formatValue(argument, each)}`
-  })
-  return printableLine(steps.join(' · '), width)
+const valueText = (f: string, value: unknown, width: number, focus?: Focus): string => {
+  const text = f === 'assign' ? formatAssignment(value) : formatPoll(value)
+  if (text !== undefined) return printableLine(text, width)
+  return formatTransaction(value, width, focus) ?? formatValue(value, width)
 }
-
-/** Accepts `[f, key, value]`, and also Elle's `["delete", key]` and `["rp", predicate, rows]`. */
-const isMicroOperation = (step: unknown): step is [string, unknown, unknown] =>
-  Array.isArray(step) &&
-  step.length === (step[0] === 'delete' ? 2 : 3) &&
-  typeof step[0] === 'string' &&
-  (step[0] === 'rp' || typeof step[1] === 'string' || typeof step[1] === 'number')
