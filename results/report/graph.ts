@@ -27,8 +27,9 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
       const name = `T${at + 1}`
       if (operation === undefined)
         return { index, name, label: `operation ${index}`, outcome: 'info' as const }
-      const { key, f, value, outcome } = operation
-      return { index, name, label: `${key === '' ? '' : `${key}: `}${f} ${value}`, outcome }
+      const { key, f, value, shortValue, outcome } = operation
+      const call = f === 'txn' ? (shortValue ?? value) : `${f} ${value}`
+      return { index, name, label: `${key === '' ? '' : `${key}: `}${call}`, outcome }
     }),
     cycle: selectDrawnEdges(cycle, indexes),
     /** Further edges that justify the cycle's edges. */

@@ -4,8 +4,8 @@
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
-import { layOutProof } from './drawing.ts'
-import { buildCycleGraph } from './graph.ts'
+import { type Drawing, layOutProof } from './drawing.ts'
+import { buildCycleGraph, type Graph } from './graph.ts'
 import { buildPrefixView } from './partial-view.ts'
 import { buildProof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
@@ -98,7 +98,7 @@ const pageProof = (
       ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)
       : [],
     // If there is a graph of the cycle, omit the edges from the drawing, because the graph shows them better.
-    drawing: drawn && cycle ? { ...drawn, edges: [] } : drawn,
+    drawing: drawn && cycle ? { ...drawn, bars: nameTransactions(drawn, cycle), edges: [] } : drawn,
     /** The reason for each edge, if there is no graph to show them. */
     order:
       cycle === undefined
@@ -124,3 +124,12 @@ const pageProof = (
     },
   }
 }
+
+/** Labels the bars of a cycle's transactions `T1`, `T2` …, as the summary and the graph do. */
+const nameTransactions = ({ bars }: Drawing, { nodes, cycle }: Graph): Drawing['bars'] =>
+  bars.map((bar) => {
+    const node = nodes.slice(0, cycle.length).find(({ index }) => index === bar.index)
+    return node === undefined
+      ? bar
+      : { ...bar, label: bar.label.replace(/^txn /, `${node.name}: `) }
+  })

@@ -202,8 +202,8 @@ test('a transaction cycle is drawn as a graph, with a reason for each edge', asy
   await open({ run, history, verdict: makeVerdictRecord('x', { 'list-append': found }) })
   expect(await page.locator('.graph .edge-name').allTextContents()).toEqual(['wr', 'ww'])
   expect(await page.locator('.graph .node text').allTextContents()).toEqual([
-    'T1  txn append x 2 · append y 1',
-    'T2  txn append x 1 · r y [1]',
+    'T1: append x 2 · append y 1',
+    'T2: append x 1 · r y [1]',
   ])
   expect(await texts('.cycle > figcaption > .reasons-list li')).toEqual([
     "T1 → T2 (wr) T2's read of y = [1] saw T1's append of 1",

@@ -1,10 +1,6 @@
 /** Arrows of drawings and graphs: `before` for real-time order, `edge` for the edges of a proof. */
 import type { DrawnEdge } from '../../drawing.ts'
-
-export interface Point {
-  readonly x: number
-  readonly y: number
-}
+import type { ArrowShape } from './arrow-shape.ts'
 
 /** SVG arrowhead markers. All drawings on a page can share them. */
 export const ArrowHeads = () => (
@@ -27,27 +23,11 @@ export const ArrowHeads = () => (
   </defs>
 )
 
-interface EdgeArrowProps {
-  readonly edge: DrawnEdge
-  readonly from: Point
-  readonly to: Point
-  /** The curve's control point. Bending keeps the arrows A → B and B → A apart. */
-  readonly bend: Point
-}
-
-export const EdgeArrow = ({ edge, from, to, bend }: EdgeArrowProps) => (
+export const EdgeArrow = ({ edge, path, label }: ArrowShape & { readonly edge: DrawnEdge }) => (
   <g class={`edge ${edge.relation}`}>
     <title>{edge.why}</title>
-    <path
-      d={`M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`}
-      marker-end="url(#arrow-edge)"
-    />
-    <text
-      class="edge-name"
-      x={(from.x + 2 * bend.x + to.x) / 4}
-      y={(from.y + 2 * bend.y + to.y) / 4}
-      text-anchor="middle"
-    >
+    <path d={path} marker-end="url(#arrow-edge)" />
+    <text class="edge-name" x={label.x} y={label.y} text-anchor="middle">
       {edge.relation}
     </text>
   </g>

@@ -4,20 +4,19 @@
  * the others.
  */
 import './drawing.css'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Drawing } from '../../drawing.ts'
-import { onResizeOrThemeChange, shorten } from '../canvas.ts'
+import { shorten } from '../canvas.ts'
 import type { View } from '../view-state.ts'
-import { ArrowHeads, EdgeArrow, type Point } from './arrows.tsx'
+import { curvedArrow, type Point } from './arrow-shape.ts'
+import { ArrowHeads, EdgeArrow } from './arrows.tsx'
 import { showOperation } from './operation-button.tsx'
+import { useWidth } from './use-width.ts'
 
 /** The drawing's measurements in px: top margin, lane height, bottom margin and character width. */
 const TOP = 34
 const LANE = 50
 const BOTTOM = 30
 const CHARACTER = 6.7
-const USUAL_WIDTH = 1040
-const LEAST_WIDTH = 300
 
 interface DrawingProps {
   readonly drawing: Drawing
@@ -108,7 +107,7 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
           const { from, to, y } = bars[bar]!
           return { x: (from + to) / 2, y }
         })
-        return <EdgeArrow key={at} edge={edge} from={a!} to={b!} bend={bendBetween(a!, b!)} />
+        return <EdgeArrow key={at} edge={edge} {...curvedArrow(a!, b!, bendBetween(a!, b!))} />
       })}
       <Ticks drawing={drawing} layout={layout} />
     </svg>
@@ -127,22 +126,6 @@ const bendBetween = (a: Point, b: Point): Point => {
     x: (a.x + b.x) / 2 + (isSameLane ? 0 : 26 * side),
     y: (a.y + b.y) / 2 + (isSameLane ? 34 * side : 0),
   }
-}
-
-/** Measures the available width. Scaling down a fixed layout would make the text too small to read. */
-const useWidth = () => {
-  const svg = useRef<SVGSVGElement>(null)
-  const [width, setWidth] = useState(USUAL_WIDTH)
-  useLayoutEffect(() => {
-    const measure = () => {
-      const { width: now } = svg.current!.getBoundingClientRect()
-      // The width is zero inside a collapsed section.
-      if (now > 0) setWidth(Math.max(LEAST_WIDTH, Math.round(now)))
-    }
-    measure()
-    return onResizeOrThemeChange(svg.current!, measure)
-  }, [])
-  return { svg, width }
 }
 
 /** Draws the bars with their labels above. A label is truncated where the next bar in its lane starts. */
