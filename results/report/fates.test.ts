@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { setChecker } from '../../checkers/data-types/set/index.ts'
+import { createSetChecker, setChecker } from '../../checkers/data-types/set/index.ts'
 import type { VerdictRecord } from '../run.ts'
 import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
@@ -166,4 +166,39 @@ test('histories that are not about sets have no fate plot', () => {
     buildFatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas),
   ).toBeUndefined()
   expect(buildFatePlot(History.from([]), ofSet)).toBeUndefined()
+})
+
+describe('the legend counts as many lost elements as the checker', () => {
+  const read = (elements: readonly number[]) => call(9, 'read', null, 'ok', elements)
+
+  test.each([
+    ['initial elements', { beginning: { initial: [1, 2, 3] } }, [...read([1, 2]), ...read([1])], 2],
+    [
+      'an unacknowledged add',
+      { linearizable: true },
+      [...call(0, 'add', 1, 'info'), ...read([1]), ...read([])],
+      1,
+    ],
+    [
+      'an element that was also duplicated',
+      {},
+      [...call(0, 'add', 1), ...read([1, 1]), ...read([])],
+      1,
+    ],
+  ])('in a set with %s', async (_, options, events, lost) => {
+    const history = timed(events)
+    const checked = await createSetChecker(options)(history, unlimited)
+    const anomalies =
+      checked.valid === false ? checked.anomalies.map((one) => ({ ...one, checker: 'set' })) : []
+    const verdict = { ...verdictOf({ set: { valid: false, stats: checked.stats! } }), anomalies }
+    expect(checked.stats!.lost).toBe(lost)
+    expect(buildFatePlot(history, verdict)!.totals).toMatchObject({ lost, wrong: 0 })
+  })
+
+  test('if the anomaly lists only the first thousand', () => {
+    const added = Array.from({ length: 1200 }, (_, element) => element)
+    const history = timed([...added.flatMap((element) => call(0, 'add', element)), ...read([1199])])
+    const verdict = verdictOf({ eventual: { valid: false } }, added.slice(0, 1000))
+    expect(buildFatePlot(history, verdict)!.totals).toMatchObject({ lost: 1199, kept: 1 })
+  })
 })

@@ -14,6 +14,7 @@ import {
 } from '../../checkers/core/history/history.ts'
 import { NotInModel, type Primitive, primitive, show } from '../../checkers/core/model.ts'
 import {
+  isLost,
   NEVER,
   type ElementTimelines as SetFates,
   traceElements,
@@ -52,6 +53,8 @@ export type FatePlot = NonNullable<ReturnType<typeof buildFatePlot>>
 
 const BINS_MAX = 240
 const ROWS_MAX = 500
+/** An anomaly lists at most this many elements, so further lost elements must be found in the history. */
+const LISTED_MAX = 1000
 /** The maximum number of elements to plot for workloads other than sets. Sets use compact tables and need no limit. */
 const ELEMENTS_MAX = 200_000
 
@@ -59,7 +62,9 @@ const ELEMENTS_MAX = 200_000
 export const buildFatePlot = (history: History, verdict: VerdictRecord) => {
   if (history.length === 0) return undefined
   const elements =
-    verdict.checkers.set === undefined ? replicatedElements(history, verdict) : setElements(history)
+    verdict.checkers.set === undefined
+      ? replicatedElements(history, verdict)
+      : setElements(history, verdict)
   if (elements.length === 0) return undefined
   const { time } = history.columns
   const endS = Math.max(1e-3, time[history.length - 1]! / 1e9)
@@ -114,22 +119,62 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
 }
 
 /** Returns no elements if the history does not fit the set model, even if the verdict lists a set checker. */
-const setElements = (history: History): readonly Element[] => {
+const setElements = (history: History, verdict: VerdictRecord): readonly Element[] => {
+  const trace = (seenIsKnown: boolean) =>
+    [...splitByKey(history)].flatMap((part) => elementsOfPart(part, verdict, seenIsKnown))
+  const { lost } = verdict.checkers.set?.stats ?? {}
+  const countsAgree = (elements: readonly Element[]) =>
+    lost === undefined || elements.filter(({ fate }) => fate === 'lost').length === lost
   try {
-    return [...splitByKey(history)].flatMap(elementsOfPart)
+    const elements = trace(false)
+    if (countsAgree(elements)) return elements
+    // The checker reports no loss if the run ended before the final reads.
+    if (lost === 0)
+      return elements.map((one) => (one.fate === 'lost' ? { ...one, fate: 'unknown' } : one))
+    // The verdict does not record the checker's options. A linearizable set can also lose an element that was only read.
+    const strict = trace(true)
+    return countsAgree(strict) ? strict : elements
   } catch (error) {
     if (error instanceof NotInModel) return []
     throw error
   }
 }
 
-const elementsOfPart = ({ key, history, positions }: KeyHistory): readonly Element[] => {
+/** The verdict does not record the initial elements. They are those that no client added and that the checker accepts. */
+const inferInitialElements = (
+  { key }: KeyHistory,
+  fates: SetFates,
+  verdict: VerdictRecord,
+): readonly unknown[] => {
+  if (verdict.checkers.set?.stats?.unexpected !== 0) return []
+  const present = new Set<unknown>(fates.elements)
+  const lost = verdict.anomalies.flatMap(({ type, elements = [] }) =>
+    type === 'lost' ? elements : [],
+  )
+  return [
+    ...fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER),
+    // Anomalies do not record their keys, so a lost element that was never read can be placed only if there are no keys.
+    ...(key === undefined
+      ? lost.filter((element) => typeof element === 'number' && !present.has(element))
+      : []),
+  ]
+}
+
+const elementsOfPart = (
+  part: KeyHistory,
+  verdict: VerdictRecord,
+  seenIsKnown: boolean,
+): readonly Element[] => {
+  const { key, history, positions } = part
   const meter = new Meter(unlimited)
-  const fates = traceElements(history, false, meter)
+  const fromEmpty = traceElements(history, seenIsKnown, meter)
+  const initial = inferInitialElements(part, fromEmpty, verdict)
+  const fates =
+    initial.length === 0 ? fromEmpty : traceElements(history, seenIsKnown, meter, initial)
   const divergent = new Set(
     findFinalGaps(history, fates, meter).gaps.flatMap((gap) => gap.elements),
   )
-  const whole = (position: number): number => (position === NEVER ? NEVER : positions[position]!)
+  const whole = (position: number): number => positions[position] ?? NEVER
   return fates.elements.flatMap((element, at): Element[] => {
     const fate = divergent.has(at) ? 'divergent' : fateInSet(fates, at)
     if (fate === undefined) return []
@@ -149,8 +194,9 @@ const elementsOfPart = ({ key, history, positions }: KeyHistory): readonly Eleme
 /** Classifies an element as the `set` checker does. Returns undefined if it was never read and all its adds failed. */
 const fateInSet = (fates: SetFates, at: number): Fate | undefined => {
   const [missing, seen] = [fates.missing[at]!, fates.lastSeen[at]!]
+  if (isLost(fates, at)) return 'lost'
   if (fates.unexpected[at] !== NEVER || fates.doubled[at] !== NEVER) return 'wrong'
-  if (missing !== NEVER) return seen < fates.reads[missing]!.start ? 'lost' : 'late'
+  if (missing !== NEVER) return 'late'
   if (fates.acked[at] !== NEVER) return seen === NEVER ? 'unknown' : 'kept'
   if (seen !== NEVER) return 'recovered'
   return fates.added[at] === NEVER ? undefined : 'unknown'
@@ -222,18 +268,30 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
       draftOf(start, element).lastReads++
   }
   const lost = reportedElements(verdict, ['lost'])
+  const isListCut = verdict.anomalies.some(
+    ({ type, elements = [] }) => type === 'lost' && elements.length >= LISTED_MAX,
+  )
   const divergent = reportedElements(verdict, ['divergence', 'disagreement'])
   return [...drafts.values()].flatMap((draft): Element[] => {
     const { add, acked, firstSeen, lastSeen } = draft
     if (draft.hasFailed && acked === NEVER && firstSeen === NEVER) return []
     const text = show(draft.element)
     const name = draft.key === NONE ? text : `${keys[draft.key]}: ${text}`
-    const reported = lost.has(text) ? 'lost' : divergent.has(text) ? 'divergent' : undefined
+    const reported =
+      lost.has(text) || (isListCut && isGone(draft, readsOfKey))
+        ? 'lost'
+        : divergent.has(text)
+          ? 'divergent'
+          : undefined
     const fate =
       reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
     return [{ name, fate, add, acked, firstSeen, lastSeen }]
   })
 }
+
+/** Whether an acknowledged element is missing from the last read of every replica, although no client removed it. */
+const isGone = (draft: Draft, readsOfKey: ReadonlyMap<number, number>): boolean =>
+  draft.acked !== NEVER && !draft.isRemoved && draft.lastReads === 0 && readsOfKey.has(draft.key)
 
 const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): void => {
   const completion = columns.partner[position]!
