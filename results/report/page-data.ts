@@ -17,7 +17,7 @@ import { selectLastLogLines } from './node-logs.ts'
 import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
 import { buildPlanView, environment, type Fact, listRunSettings } from './plan-view.ts'
-import { selectProofLines } from './proof-logs.ts'
+import { selectCrashLines, selectProofLines } from './proof-logs.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
@@ -58,7 +58,12 @@ export const pageData = (input: PageInput) => {
     ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
     /** The log lines that most likely explain the first proof. */
-    proofLines: firstProof === undefined ? [] : selectProofLines(firstProof.span, logs),
+    proofLines:
+      firstProof === undefined
+        ? []
+        : firstProof.operations.length === 0
+          ? selectCrashLines(verdict.anomalies[0]!, logs)
+          : selectProofLines(firstProof.span, logs),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),

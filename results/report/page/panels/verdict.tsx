@@ -18,6 +18,8 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const drawn = proof?.drawing === undefined ? undefined : proof
   const isSettled = page.outcome === 'valid' || page.outcome === 'violation'
   const reasons = <Reasons {...page} />
+  const isInHeadline =
+    proof !== undefined && page.found.length === 1 && headline.sentence.includes(proof.summary)
   const claims = [
     { name: 'Promised', text: page.promised },
     { name: 'Keeps', text: standing.kept },
@@ -26,7 +28,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     {
       name: isSettled ? 'Found' : 'Until then',
       text:
-        drawn === undefined && page.found.length > 0 ? <LineList texts={page.found} /> : undefined,
+        drawn === undefined && page.found.length > 0 && !isInHeadline ? (
+          <LineList texts={page.found} />
+        ) : undefined,
     },
   ]
   return (
@@ -43,7 +47,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {page.fates !== undefined && showsLoss(page) ? (
         <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
       ) : null}
-      {drawn === undefined ? null : (
+      {drawn === undefined ? (
+        <ProofLog {...page} />
+      ) : (
         <figure class="evidence">
           <DrawingWithLegend proof={drawn} view={view} />
           <figcaption>

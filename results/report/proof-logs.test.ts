@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { selectCrashLines } from './proof-logs.ts'
+
+const logOf = (node: string) => {
+  const lines = Array.from({ length: 100 }, (_, n) => ({
+    node,
+    number: n + 1,
+    at: n * 1e7,
+    text: n === 20 ? 'panic: index out of range' : `${node} ${n}`,
+  }))
+  return { node, total: lines.length, unreadBytes: 0, lines }
+}
+
+const crashLines = (summary: string) =>
+  selectCrashLines(
+    { type: 'crash', summary, ops: [], node: 'n2', time: 60e7 },
+    ['n1', 'n2'].map(logOf),
+  ).map(({ text }) => text)
+
+test('a crash shows the lines around the quoted error, even if a long stack trace follows', () => {
+  expect(crashLines('n2 ended; its log says: panic: index out of range').slice(4, 7)).toEqual([
+    'n2 19',
+    'panic: index out of range',
+    'n2 21',
+  ])
+})
+
+test('a crash without a quoted error shows the last lines before the exit', () => {
+  expect(crashLines('n2 ended').at(-1)).toBe('n2 60')
+})
