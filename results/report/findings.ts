@@ -2,6 +2,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
+import { knownVersion } from './known-version.ts'
 import { type Measures, measureHistory } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
 import { printableLine } from './text.ts'
@@ -54,15 +55,12 @@ export const describeTestSubject = ({ run, verdict }: ReportInput): string =>
     ? printableLine(verdict.input, 120)
     : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`
 
-/** Systems without a known version record one of these words in its place. */
-const PLACEHOLDER_VERSIONS = ['own', 'custom-image', 'program', 'reference']
-
 /**
  * Returns the system's name and, if known, its version: `etcd 3.4.23`. The image tag of a compose project does not count as
  * a version.
  */
 export const describeSystem = ({ system, systemVersion, userSystem }: RunRecord): string => {
   const isCompose = typeof userSystem === 'object' && 'compose' in userSystem
-  const hasVersion = !isCompose && !PLACEHOLDER_VERSIONS.includes(systemVersion)
+  const hasVersion = !isCompose && knownVersion(systemVersion) !== ''
   return printableLine(hasVersion ? `${system} ${systemVersion}` : system, 120)
 }
