@@ -32,6 +32,8 @@ const infrastructureCodes = [
   'infrastructure',
   /** An image or a commit does not build. */
   'build-failed',
+  /** An image cannot be pulled. */
+  'pull-failed',
   /** The cluster never became ready. */
   'not-ready',
   /** A fault could not be injected, or had no effect. */

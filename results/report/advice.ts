@@ -67,6 +67,9 @@ const advice: AdviceTable = {
   infrastructure: RUN_AGAIN,
   'build-failed':
     'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',
+  'pull-failed':
+    "Check the image's name and tag, and that this machine can reach the registry. For a private image, run docker login " +
+    'first. schism does not pull an image that is already present, so docker load works without a network.',
   'not-ready':
     'Look at the log of the node that did not serve. The folder of the run has all logs.',
   'fault-failed': NO_EFFECT,

@@ -117,6 +117,7 @@ describe('a docker cluster', () => {
   it('whose image cannot be pulled says why', async () => {
     const up = dockerCluster.up(toyRequest({ image: 'schism/none:none' }))
     await expect(up).rejects.toThrow(/^cannot pull schism\/none:none: /)
+    await expect(up).rejects.toMatchObject({ kind: 'pull-failed' })
   })
 
   it('runs a user-supplied image', async () => {

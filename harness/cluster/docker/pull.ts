@@ -1,4 +1,5 @@
 /** Pulls images. It uses an idle timeout, so a slow registry succeeds and an unreachable one fails quickly. */
+import { EnvironmentError } from '../../errors.ts'
 import { findCredentials, parseRegistry } from './credentials.ts'
 import { callEngine, type Engine } from './engine.ts'
 
@@ -34,6 +35,10 @@ export const pullImage = async (
   pulled.catch(() => {})
   try {
     await callEngine(`pull ${reference}`, () => Promise.race([pulled, aborted]))
+  } catch (error) {
+    // An unreachable engine has its own message, and the advice for a failed pull does not apply to it.
+    const isRefused = error instanceof EnvironmentError && error.message.startsWith('cannot pull ')
+    throw isRefused ? new EnvironmentError(error.message, 'pull-failed') : error
   } finally {
     clearTimeout(timer)
   }
