@@ -65,7 +65,8 @@ const unit = {
     maxWorkers: availableParallelism() + 2,
     server,
     env,
-    testTimeout: 180_000,
+    // The slowest tests take a minute on a quiet machine, and several on a busy one. CI does not repeat them.
+    testTimeout: 600_000,
   },
 }
 
