@@ -238,7 +238,7 @@ describe('the CLI', () => {
     writeRun(createRunFolder(join(folder, 'others'), 'killed'), { ...run, id: 'killed' })
     const { exitCode, stdout } = await schism('show', 'killed', '--store', 'others')
     expect(exitCode).toBe(2)
-    expect(stdout).toMatch(/no verdict: the run still goes on or was killed/)
+    expect(stdout).toMatch(/has no verdict: the run is still going on or was\s+killed/)
     expect(stdout).toMatch(/history\.jsonl cannot be\s+read: no such file/)
   })
 

@@ -36,7 +36,7 @@ export const readStoredRun = (folder: string): LoadedRun => {
   const hasVerdict = existsSync(join(folder, files.verdict))
   if (!hasVerdict)
     missing.push(
-      `no verdict: the run still goes on or was killed; "schism check ${folder}" judges what there is`,
+      `the run is still going on or was killed; "schism check ${folder}" checks the history so far`,
     )
   const verdict = hasVerdict ? tried(() => readVerdict(folder)) : undefined
   return { folder: resolve(folder), run, verdict, missing }
