@@ -19,7 +19,7 @@ import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { planRun } from '../run/plan.ts'
 import { Progress } from '../run/progress.ts'
-import { runInStore } from '../run/run.ts'
+import { type RunOptions, runInStore } from '../run/run.ts'
 import { runInMemory } from '../run/simulate.ts'
 import { withUncaughtErrors } from '../uncaught.ts'
 import { createEnvironment, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
@@ -33,6 +33,7 @@ import {
 
 export interface JobContext extends ExecutorOptions, RunWatcher {
   readonly signal: AbortSignal
+  readonly onExecuted?: RunOptions['onExecuted']
 }
 
 type Untimed = Omit<RunResult, 'tookMs'>
@@ -79,7 +80,7 @@ export class JobRunner {
     job: Job,
     planned: RunRecord,
     found: ResolvedSystem,
-    { store, limits, signal, machine, progress = new Progress('quiet') }: JobContext,
+    { store, limits, signal, machine, onExecuted, progress = new Progress('quiet') }: JobContext,
   ): Promise<Untimed> {
     const { keep, isSearch = false, branch } = job
     const command = job.command ?? formatReplayCommand(runFolder(store, planned.id))
@@ -98,6 +99,7 @@ export class JobRunner {
       withActivity: isSearch,
       onViolation: job.onViolation,
       progress,
+      onExecuted,
       signal,
     })
     const { verdict, folder, report } = result

@@ -19,10 +19,14 @@ export type MessageToRunner =
   | 'interrupt'
   | 'close'
 
-/** A message to the parent. `isLast` means that this process will exit after an uncaught error. */
+/**
+ * A message to the parent. `isExecuted` means that only the check and the teardown of the run remain. `isLast` means that this
+ * process will exit after an uncaught error.
+ */
 export type MessageFromRunner =
   | { readonly line: string }
   | { readonly event: HistoryEvent }
+  | { readonly isExecuted: true }
   | { readonly result: RunResult; readonly isLast?: true }
 
 // This process writes to the parent's standard error, so its output must be filtered too.
@@ -66,6 +70,7 @@ process.on('message', (message: MessageToRunner) => {
       ...options,
       signal,
       machine,
+      onExecuted: () => void send({ isExecuted: true }),
       ...(isObserved && { progress }),
     })
     await send(hasAbortedRun() ? { result, isLast: true } : { result })

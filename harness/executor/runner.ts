@@ -14,7 +14,10 @@ import {
 } from './executor.ts'
 import type { MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
-/** Time for healing faults and removing containers, ms. A simulation has nothing to clean up. */
+/**
+ * Time for healing faults and removing containers, ms. A simulation has nothing to clean up, so it only has to stop. Once it has
+ * stopped, it gets the same time as a real run, because a kill during the check would lose its violation.
+ */
 const GRACE_MS = { real: 90_000, simulated: 3000 }
 
 export interface RunnerOptions {
@@ -32,6 +35,8 @@ export class RunnerProcess {
   private readonly child: ChildProcess
   private readonly ended: Promise<string>
   private graceMs = GRACE_MS.simulated
+  private killer: NodeJS.Timeout | undefined
+  private onExecuted: (() => void) | undefined
   private settle: ((result: RunResult) => void) | undefined
   private job: Job | undefined
   private readonly isObserved: boolean
@@ -45,6 +50,7 @@ export class RunnerProcess {
     this.child.on('message', (message: MessageFromRunner) => {
       if ('line' in message) return printLine?.(message.line)
       if ('event' in message) return observer?.onEvent(this.job!, message.event)
+      if ('isExecuted' in message) return this.onExecuted?.()
       if (message.isLast) this.noteCrash()
       this.settle?.(message.result)
     })
@@ -65,13 +71,14 @@ export class RunnerProcess {
   ): Promise<RunResult> {
     const begun = monotonicMs()
     const isSimulated = backends[job.spec.cluster].isInMemory
-    this.graceMs = isSimulated ? GRACE_MS.simulated : GRACE_MS.real + options.limits.timeoutMs
+    const fullGraceMs = GRACE_MS.real + options.limits.timeoutMs
+    this.graceMs = isSimulated ? GRACE_MS.simulated : fullGraceMs
+    if (isSimulated) this.onExecuted = () => this.extendGrace(fullGraceMs)
     let cause: Reason | undefined
-    let killer: NodeJS.Timeout | undefined
     const stop = (reason: Reason): void => {
       cause ??= reason
       this.send('interrupt')
-      killer ??= setTimeout(() => killTree(this.child), this.graceMs)
+      this.killAfterGrace()
     }
     const interrupt = (): void => stop(INTERRUPTION)
     const message = `the run did not end within ${formatDuration(deadlineMs)}`
@@ -82,7 +89,8 @@ export class RunnerProcess {
     const ending = await this.sendJob({ job, store, limits, isObserved: this.isObserved })
     signal.removeEventListener('abort', interrupt)
     clearTimeout(timer)
-    clearTimeout(killer)
+    this.cancelKill()
+    this.onExecuted = undefined
     const tookMs = monotonicMs() - begun
     if (typeof ending === 'string') {
       this.noteCrash()
@@ -101,6 +109,22 @@ export class RunnerProcess {
     const timer = setTimeout(() => killTree(this.child), this.graceMs)
     await this.ended
     clearTimeout(timer)
+  }
+
+  private killAfterGrace(): void {
+    this.killer ??= setTimeout(() => killTree(this.child), this.graceMs)
+  }
+
+  private cancelKill(): void {
+    clearTimeout(this.killer)
+    this.killer = undefined
+  }
+
+  private extendGrace(graceMs: number): void {
+    this.graceMs = graceMs
+    if (this.killer === undefined) return
+    this.cancelKill()
+    this.killAfterGrace()
   }
 
   /** Sends a job to the child. Returns its result, or a description of how the process died. */

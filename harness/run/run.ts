@@ -69,6 +69,8 @@ export interface RunOptions {
   readonly withActivity: boolean
   readonly onViolation?: ViolationPolicy | undefined
   readonly progress: RunProgress
+  /** Called when the clients have stopped and the faults are healed, before the history is checked. */
+  readonly onExecuted?: (() => void) | undefined
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
@@ -119,6 +121,7 @@ const runAndJudge = async (asked: RunOptions, uncaught: UncaughtErrors): Promise
   const stop = (anomaly: string): void => testRun.stopEarly?.(anomaly)
   const endWatch = stopping?.watchForViolation({ folder, limits, progress, stop })
   await testRun.executeAndHeal(handleProblem)
+  options.onExecuted?.()
   const early = await endWatch?.()
   for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
