@@ -2,10 +2,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { execa, execaSync } from 'execa'
+import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
 import { readGuide, runGuideStep } from '../testing/guide.ts'
+import { requireToolchain } from '../testing/toolchains.ts'
 import { starterLanguages } from './starts.ts'
 
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
@@ -244,23 +245,22 @@ test('all nodes exit when the schism process is killed', async () => {
 })
 
 describe('the example program in', () => {
-  const tools = { python: 'python3 --version', go: 'go version', rust: 'rustc --version' }
-  const installed = Object.entries(tools).filter(
-    ([, probe]) => !execaSync(probe, { shell: true, reject: false }).failed,
-  )
-  test.each(['javascript', ...installed.map(([name]) => name)])(
-    '%s survives lost messages',
-    async (language) => {
-      const { file, next } = starterLanguages[language as keyof typeof starterLanguages]
-      await schism('init', 'program', '--language', language)
-      expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
-      for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
-      const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
-      expect(
-        await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
-      ).toMatch(/set: valid/)
-    },
-  )
+  test.for([
+    ['javascript', 'node --version'],
+    ['python', 'python3 --version'],
+    ['go', 'go version'],
+    ['rust', 'rustc --version'],
+  ] as const)('%s survives lost messages', async ([language, probe], context) => {
+    await requireToolchain(context, probe)
+    const { file, next } = starterLanguages[language]
+    await schism('init', 'program', '--language', language)
+    expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
+    for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
+    const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
+    expect(
+      await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
+    ).toMatch(/set: valid/)
+  })
 })
 
 test('every code block in docs/tutorials/maelstrom-programs.md works', {

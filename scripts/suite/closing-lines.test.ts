@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { isInSample, NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
-import { formatClosingLines } from './closing-lines.ts'
+import { LACKS_TOOLCHAIN } from '../../harness/testing/toolchains.ts'
+import { formatClosingLines, isAvoidableSkip } from './closing-lines.ts'
 import { maySkipTests } from './tools.ts'
 
 const complete = { missingTools: [], share: 1, unportable: [] }
@@ -29,6 +30,16 @@ test('each skipped test is counted once under its reason, with the command that 
     expect.stringMatching(/^Skipped 1 test for other reasons/),
     '1 passed, 0 failed, 5 skipped',
   ])
+})
+
+test('a test that lacks an optional toolchain is counted, and is the only skip that CI accepts', () => {
+  const withoutGo = skipped('a.test.ts', `${LACKS_TOOLCHAIN}: \`go version\` fails`)
+  expect(formatClosingLines([withoutGo], complete)).toEqual([
+    'Skipped 1 test for lack of an optional toolchain: `go version` fails',
+    '0 passed, 0 failed, 1 skipped',
+  ])
+  const tests = [passed, withoutGo, skipped('a.test.ts'), skipped('a.test.ts', NOT_IN_SAMPLE)]
+  expect(tests.map(isAvoidableSkip)).toEqual([false, false, true, true])
 })
 
 test('CI may skip tests only if the job allows it', () => {

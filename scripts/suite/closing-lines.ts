@@ -1,5 +1,6 @@
 /** The last lines of a test run: the tests that did not run, the reasons, the command that runs them, and the totals. */
 import { NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
+import { LACKS_TOOLCHAIN } from '../../harness/testing/toolchains.ts'
 import { INSTALL_COMMAND, listMissingFor, type MissingTool } from './tools.ts'
 
 export interface TestOutcome {
@@ -19,6 +20,13 @@ export interface SuiteLimits {
 
 const countTests = ({ length }: readonly unknown[]): string =>
   `${length} test${length === 1 ? '' : 's'}`
+
+const lacksToolchain = ({ note }: TestOutcome): boolean =>
+  note?.startsWith(LACKS_TOOLCHAIN) === true
+
+/** Whether a test was skipped although CI provides everything that it needs. */
+export const isAvoidableSkip = (test: TestOutcome): boolean =>
+  test.state === 'skipped' && !lacksToolchain(test)
 
 export const formatClosingLines = (
   tests: readonly TestOutcome[],
@@ -44,7 +52,9 @@ export const formatClosingLines = (
       `Skipped ${countTests(unsampled)} to save time, and drew only ${Math.round(share * 100)} % of the inputs of the large random tests.`,
       '  To run everything, as CI does: SCHISM_SHARE=1 npm test',
     )
-  const others = runnable.filter(({ note }) => note !== NOT_IN_SAMPLE)
+  for (const note of new Set(runnable.filter(lacksToolchain).map((test) => test.note)))
+    lines.push(`Skipped ${countTests(runnable.filter((test) => test.note === note))} ${note}`)
+  const others = runnable.filter((test) => test.note !== NOT_IN_SAMPLE && !lacksToolchain(test))
   if (others.length > 0)
     lines.push(
       `Skipped ${countTests(others)} for other reasons, such as the platform, a need for root, or a name filter.`,

@@ -1,10 +1,16 @@
 /**
  * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console output
  * of the failed tests. In CI, a skipped test fails the run, because CI provides everything that the tests need.
+ * The exception is a test that lacks an optional toolchain, which is only counted.
  */
 import { writeFileSync } from 'node:fs'
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
-import { formatClosingLines, type SuiteLimits, type TestOutcome } from './closing-lines.ts'
+import {
+  formatClosingLines,
+  isAvoidableSkip,
+  type SuiteLimits,
+  type TestOutcome,
+} from './closing-lines.ts'
 import { maySkipTests } from './tools.ts'
 
 const MIN_PROGRESS_INTERVAL_MS = 30_000
@@ -60,9 +66,7 @@ export class ShortReporter extends DefaultReporter {
     for (const line of formatClosingLines(modules.flatMap(listOutcomes), this.limits))
       this.log(line)
 
-    const withSkips = modules.filter(
-      (module) => [...module.children.allTests('skipped')].length > 0,
-    )
+    const withSkips = modules.filter((module) => listOutcomes(module).some(isAvoidableSkip))
     // List the failed files so that .ci/run can retry them. The list stays empty if the run also failed for another reason.
     const failedElsewhere = unhandledErrors.length > 0 || withSkips.some((module) => module.ok())
     const failed = failedElsewhere ? [] : modules.filter((module) => !module.ok())

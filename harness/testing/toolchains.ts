@@ -1,0 +1,12 @@
+/** For tests of example programs in other languages. Their toolchains are large, so CI does not install them. */
+import { execa } from 'execa'
+import type { TestContext } from 'vitest'
+
+/** The start of the note of a test that lacks its toolchain. This is the only reason for a skip that CI accepts. */
+export const LACKS_TOOLCHAIN = 'for lack of an optional toolchain'
+
+/** Skips the test unless the command succeeds. Finding the program is not enough, because it may be a version manager's shim. */
+export const requireToolchain = async ({ skip }: TestContext, command: string): Promise<void> => {
+  const { failed } = await execa(command, { shell: true, reject: false })
+  skip(failed, `${LACKS_TOOLCHAIN}: \`${command}\` fails`)
+}
