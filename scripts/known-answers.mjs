@@ -31,7 +31,7 @@ const longLists = '--rate 60 --option writes-per-key=2000'
 /** Partitions etcd under the watch workload. The low snapshot count makes a lagging member catch up from a snapshot. */
 const watches = '--workload watch --faults partition --option snapshot-count=100'
 
-/** Columns: the name, the expected outcome, and the arguments of `schism test`. */
+/** Columns: the name, the expected outcome, and the arguments of `schism test`. An indented line continues its row. */
 const table = `
 redis-partition | violation | redis-sentinel --workload set --faults partition
 redis-quiet | valid | redis-sentinel --workload set
@@ -53,9 +53,11 @@ postgres-power-fsync-off | violation | postgres --workload set --faults lose-uns
 postgres-power | valid | postgres --workload set --faults lose-unsynced
 nats-power | violation | nats --workload set --faults lose-unsynced
 postgres-read-committed | keeps read-committed, breaks snapshot-isolation | postgres --workload list-append --faults kill,pause
-postgres-repeatable-read | keeps snapshot-isolation, breaks repeatable-read | postgres --workload list-append --faults kill,pause --option isolation=repeatable-read
+postgres-repeatable-read | keeps snapshot-isolation, breaks repeatable-read |
+  postgres --workload list-append --faults kill,pause --option isolation=repeatable-read
 postgres-serializable | keeps serializable | postgres --workload list-append --faults kill,pause --option isolation=serializable
-postgres-serializable-rows | keeps serializable | postgres --workload list-append --faults kill,pause --option isolation=serializable --option lists=rows
+postgres-serializable-rows | keeps serializable |
+  postgres --workload list-append --faults kill,pause --option isolation=serializable --option lists=rows
 postgres-write-skew | violation | postgres --workload write-skew --option isolation=repeatable-read --promise serializable
 postgres-write-skew-serializable | valid | postgres --workload write-skew --option isolation=serializable
 postgres-predicate | violation | postgres --workload predicate --option isolation=repeatable-read --promise serializable
@@ -74,9 +76,11 @@ patroni-long-fork-primary | valid | postgres-replicated ${allWait} --promise sna
 patroni-long-fork-some-wait | violation | postgres-replicated ${someWait} --option reads=own --promise snapshot-isolation
 patroni-long-fork-some-wait-primary | valid | postgres-replicated ${someWait} --promise snapshot-isolation
 mariadb-repeatable-read | keeps read-committed, breaks repeatable-read | mariadb --workload list-append --faults kill,pause
-mariadb-snapshots | keeps snapshot-isolation, breaks repeatable-read | mariadb --workload list-append --faults kill,pause --option snapshot-isolation=on
+mariadb-snapshots | keeps snapshot-isolation, breaks repeatable-read |
+  mariadb --workload list-append --faults kill,pause --option snapshot-isolation=on
 mariadb-serializable | keeps serializable | mariadb --workload list-append --faults kill,pause --option isolation=serializable
-mariadb-replica-reads | keeps read-committed, breaks strong-session-serializable | mariadb --workload list-append --nodes 2 --option isolation=serializable --option reads=replica
+mariadb-replica-reads | keeps read-committed, breaks strong-session-serializable |
+  mariadb --workload list-append --nodes 2 --option isolation=serializable --option reads=replica
 galera | keeps read-committed, breaks snapshot-isolation | galera --workload list-append
 galera-stale | violation | galera --workload register
 galera-sync-wait | valid | galera --workload register --option sync-wait=15
@@ -85,10 +89,13 @@ galera-kill-all | valid | galera --workload set ${killAll}
 galera-power-flush-2 | violation | galera --workload set --faults lose-unsynced --option flush=2
 galera-power | valid | galera --workload set --faults lose-unsynced
 etcd-lists | keeps strict-serializable | etcd --workload list-append --faults partition,kill,pause
-etcd-lists-serializable | keeps serializable, breaks strict-serializable | etcd --workload list-append --faults partition --option reads=serializable
+etcd-lists-serializable | keeps serializable, breaks strict-serializable |
+  etcd --workload list-append --faults partition --option reads=serializable
 redis-lists | keeps strict-serializable | redis-sentinel --workload list-append --option transactions=lua --promise strict-serializable
-redis-lists-replica | keeps serializable, breaks strict-serializable | redis-sentinel --workload list-append --option transactions=lua --option reads=replica --promise serializable
-redis-lists-partition | breaks read-committed | redis-sentinel --workload list-append --faults partition ${longLists} --promise read-committed
+redis-lists-replica | keeps serializable, breaks strict-serializable |
+  redis-sentinel --workload list-append --option transactions=lua --option reads=replica --promise serializable
+redis-lists-partition | breaks read-committed |
+  redis-sentinel --workload list-append --faults partition ${longLists} --promise read-committed
 redis-lists-quiet | keeps strict-serializable | redis-sentinel --workload list-append ${longLists} --promise strict-serializable
 etcd-power | valid | etcd --workload set --faults lose-unsynced
 etcd-watch | violation | etcd ${watches} --version 3.4.23 --nodes 3
@@ -104,6 +111,7 @@ redis-watch | valid | redis-sentinel --workload watch --faults partition,kill
 const rows = Object.fromEntries(
   table
     .trim()
+    .replaceAll(/\n +/g, ' ')
     .split('\n')
     .map((line) => line.split(' | '))
     .map(([name, wanted, args]) => [name, { wanted, args }]),
@@ -162,11 +170,13 @@ const test = async ({ wanted, args }, seed) => {
     judged && /keeps|breaks/.test(wanted)
       ? await checkLevels(document.folder, wanted)
       : { outcome: verdict.outcome, proof: verdict.anomalies[0] }
+  const facts = [`${ok} ok`, `${faults.length} faults`, `${changes} leader changes`]
+  if (proof !== undefined) facts.push(`${proof.type} proven by ${proof.ops.length} operations`)
   return {
     outcome,
     judged,
     says: proof?.summary ?? verdict.reasons.map(({ message }) => message).join('; '),
-    line: `${ok} ok, ${faults.length} faults, ${changes} leader changes${proof === undefined ? '' : `, ${proof.type} proven by ${proof.ops.length} operations`}`,
+    line: facts.join(', '),
   }
 }
 
