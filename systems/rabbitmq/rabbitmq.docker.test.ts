@@ -14,6 +14,24 @@ const never = new AbortController().signal
 const READY_MS = system.readyMs!
 const dequeue: QueueCall = { f: 'dequeue', value: null }
 
+/**
+ * Dequeues until the broker no longer reports the count of held messages from before the last acknowledgement. AMQP has no
+ * reply to an acknowledgement, so the broker may apply it after the next request.
+ * @returns the first other value or error, as text
+ */
+const dequeueAfterAcknowledgement = async (
+  client: Client<QueueCall>,
+  heldBefore: number,
+): Promise<string> => {
+  let answer = ''
+  const ask = async () => {
+    answer = await client.invoke(dequeue, never).then(String, String)
+    return answer
+  }
+  await expect.poll(ask).not.toContain(`not acknowledged: ${heldBefore}`)
+  return answer
+}
+
 describe('a cluster of RabbitMQ nodes', () => {
   let cluster: RunningCluster
   const options = collectDefaults(system.options)
@@ -43,10 +61,10 @@ describe('a cluster of RabbitMQ nodes', () => {
     expect(await careless.channel.get(QUEUE_NAME)).toMatchObject({ content: Buffer.from('1') })
     expect(await subscriber!.invoke(dequeue, never)).toBe(2)
     // The dequeue must not report an empty queue, because another client holds an unacknowledged message.
-    await expect(reader!.invoke(dequeue, never)).rejects.toThrow('not acknowledged: 1')
+    expect(await dequeueAfterAcknowledgement(reader!, 2)).toMatch(/not acknowledged: 1$/)
     careless.close()
     await expect.poll(() => reader!.invoke(dequeue, never).catch(() => 0)).toBe(1)
-    expect(await subscriber!.invoke(dequeue, never)).toBeNull()
+    expect(await dequeueAfterAcknowledgement(subscriber!, 1)).toBe('null')
     await Promise.all(clients.map((client) => client.close()))
   })
 
