@@ -13,6 +13,8 @@ import { bundleProgram, programContainerSpec } from './spec.ts'
 import { NodeProcess } from './world.ts'
 
 const never = new AbortController().signal
+/** The timeout of requests that must not time out, even on a busy machine. */
+const PATIENCE_MS = 60_000
 let folder: string
 let running: NodeProcess[]
 const lines: string[] = []
@@ -61,8 +63,6 @@ const relay: Handle =
     else world.send('n2', { type: 'relayed', for: src, id: body.msg_id! })
   }
 
-const silent: Handle = () => () => {}
-
 describe('a node in a process of its own', () => {
   it('answers many concurrent requests', async () => {
     const port = await freePort()
@@ -103,7 +103,7 @@ describe('a node in a process of its own', () => {
       again()
       return () => {}
     })
-    await expect.poll(() => connections, { timeout: 5000 }).toBeGreaterThan(2)
+    await expect.poll(() => connections).toBeGreaterThan(2)
     running[0]!.stop()
     deaf.close()
   })
@@ -133,7 +133,9 @@ describe('a node in a process of its own', () => {
     start([port], 0, echo)
     await new Promise((closed) => connect({ port }).on('close', closed).end('hello\n{"\n').resume())
     const client = await open(port)
-    expect(await client.request({ type: 'echo' }, never, 1000)).toMatchObject({ type: 'echo_ok' })
+    expect(await client.request({ type: 'echo' }, never, PATIENCE_MS)).toMatchObject({
+      type: 'echo_ok',
+    })
     await client.close()
   })
 })
@@ -142,28 +144,39 @@ describe('a client', () => {
   it('reports a refused connection as a definite failure, and connects once the node listens', async () => {
     const port = await freePort()
     const client = await open(port)
-    const refused = client.request({ type: 'echo' }, never, 1000)
+    const refused = client.request({ type: 'echo' }, never, PATIENCE_MS)
     await expect(refused).rejects.toThrow(DefiniteError)
     await expect(refused).rejects.toThrow('ECONNREFUSED')
     start([port], 0, echo)
     await expect
-      .poll(() => client.request({ type: 'echo' }, never, 1000).catch(String))
+      .poll(() => client.request({ type: 'echo' }, never, PATIENCE_MS).catch(String))
       .toMatchObject({ type: 'echo_ok' })
     await client.close()
   })
 
   it('reports an indefinite failure if a sent request times out, is aborted or loses its connection', async () => {
     const port = await freePort()
-    const node = start([port], 0, silent)
+    let [asked, heard] = [0, 0]
+    const node = start([port], 0, (world) => (message) => {
+      if (message.body.type === 'echo') echo(world)(message)
+      else heard++
+    })
     const client = await open(port)
     const errors: unknown[] = []
-    const ask = (signal: AbortSignal, ms: number) =>
-      client.request({ type: 'echo' }, signal, ms).catch((error) => errors.push(error))
-    await ask(never, 50)
-    await ask(AbortSignal.timeout(50), 1000)
-    const lost = ask(never, 5000)
-    setTimeout(() => node.stop(), 50)
-    await lost
+    const ask = async (ms: number, interfere: (abort: AbortController) => void) => {
+      // The echo opens the connection. Otherwise the next request could fail before it is sent.
+      await client.request({ type: 'echo' }, never, PATIENCE_MS)
+      const abort = new AbortController()
+      const failed = client
+        .request({ type: 'ignored' }, abort.signal, ms)
+        .catch((error) => errors.push(error))
+      await expect.poll(() => heard, { interval: 5 }).toBeGreaterThan(asked++)
+      interfere(abort)
+      await failed
+    }
+    await ask(50, () => {})
+    await ask(PATIENCE_MS, (abort) => abort.abort())
+    await ask(PATIENCE_MS, () => node.stop())
     expect(errors.map(String)).toEqual([
       'Error: no answer in time',
       'Error: no answer in time',
@@ -185,7 +198,9 @@ describe('a client', () => {
     })
     const client = await open(port)
     await expect(client.request({ type: 'wait', ms: 80 }, never, 40)).rejects.toThrow('no answer')
-    expect(await client.request({ type: 'wait', ms: 150 }, never, 1000)).toMatchObject({ was: 150 })
+    expect(await client.request({ type: 'wait', ms: 150 }, never, PATIENCE_MS)).toMatchObject({
+      was: 150,
+    })
     await client.close()
   })
 })

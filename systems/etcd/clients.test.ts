@@ -26,10 +26,9 @@ describe("etcd's client", () => {
   })
 
   it('reports a request that is aborted in flight as indefinite', async () => {
-    const { context, requests } = await serve(() => {})
-    const client = await openRegister(context)
     const abort = new AbortController()
-    setTimeout(() => abort.abort(), 100)
+    const { context, requests } = await serve(() => abort.abort())
+    const client = await openRegister(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     expect(requests).toHaveLength(1)
     await client.close()

@@ -26,10 +26,9 @@ describe("NATS' client", () => {
   })
 
   it('reports a message that is aborted in flight as indefinite', async () => {
-    const { context, messages } = await serve(() => {})
-    const client = await openRegister(context)
     const abort = new AbortController()
-    setTimeout(() => abort.abort(), 100)
+    const { context, messages } = await serve(() => abort.abort())
+    const client = await openRegister(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     expect(messages).toHaveLength(1)
     await client.close()

@@ -29,10 +29,9 @@ describe("ZooKeeper's client", () => {
   })
 
   it('reports a request that is aborted in flight as indefinite', async () => {
-    const { context, requests } = await serve(() => {})
-    const client = await clients.register(context)
     const abort = new AbortController()
-    setTimeout(() => abort.abort(), 100)
+    const { context, requests } = await serve(() => abort.abort())
+    const client = await clients.register(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     expect(requests).toHaveLength(1)
     await client.close()

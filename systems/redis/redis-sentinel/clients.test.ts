@@ -30,10 +30,9 @@ describe("Redis' client", () => {
   })
 
   it('reports an aborted command as indefinite, and closes its connection', async () => {
-    const { context, sockets } = await serve({ set: () => {} })
-    const client = await openRegister(context)
     const abort = new AbortController()
-    setTimeout(() => abort.abort(), 50)
+    const { context, sockets } = await serve({ set: () => abort.abort() })
+    const client = await openRegister(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     await expect.poll(() => [...sockets].filter((socket) => !socket.destroyed)).toHaveLength(0)
   })

@@ -21,10 +21,9 @@ describe("PostgreSQL's client", () => {
   })
 
   it('reports a statement that is aborted in flight as indefinite', async () => {
-    const { context, statements } = await serve(() => {})
-    const client = await clients.register(context)
     const abort = new AbortController()
-    setTimeout(() => abort.abort(), 100)
+    const { context, statements } = await serve(() => abort.abort())
+    const client = await clients.register(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     expect(statements).toHaveLength(1)
     await client.close()
