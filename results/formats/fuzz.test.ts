@@ -152,8 +152,8 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
 
   test('is rejected quickly if it has megabytes of unclosed brackets', () => {
     const many = Buffer.concat([bytes.subarray(0, -4), Buffer.alloc(3 << 20, '[ {'), bytes])
-    const begun = performance.now()
+    const before = process.cpuUsage()
     expect(() => readHistoryFrom(many, 'h', { format: name })).toThrow(FormatError)
-    expect(performance.now() - begun).toBeLessThan(3000)
+    expect(process.cpuUsage(before).user / 1000).toBeLessThan(3000)
   })
 })

@@ -232,7 +232,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
   })
 })
 
-test('20,000 empty reads after 20,000 adds are checked within two seconds', () => {
+test('20,000 empty reads after 20,000 adds are checked within two seconds of CPU time', () => {
   const events: EventInput[] = []
   const count = 20_000
   for (let i = 0; i < count; i++) {
@@ -244,7 +244,7 @@ test('20,000 empty reads after 20,000 adds are checked within two seconds', () =
     events.push({ process: 1, type: 'ok', f: 'read', value: [] })
   }
   const history = History.from(events)
-  const start = performance.now()
+  const before = process.cpuUsage()
   expect(set(history, unlimited).stats).toMatchObject({ lost: count })
-  expect(performance.now() - start).toBeLessThan(2000)
+  expect(process.cpuUsage(before).user / 1000).toBeLessThan(2000)
 })
