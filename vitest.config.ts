@@ -67,6 +67,7 @@ const unit = {
     env,
     // The slowest tests take a minute on a quiet machine, and several on a busy one. CI does not repeat them.
     testTimeout: 600_000,
+    hookTimeout: 600_000,
   },
 }
 

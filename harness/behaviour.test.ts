@@ -41,12 +41,12 @@ const histories = readdirSync(corpus, { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.jsonl') && !path.includes('logs/'))
   .toSorted()
 
-test('the verdict on each stored history matches the snapshot', { timeout: 300_000 }, async () => {
+test('the verdict on each stored history matches the snapshot', async () => {
   expect(histories.length).toBeGreaterThan(100)
   await expect(await verdicts(histories)).toMatchFileSnapshot(record('findings'))
 })
 
-test('the verdict on each Porcupine log matches the snapshot', { timeout: 300_000 }, async () => {
+test('the verdict on each Porcupine log matches the snapshot', async () => {
   const logs = readdirSync(join(corpus, 'histories/porcupine/jepsen-etcd')).toSorted()
   expect(logs.length).toBe(60)
   const paths = logs.map((name) => `histories/porcupine/jepsen-etcd/${name}`)
@@ -98,7 +98,6 @@ const commands = [
 
 test('the exit code of each command matches the snapshot', {
   tags: ['slow'],
-  timeout: 300_000,
 }, async () => {
   const codes: [string, number][] = []
   const inEmpty = commandIn({ cwd: empty })

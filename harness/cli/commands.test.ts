@@ -181,7 +181,7 @@ describe('the examples of --help', () => {
     const { exitCode, stdout } = await schism(...splitWords(merge))
     expect([0, 2]).toContain(exitCode)
     expect(stdout).toContain('reports in')
-  }, 300_000)
+  })
 
   test('of test fail only because of the missing engine', async () => {
     const command = await commands.test!()

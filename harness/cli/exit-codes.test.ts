@@ -164,12 +164,12 @@ beforeAll(async () => {
   await git('checkout', 'lose-writes')
   queue = await startQueue()
   await queue.startWorker('w1', { cwd }, '--jobs', '1', '--allow-code')
-}, 180_000)
+})
 
 afterAll(async () => {
   await queue.stop()
   rmSync(cwd, { recursive: true })
-}, 180_000)
+})
 
 /** Each command runs each scenario once, alternately locally and through the queue. `npm run nightly` runs both. */
 const listScenarios = (where: string, command: string) => {

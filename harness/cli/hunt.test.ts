@@ -30,7 +30,7 @@ beforeAll(async () => {
   const { exitCode, stdout } = await schism(...hunt.split(' '), '--expect', 'violation:stale-read')
   expect(exitCode).toBe(0)
   document = JSON.parse(stdout)
-}, 120_000)
+})
 
 describe('a hunt', () => {
   test('prints its coverage, the violation and its minimized size', () => {

@@ -44,7 +44,7 @@ describe('the run argument of a command', () => {
     const { folder } = JSON.parse((await schism('replay', 'finding', '--json')).stdout)
     const [file, report] = [join(folder, 'run.json'), join(folder, 'report.html')]
     Object.assign(names, { id: basename(folder), folder, file, report })
-  }, 120_000)
+  })
 
   test.each(Object.keys(names) as (keyof typeof names)[])(
     'may be given as %s',

@@ -23,4 +23,4 @@ test(`${SEEDS} seeds across all systems give the same runs when split between tw
   expect(Object.keys(here)).toHaveLength(SEEDS)
   expect(new Set(Object.values(here)).size).toBe(SEEDS)
   expect({ ...odd, ...even }).toEqual(here)
-}, 300_000)
+})

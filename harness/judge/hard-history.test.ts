@@ -84,7 +84,7 @@ const judged = async (budget: Partial<CheckLimits>) => {
   }
 }
 
-describe('a search that exceeds its limits', { timeout: 300_000 }, () => {
+describe('a search that exceeds its limits', () => {
   test('is unknown when it reaches the time limit', async () => {
     expect(await judged({ timeoutMs: 2000 })).toMatchObject({
       outcome: 'unknown',
@@ -104,7 +104,7 @@ test.each([
   ['valid', right, '2m', 0],
   ['a violation', wrong, '2m', 1],
   ['unknown', hopeless, '1s', 2],
-])('schism check reports %s', { timeout: 300_000 }, async (_, path, budget, code) => {
+])('schism check reports %s', async (_, path, budget, code) => {
   const { exitCode, stdout } = await schism('check', path, '--json', '--budget', budget)
   expect(exitCode).toBe(code)
   const [{ checkers }] = JSON.parse(stdout).results

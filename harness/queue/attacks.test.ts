@@ -22,7 +22,7 @@ beforeAll(async () => {
   queue = await startQueue()
   redis = await connect(queue.address)
   channel = { redis, signer, report: () => {} }
-}, 180_000)
+})
 const signer = new Signer(queueEnv.SCHISM_QUEUE_SECRET)
 const stranger = new Signer('the secret of a stranger')
 const schism = commandIn({ cwd, env: queueEnv })

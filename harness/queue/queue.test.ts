@@ -31,7 +31,7 @@ const SIM = ['--cluster', 'sim', '--jobs', '1', '--allow-code']
 let queue: TestQueue
 beforeAll(async () => {
   queue = await startQueue()
-}, 180_000)
+})
 afterEach(() => queue.stopWorkers())
 afterAll(async () => {
   await queue.stop()

@@ -265,7 +265,6 @@ describe('the example program in', () => {
 
 test('every code block in docs/tutorials/maelstrom-programs.md works', {
   tags: ['slow'],
-  timeout: 600_000,
 }, async () => {
   const folder = join(cwd, 'guide')
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
@@ -281,7 +280,7 @@ test.for([
   { tool: 'porcupine', count: 3 },
 ])(
   'every code block in the guide for users of $tool works',
-  { tags: ['slow'], timeout: 300_000 },
+  { tags: ['slow'] },
   async ({ tool, count }) => {
     const folder = join(cwd, `coming-from-${tool}`)
     mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })

@@ -52,7 +52,6 @@ const expectShown = (output: string, shown: string): void => {
 
 test('every command of the tutorial prints the output that the page shows', {
   tags: ['slow'],
-  timeout: 600_000,
 }, async () => {
   mkdirSync(join(cwd, 'node_modules/.bin'), { recursive: true })
   symlinkSync(root, join(cwd, 'node_modules/schism'))

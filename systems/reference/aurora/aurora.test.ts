@@ -18,7 +18,7 @@ const TIME_LIMIT_S = 5
 const target = huntFactory('aurora', TIME_LIMIT_S)
 
 describe('aurora', () => {
-  test('the correct build keeps its promises', { timeout: 60_000 }, async () => {
+  test('the correct build keeps its promises', async () => {
     expect(await listInvalidRuns(target({}, { nodes: 9 }), 20)).toEqual([])
   })
 

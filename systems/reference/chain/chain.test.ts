@@ -14,7 +14,6 @@ const target = huntFactory('chain', TIME_LIMIT_S)
 describe('a chain', () => {
   test.for(['tail', 'any'])(
     'keeps its promises in the correct build with reads=%s',
-    { timeout: 60_000 },
     async (reads) => {
       expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 12)).toEqual([])
     },

@@ -20,7 +20,7 @@ const target = huntFactory('fault-tolerant-pair', TIME_LIMIT_S)
 describe('the correct build', () => {
   test('keeps its promises', async () => {
     expect(await listInvalidRuns(target({}), 20)).toEqual([])
-  }, 60_000)
+  })
 
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'partition', 'pause']
@@ -31,7 +31,7 @@ describe('the correct build', () => {
       )
       expect(outcome, `seed ${seed}`).toBe('valid')
     }
-  }, 60_000)
+  })
 
   test('keeps serving while the two hosts are killed in turn', async () => {
     const episodes: readonly PlannedEpisode[] = ['n1', 'n2', 'n1'].map((target, nth) => {

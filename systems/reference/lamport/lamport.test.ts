@@ -23,7 +23,7 @@ const target = huntFactory('lamport', TIME_LIMIT_S)
 describe('the correct build', () => {
   test('keeps its promises', async () => {
     expect(await listInvalidRuns(target({}), 20)).toEqual([])
-  }, 60_000)
+  })
 
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'restart', 'crash-loop']
@@ -34,7 +34,7 @@ describe('the correct build', () => {
       )
       expect(outcome, `seed ${seed}`).toBe('valid')
     }
-  }, 60_000)
+  })
 
   test.for(['kill', 'lose-unsynced'])('recovers after %s of all nodes at once', async (fault) => {
     const episodes: PlannedEpisode[] = [{ at: 2, for: 1, fault, plan: { targets: 'all' } }]

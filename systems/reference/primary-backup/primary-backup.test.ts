@@ -12,7 +12,7 @@ const target = huntFactory('primary-backup', TIME_LIMIT_S)
 describe('primary-backup replication', () => {
   test('the correct build keeps its promises', async () => {
     expect(await listInvalidRuns(target({ bug: 'none' }, { nodes: 4 }), 20)).toEqual([])
-  }, 60_000)
+  })
 })
 
 // Regression: the primary believed that its backup had the new view's state, and served no client for half a minute.

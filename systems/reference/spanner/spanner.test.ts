@@ -7,12 +7,12 @@ const target = huntFactory('spanner', 5)
 
 test('the correct build keeps its promises and recovers', async () => {
   expect(await listInvalidRuns(target({ bug: 'none' }), 10)).toEqual([])
-}, 60_000)
+})
 
 test('the correct build keeps its promises with wrong clocks', async () => {
   const faults = ['clock-jump', 'clock-drift', 'clock-strobe', 'kill', 'partition']
   expect(await listInvalidRuns(target({ bug: 'none' }, { faults }), 8)).toEqual([])
-}, 60_000)
+})
 
 test('reads as of a timestamp find the right version, whatever the order of the commits', () => {
   const tablet = new Tablet()

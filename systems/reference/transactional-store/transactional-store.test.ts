@@ -11,5 +11,5 @@ describe('the correct build keeps its promises', () => {
           expect(await listInvalidRuns(target({ control, replication }, { workload }), 1)).toEqual(
             [],
           )
-      }, 60_000)
+      })
 })

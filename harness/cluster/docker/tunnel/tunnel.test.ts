@@ -184,8 +184,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     const { tunnel } = await open()
     const endpoint = await serveSilently()
     const local = await tunnel.forward(endpoint)
-    const expectAttempts = (count: number) =>
-      expect.poll(() => countAttempts(endpoint), { timeout: 10_000 }).toBe(count)
+    const expectAttempts = (count: number) => expect.poll(() => countAttempts(endpoint)).toBe(count)
     const send = (data: string | Buffer) => {
       const socket = connect(local).on('error', () => {})
       socket.write(data)
