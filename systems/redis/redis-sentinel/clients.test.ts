@@ -1,5 +1,6 @@
 /** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 
+import { getEventListeners } from 'node:events'
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { collectDefaults } from '../../../harness/define.ts'
@@ -35,6 +36,15 @@ describe("Redis' client", () => {
     const client = await openRegister(context)
     expect(await failureOf(client, write, abort.signal)).not.toBeInstanceOf(DefiniteError)
     await expect.poll(() => [...sockets].filter((socket) => !socket.destroyed)).toHaveLength(0)
+  })
+
+  it('leaves no listener on a signal when it closes', async () => {
+    const { context } = await serve({ set: replyWith('+OK\r\n') })
+    const client = await openRegister(context)
+    const signals = [new AbortController().signal, new AbortController().signal]
+    for (const signal of signals) await client.invoke(write, signal)
+    await client.close()
+    expect(signals.flatMap((signal) => getEventListeners(signal, 'abort'))).toEqual([])
   })
 
   it('sends nothing if the signal is already aborted', async () => {

@@ -107,6 +107,7 @@ export type RedisConnection = Redis | Cluster
 export class RedisSession {
   /** The signal that already has an abort listener. Usually all operations of a client share one signal. */
   private signal: AbortSignal | undefined
+  private readonly onAbort = (): void => this.close()
 
   constructor(
     private readonly writes: RedisConnection,
@@ -144,8 +145,15 @@ export class RedisSession {
 
   private listen(signal: AbortSignal): void {
     if (signal.aborted) throw new DefiniteError('aborted before anything was sent')
+    this.stopListening()
     this.signal = signal
-    signal.addEventListener('abort', () => this.close(), { once: true })
+    signal.addEventListener('abort', this.onAbort)
+  }
+
+  /** The signal may outlive this session, and would keep it in memory. */
+  private stopListening(): void {
+    this.signal?.removeEventListener('abort', this.onAbort)
+    this.signal = undefined
   }
 
   /** Returns `value` once `wait` replicas have acknowledged the write. @throws an indefinite error if too few do */
@@ -163,6 +171,7 @@ export class RedisSession {
   }
 
   close(): void {
+    this.stopListening()
     this.writes.disconnect()
     this.reads.disconnect()
   }
