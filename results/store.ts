@@ -161,8 +161,9 @@ export class HistoryLog {
     this.#file = withFileError(path, 'cannot be made', () => openSync(path, 'ax'))
   }
 
-  append({ index, time, type, process, f, key, value = null, node, error }: HistoryEvent): void {
-    const fields = { index, time, type, process, f, key, value, node, error }
+  append(event: HistoryEvent): void {
+    const { index, time, type, process, f, key, value = null, node, servedBy, error } = event
+    const fields = { index, time, type, process, f, key, value, node, servedBy, error }
     this.#lines += `${JSON.stringify(fields)}\n`
     if (this.#lines.length > FLUSH_CHARACTERS) this.flush()
   }

@@ -80,3 +80,20 @@ test('with two locks, both are acquired and the history is valid', async () => {
   expect(verdict.valid).toBe(true)
   expect(new Set(acquired.map(({ key }) => key)).size).toBe(2)
 })
+
+test('a guarded client names the node that served a call, but none for a call that it did not send', async () => {
+  const { guard } = lock.plan({
+    random: random(1),
+    threads: 1,
+    options: defaults,
+    claimed: 'best-effort',
+    level: 'linearizable-writes',
+  })
+  const client = guard!({ invoke: async () => null, close: async () => {}, servedBy: () => 'n2' })
+  const acquire: LockCall = { f: 'acquire', key: 0, value: { ttlMs: 100 } }
+  const { signal } = new AbortController()
+  await client.invoke(acquire, signal)
+  expect(client.servedBy?.()).toBe('n2')
+  await expect(client.invoke(acquire, signal)).rejects.toThrow('not sent')
+  expect(client.servedBy?.()).toBeUndefined()
+})

@@ -109,16 +109,20 @@ export default defineWorkload({
  */
 const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
   let held: Pick<LockCall, 'key'> | undefined
+  let isSent = false
   return {
     invoke: async (call, signal) => {
+      isSent = false
       if (held !== undefined && (call.f === 'acquire' || call.key !== held.key))
         throw new DefiniteError(`not sent: this client holds lock ${held.key}`)
       held = undefined
+      isSent = true
       const answer = await client.invoke(call, signal)
       if (call.f === 'acquire') held = call
       return answer
     },
     close: () => client.close(),
+    servedBy: () => (isSent ? client.servedBy?.() : undefined),
   }
 }
 

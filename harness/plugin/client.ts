@@ -19,6 +19,12 @@ export interface Client<C extends Call = Call> {
    * is a `dequeue` whose message the broker delivers again unless the client acknowledges it.
    */
   readonly safe?: readonly C['f'][]
+  /**
+   * For a client that may call nodes other than its own, such as the primary: returns the name of the node that it sent the
+   * latest call to. Join several names with `+`, and return undefined if nothing was sent. schism asks when the call completes
+   * or times out, and reports show this node in place of the client's own. It must not throw.
+   */
+  servedBy?(): string | undefined
 }
 
 export interface ClientContext<O extends Options = Options> {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Call } from '../../checkers/core/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, DefiniteError, Refused } from '../errors.ts'
@@ -228,6 +228,46 @@ describe('concurrency', () => {
       'read invoke',
       'read ok',
       'write ok',
+    ])
+  })
+})
+
+describe('the node that served a call', () => {
+  /** Writes at a client of n1 that sends each call to the next of `servers`. The server `hung` never answers. */
+  const record = async (servers: readonly (string | undefined)[]) => {
+    const clock = new Scheduler()
+    const events: HistoryEvent[] = []
+    let sent = 0
+    const interpreter = new Interpreter<Call>({
+      threads: 1,
+      clock,
+      open: async () => ({
+        invoke: () => (servers[sent++] === 'hung' ? new Promise(() => {}) : Promise.resolve(1)),
+        servedBy: () => servers[sent - 1],
+        close: async () => {},
+      }),
+      nodeOf: () => 'n1',
+      safe: new Set(),
+      timeoutMs: 100,
+      record: (event) => {
+        events.push(event as HistoryEvent)
+        return event as HistoryEvent
+      },
+    })
+    await clock.run(
+      interpreter.run(limit(servers.length, repeat(write)), new AbortController().signal),
+    )
+    return events.map(({ type, node, servedBy }) => [type, node, servedBy])
+  }
+
+  test('each completion records the node that the client names, and keeps the assigned node', async () => {
+    expect(await record(['n2', 'hung', undefined])).toEqual([
+      ['invoke', 'n1', undefined],
+      ['ok', 'n1', 'n2'],
+      ['invoke', 'n1', undefined],
+      ['info', 'n1', 'hung'],
+      ['invoke', 'n1', undefined],
+      ['ok', 'n1', undefined],
     ])
   })
 })

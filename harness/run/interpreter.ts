@@ -279,6 +279,9 @@ export class Interpreter<C extends Call> {
     const { clock } = this.options
     const seen = value === undefined ? call.value : value
     const event = createEvent(thread, call, type, seen, clock.now())
+    const servedBy = thread.connection?.client.servedBy?.()
+    // Assign the field, because a copy would cost more than the rest of recording.
+    if (typeof servedBy === 'string') Object.assign(event, { servedBy })
     thread.completion = error === undefined ? event : { ...event, error }
     thread.malformed = malformed
     this.completedThreads.push(thread)

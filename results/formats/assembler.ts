@@ -288,7 +288,7 @@ const withInvocations = (completions: readonly HeldEvent[]): readonly HeldEvent[
     return following
   })
   const invocation = ({ event, line }: HeldEvent, time: number | undefined): HeldEvent => {
-    const { error: _, time: __, ...rest } = event
+    const { error: _, time: __, servedBy: ___, ...rest } = event
     return { event: { ...rest, type: 'invoke', ...(time !== undefined && { time }) }, line }
   }
   const first = clients.filter((one) => next.get(one.event.process) === one)

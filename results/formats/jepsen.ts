@@ -14,6 +14,7 @@ export interface EventFields {
   key?: unknown
   value?: unknown
   node?: unknown
+  servedBy?: unknown
   error?: unknown
   exception?: unknown
   'seek-to-beginning?'?: unknown
@@ -29,6 +30,7 @@ export const eventFieldNames: ReadonlySet<string> = new Set([
   'key',
   'value',
   'node',
+  'servedBy',
   'error',
   'exception',
   'seek-to-beginning?',
@@ -43,7 +45,7 @@ export const toEvent = (map: EventFields): RawEvent => {
   const type = parseType(map.type)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
-  const { index, node, error = map.exception } = map
+  const { index, node, servedBy, error = map.exception } = map
   // Elle's histories, which contain only transactions, may omit `:f :txn`.
   const f = map.f ?? (isTransaction(map.value) ? 'txn' : undefined)
   if (typeof f !== 'string' || f === '') throw fieldError('f', f, 'the name of an operation')
@@ -59,6 +61,7 @@ export const toEvent = (map: EventFields): RawEvent => {
   if (isPresent(map.time)) event.time = parseTime(map.time)
   if (key !== undefined) event.key = key
   if (isPresent(node)) event.node = text(node)
+  if (isPresent(servedBy)) event.servedBy = text(servedBy)
   // `:error nil` is still an error: the system did not answer, so the failure must not count as an observation.
   if (error !== undefined) event.error = text(error ?? 'nil')
   return event

@@ -91,6 +91,7 @@ export class JsonLineScanner extends EventDraft {
       }
       case 'f':
       case 'node':
+      case 'servedBy':
       case 'error': {
         const text = this[name] === undefined ? this.any(bytes, 0) : SCAN_FAILED
         if (typeof text !== 'string' || (name === 'f' && text === '')) return false

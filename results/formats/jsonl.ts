@@ -1,6 +1,6 @@
 /**
  * schism's own format: one JSON event per line, with `type`, `process` and `f`, and optionally `index`, `time`, `key`,
- * `value`, `node` and `error`. Unknown fields are ignored with a note.
+ * `value`, `node`, `servedBy` and `error`. Unknown fields are ignored with a note.
  */
 
 import { type EventSink, excerpt, type HistoryFormat, type RawEvent } from './format.ts'

@@ -45,10 +45,8 @@ export const refuseDeepNesting = <T>(value: T): T => {
 
 /** Checks the fields of an event other than its key and its value. @throws FormatError when one is nested too deeply */
 export const refuseDeepFields = (map: EventFields): void => {
-  inspect(
-    [map.index, map.time, map.type, map.process, map.f, map.node, map.error, map.exception],
-    0,
-  )
+  const { index, time, type, process, f, node, servedBy, error, exception } = map
+  inspect([index, time, type, process, f, node, servedBy, error, exception], 0)
 }
 
 /** Matches numbers with 16 or more integer digits, and captures the integer part and the fraction. */

@@ -14,6 +14,7 @@ export class EventDraft {
   key: Key | undefined
   value: unknown
   node: string | undefined
+  servedBy: string | undefined
   error: string | undefined
 
   clear(): void {
@@ -25,6 +26,7 @@ export class EventDraft {
     this.key = undefined
     this.value = null
     this.node = undefined
+    this.servedBy = undefined
     this.error = undefined
   }
 

@@ -68,6 +68,7 @@ const histories = fc.boolean().chain((keyed) =>
           key,
           value,
           node: text,
+          servedBy: text,
           error: text,
           passed: fc.nat(1_000_000),
         },

@@ -71,9 +71,10 @@ const pairOf = (event: HistoryEvent): unknown =>
   event.process === 'nemesis' ? event.value : [keyNames.back(event.key!), event.value]
 
 const ednLine = (event: HistoryEvent, value: unknown = event.value): string => {
-  const { index, time, type, process, f, node, error } = event
+  const { index, time, type, process, f, node, servedBy, error } = event
   const more =
     (node === undefined ? '' : `, :node ${JSON.stringify(node)}`) +
+    (servedBy === undefined ? '' : `, :servedBy ${JSON.stringify(servedBy)}`) +
     (error === undefined ? '' : `, :error ${formatEdn(error)}`)
   const who = process === 'nemesis' ? ':nemesis' : process
   return (

@@ -153,7 +153,8 @@ export const operationView = (
   shortValue: formatTransaction(completion?.value ?? invoke.value, LABEL_WIDTH, focus),
   outcome,
   error: printableLine(completion?.error ?? '', 80),
-  node: printableLine(invoke.node ?? completion?.node ?? '', 24),
+  /** The node that served the operation if the client reported it, and otherwise the client's own node. */
+  node: printableLine(completion?.servedBy ?? invoke.node ?? completion?.node ?? '', 24),
   fromNs: invoke.time,
   /** The completion time. Undefined if the operation never completed. */
   toNs: completion?.time,

@@ -8,36 +8,13 @@
  */
 
 import { internKey } from '../maps.ts'
+import type { Call, EventInput, HistoryEvent, Operation, OpType } from './events.ts'
 import type { Key } from './micro-operations.ts'
+import { type NameColumn, NameColumnBuilder } from './names.ts'
 import { growArray, NONE } from './typed-arrays.ts'
 import { ValueColumn } from './values.ts'
 
-export type OpType = 'invoke' | 'ok' | 'fail' | 'info'
-export type Process = number | 'nemesis'
-
-/** An operation as a generator emits it and a client performs it: a function `f`, an optional key, and a value. */
-export interface Call {
-  readonly f: string
-  readonly key?: Key
-  readonly value: unknown
-}
-
-/** One line of a history. `time` is in nanoseconds since the run began, on a monotonic clock. */
-export type HistoryEvent<C extends Call = Call> = C & {
-  readonly index: number
-  readonly time: number
-  readonly type: OpType
-  readonly process: Process
-  readonly node?: string
-  readonly error?: string
-}
-
-/** An invocation with its completion. Without a completion the outcome is `info`. */
-export interface Operation<C extends Call = Call> {
-  readonly invoke: HistoryEvent<C>
-  readonly completion: HistoryEvent<C> | undefined
-  readonly outcome: 'ok' | 'fail' | 'info'
-}
+export type { Call, EventInput, HistoryEvent, Operation, OpType, Process } from './events.ts'
 
 /** Thrown for an event that makes a history ill-formed. `message` says what was found and what was expected. */
 export class HistoryError extends Error {
@@ -93,18 +70,23 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     readonly columns: Columns,
     readonly fs: readonly string[],
     readonly keys: readonly Key[],
-    /** For each event, the index of its node in `nodeNames`, or NONE. */
-    private readonly node: Int32Array,
-    /** The names of all nodes that appear in events. A subhistory shares this list with the full history. */
-    readonly nodeNames: readonly string[],
+    private readonly node: NameColumn,
+    /** The `servedBy` field of each event. */
+    readonly servedBy: NameColumn,
     private readonly errors: ReadonlyMap<number, string>,
   ) {}
+
+  /** The names in the `node` fields of all events. A subhistory shares this list with the full history. */
+  get nodeNames(): readonly string[] {
+    return this.node.names
+  }
 
   /** The event at a position (0 … length-1), as an object. */
   event(position: number): HistoryEvent<C> {
     const { columns } = this
     const key = columns.key[position]!
-    const node = this.nodeNames[this.node[position]!]
+    const node = this.node.at(position)
+    const servedBy = this.servedBy.at(position)
     const error = this.errors.get(position)
     const process = columns.process[position]!
     return {
@@ -116,6 +98,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
       ...(key === NONE ? {} : { key: this.keys[key]! }),
       value: columns.value.at(position),
       ...(node === undefined ? {} : { node }),
+      ...(servedBy === undefined ? {} : { servedBy }),
       ...(error === undefined ? {} : { error }),
     } as HistoryEvent<C>
   }
@@ -148,7 +131,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
 
   /** The node of the event at a position, if the history records it. */
   nodeName(position: number): string | undefined {
-    return this.nodeNames[this.node[position]!]
+    return this.node.at(position)
   }
 
   /**
@@ -190,8 +173,8 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
       },
       this.fs,
       key === undefined ? [] : [key],
-      pick(Int32Array, this.node),
-      this.nodeNames,
+      this.node.pick(positions),
+      this.servedBy.pick(positions),
       errors,
     )
     part.hasTimes = this.timed
@@ -225,16 +208,6 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
   }
 }
 
-/** An event to be added to a history: `index` and `time` default to its position. */
-export type EventInput<C extends Call = Call> = C & {
-  readonly index?: number
-  readonly time?: number
-  readonly type: OpType
-  readonly process: Process
-  readonly node?: string
-  readonly error?: string
-}
-
 /** Builds a history event by event, in amortised O(1) each. */
 export class HistoryBuilder<C extends Call = Call> {
   private length = 0
@@ -247,8 +220,8 @@ export class HistoryBuilder<C extends Call = Call> {
   private key = new Int32Array(this.capacity)
   private partner = new Int32Array(this.capacity)
   private value = new ValueColumn()
-  private node = new Int32Array(this.capacity)
-  private readonly nodeIds = new Map<string, number>()
+  private readonly node = new NameColumnBuilder()
+  private readonly servedBy = new NameColumnBuilder()
   private readonly errors = new Map<number, string>()
   private readonly fIds = new Map<string, number>()
   private readonly fs: string[] = []
@@ -285,7 +258,8 @@ export class HistoryBuilder<C extends Call = Call> {
     this.partner[position] = partner
     if (partner !== NONE) this.partner[partner] = position
     this.value.push(event.value)
-    this.node[position] = event.node === undefined ? NONE : internKey(this.nodeIds, event.node)
+    this.node.set(position, event.node)
+    this.servedBy.set(position, event.servedBy)
     if (event.error !== undefined) this.errors.set(position, event.error)
     this.length++
   }
@@ -331,9 +305,9 @@ export class HistoryBuilder<C extends Call = Call> {
       value: this.value,
     }
     const keys = [...this.keyIds.keys()]
-    const node = this.node.subarray(0, length)
-    const nodeNames = [...this.nodeIds.keys()]
-    return new History<C>(length, columns, this.fs, keys, node, nodeNames, this.errors)
+    const node = this.node.build(length)
+    const servedBy = this.servedBy.build(length)
+    return new History<C>(length, columns, this.fs, keys, node, servedBy, this.errors)
   }
 
   /** Checks that the process may emit this event. For a completion, returns the position of its invocation; otherwise NONE. */
@@ -387,7 +361,6 @@ export class HistoryBuilder<C extends Call = Call> {
     this.f = growArray(this.f, Uint16Array)
     this.key = growArray(this.key, Int32Array)
     this.partner = growArray(this.partner, Int32Array)
-    this.node = growArray(this.node, Int32Array)
   }
 }
 

@@ -36,7 +36,18 @@ export const readHistory = (recording: Recording, anonymous: AnonymousCallPolicy
   throw new UsageError('history: expected a recorder, or a list of events')
 }
 
-const EVENT_MEMBERS = ['type', 'process', 'f', 'key', 'value', 'time', 'index', 'node', 'error']
+const EVENT_MEMBERS = [
+  'type',
+  'process',
+  'f',
+  'key',
+  'value',
+  'time',
+  'index',
+  'node',
+  'servedBy',
+  'error',
+]
 
 const buildHistory = (events: readonly HistoryEvent[]): History => {
   const builder = new HistoryBuilder()

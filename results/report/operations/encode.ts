@@ -89,7 +89,8 @@ class BlockWriter {
   private previous = NONE
 
   constructor(private readonly history: History) {
-    const { fs, nodeNames } = history
+    const { fs } = history
+    const nodeNames = [...new Set([...history.nodeNames, ...history.servedBy.names])]
     this.nodeIds = new Map(nodeNames.map((name, id) => [name, id]))
     this.names = { fs: shortNames(fs), nodes: shortNames(nodeNames) }
   }
@@ -145,7 +146,9 @@ class BlockWriter {
 
   private nodeId(position: number): number {
     const { history, nodeIds } = this
-    const name = history.nodeName(position) ?? history.nodeName(history.columns.partner[position]!)
+    const completion = history.columns.partner[position]!
+    const name =
+      history.servedBy.at(completion) ?? history.nodeName(position) ?? history.nodeName(completion)
     return name === undefined ? NONE : nodeIds.get(name)!
   }
 

@@ -20,7 +20,7 @@ const expected = (history: History) =>
     outcome,
     process: invoke.process,
     f: truncateUntrustedText(invoke.f, 200),
-    node: truncateUntrustedText(invoke.node ?? completion?.node ?? '', 200),
+    node: truncateUntrustedText(completion?.servedBy ?? invoke.node ?? completion?.node ?? '', 200),
     key: invoke.key === undefined ? '' : truncateUntrustedText(String(invoke.key), 500),
     input: invoke.value === undefined ? '' : formatBoundedJson(invoke.value, 4096),
     output: completion?.value === undefined ? '' : formatBoundedJson(completion.value, 4096),
