@@ -5,7 +5,6 @@
  *
  * The password comes from `--client redis:PASSWORD`, or from the container's REDIS_PASSWORD, command or configuration file.
  */
-import type { Redis } from 'ioredis'
 import type {
   Call,
   Client,
@@ -20,7 +19,7 @@ import {
   createSetClient,
   RedisSession,
 } from '../redis/redis-sentinel/clients.ts'
-import { openServer } from '../redis/redis-sentinel/connection.ts'
+import { openServer, type ServerConnection } from '../redis/redis-sentinel/connection.ts'
 import { createListAppendClient } from '../redis/redis-sentinel/list-append.ts'
 import { queryAndClose, readClock } from '../shared/redis.ts'
 
@@ -34,7 +33,8 @@ const loginOf = ({ environment, argument, namespace }: Target) => {
   }
 }
 
-const connect = (target: Target): Promise<Redis> => openServer(target.node, loginOf(target))
+const connect = (target: Target): Promise<ServerConnection> =>
+  openServer(target.node, loginOf(target))
 
 const open = async (target: Target): Promise<RedisSession> => {
   const redis = await connect(target)

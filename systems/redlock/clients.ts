@@ -67,6 +67,7 @@ export const openLock = async ({ cluster }: ClientContext): Promise<Client<LockC
       heldValues.set(name, value)
       return call.value
     },
+    servedBy: () => cluster.nodes.map(({ name }) => name).join('+'),
     close: async () => {
       for (const server of servers) server.close()
     },

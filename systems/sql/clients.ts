@@ -17,25 +17,61 @@ import { predicateInSql } from './types/predicate.ts'
 import { register, set } from './types/register.ts'
 import { listsAsRows, listsAsText, rwRegister } from './types/transactions.ts'
 
+/** A connection to a node that may not be the client's own. */
+export interface Route {
+  readonly node: string
+  readonly connection: Connection
+}
+
+/** Where a client sends its writes, and its transactions that only read. */
+export type Routes = Readonly<Record<keyof SqlSession, Route>>
+
+/** Returns the route's connection, and calls `onUse` whenever a statement or a transaction begins on it. */
+const observe = ({ node, connection }: Route, onUse: (node: string) => void): Connection => ({
+  run: (statement, values) => {
+    onUse(node)
+    return connection.run(statement, values)
+  },
+  begin: () => {
+    onUse(node)
+    return connection.begin()
+  },
+  commit: () => connection.commit(),
+  classifyError: (error) => connection.classifyError(error),
+  close: () => connection.close(),
+})
+
 /**
  * Returns a client factory for each data type.
- * @param open opens a client's connection, or separate connections for writing and reading
+ * @param open opens a connection to the client's own node, or routes for writing and reading
  */
 export const createSqlClients = <O extends Options = Options>(
   dialectOf: (options: OptionValues) => Dialect,
-  open: (context: ClientContext<O>) => Promise<Connection | SqlSession>,
+  open: (context: ClientContext<O>) => Promise<Connection | Routes>,
 ) => {
   const client =
     <C extends Call>(operationOf: (options: OptionValues) => SqlDataType<C>) =>
     async (context: ClientContext<O>): Promise<Client<C>> => {
       const opened = await open(context)
-      const session = 'reads' in opened ? opened : { writes: opened, reads: opened }
+      let servedBy: string | undefined
+      const onUse = (node: string): void => {
+        servedBy = node
+      }
+      const session =
+        'reads' in opened
+          ? { writes: observe(opened.writes, onUse), reads: observe(opened.reads, onUse) }
+          : { writes: opened, reads: opened }
       const close = (): void => {
         session.writes.close()
         session.reads.close()
       }
       // Pass errors through. Each operation classifies its own errors, because only it knows whether COMMIT was sent.
-      return createClient({ close }, operationOf(context.options)(session), (error) => error)
+      const created = createClient(
+        { close },
+        operationOf(context.options)(session),
+        (error) => error,
+      )
+      return { ...created, servedBy: () => servedBy }
     }
   return {
     register: client((options) => register(dialectOf(options))),

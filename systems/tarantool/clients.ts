@@ -37,9 +37,16 @@ const open = async <C extends Call>(
     for (const connection of [primary, reader]) connection.close()
   }
   const isConfirmed = options.reads === 'confirmed'
-  const transact: Transact = (operations, isRead = false) =>
-    (isRead ? reader : primary).transact(isConfirmed, operations)
-  return createClient({ close }, performOn(transact), classifyError)
+  let servedBy: string | undefined
+  const transact: Transact = (operations, isRead = false) => {
+    const connection = isRead ? reader : primary
+    servedBy = connection === primary ? cluster.nodes[0]!.name : node.name
+    return connection.transact(isConfirmed, operations)
+  }
+  return {
+    ...createClient({ close }, performOn(transact), classifyError),
+    servedBy: () => servedBy,
+  }
 }
 
 export const openRegister = (context: ClientContext): Promise<Client<RegisterCall>> =>

@@ -77,10 +77,12 @@ const createOpener =
     let id = 0
     let open = 0
     let isClosing = false
+    let servedBy: string | undefined
     return {
       invoke: async (call, signal) => {
         if (signal.aborted) throw new DefiniteError('aborted before anything was sent')
         id++
+        servedBy = undefined
         open++
         let hangTimer: NodeJS.Timeout | undefined
         const late = (): void => {
@@ -95,6 +97,7 @@ const createOpener =
             throw program.break(
               `answered ${quoteTruncated(JSON.stringify(answer))}: expected id ${id}`,
             )
+          servedBy = parseServedBy(answer, target, program)
           return parseCompletion(call, answer, read, program)
         } finally {
           signal.removeEventListener('abort', late)
@@ -103,6 +106,7 @@ const createOpener =
           if (isClosing) program.close()
         }
       },
+      servedBy: () => servedBy,
       // Let a pending request finish first, so that a program that hangs is still reported as broken.
       close: async () => {
         isClosing = true
@@ -110,6 +114,19 @@ const createOpener =
       },
     }
   }
+
+/** Returns the node that an answer names in its optional field `served_by`. */
+const parseServedBy = (
+  { served_by: name }: ProgramMessage,
+  { cluster }: Target,
+  program: ClientProgram,
+): string | undefined => {
+  if (name === undefined || name === null) return undefined
+  const node = cluster.nodes.find((one) => one.name === name)
+  if (node !== undefined) return node.name
+  const found = quoteTruncated(JSON.stringify(name))
+  throw program.break(`answered with served_by ${found}: expected the name of a node from init`)
+}
 
 const keyOf = ({ key }: Call): { readonly key?: string | number } =>
   key === undefined ? {} : { key: typeof key === 'number' ? key : String(key) }

@@ -56,6 +56,19 @@ const runOperation = async (command: string, call: RegisterCall, ms = 60_000): P
 }
 
 describe('a client program', () => {
+  test('can name the node that served a request', async () => {
+    const program = answering(printJson({ id: 1, type: 'ok', served_by: 'n1' }))
+    const client = await stdio.clients.register(targetOf(program, 2000))
+    await client.invoke(write, never)
+    expect(client.servedBy?.()).toBe('n1')
+    await client.close()
+  })
+
+  test('is broken if it names an unknown node', async () => {
+    const program = answering(printJson({ id: 1, type: 'ok', served_by: 'n9' }))
+    expect(await runOperation(program, write)).toBeInstanceOf(BrokenClient)
+  })
+
   test.each([
     [
       'list-append',

@@ -24,6 +24,7 @@ const serve = async (
 ): Promise<{
   readonly context: RedisClientContext
   readonly commands: readonly (readonly string[])[]
+  readonly ownerPort: number
 }> => {
   const owner = await startScriptedServer(loopbacks[1], { cluster: () => {}, set: write })
   const other = await startScriptedServer(loopbacks[0], {
@@ -41,6 +42,7 @@ const serve = async (
   return {
     context: { cluster: makeStubCluster([node]), node, options: collectDefaults(serverOptions) },
     commands: [other.commands, owner.commands],
+    ownerPort: owner.port,
   }
 }
 const writesTo = (commands: readonly string[]): number =>
@@ -51,6 +53,16 @@ test('a client follows a redirect to the server that owns the key', async () => 
   const client = await openRegister(context)
   expect(await client.invoke(write, never)).toBe(5)
   expect(commands.map(writesTo)).toEqual([1, 1])
+  await client.close()
+})
+
+test('a client names the server that a redirect led to', async () => {
+  const { context, ownerPort } = await serve(replyWith('+OK\r\n'))
+  const endpoint = () => ({ host: HOST, port: ownerPort })
+  const owner = { ...context.node, name: 'r2', address: '198.18.0.11', endpoint }
+  const client = await openRegister({ ...context, cluster: makeStubCluster([context.node, owner]) })
+  await client.invoke(write, never)
+  expect(client.servedBy?.()).toBe('r2')
   await client.close()
 })
 

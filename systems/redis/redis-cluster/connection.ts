@@ -4,7 +4,7 @@
  * (`info`), so this file tracks which commands were sent.
  */
 import type { Socket } from 'node:net'
-import { Cluster, type Command, type RedisOptions } from 'ioredis'
+import { Cluster, type Command, type Redis, type RedisOptions } from 'ioredis'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
 import { withTimeout } from '../../shared/health.ts'
 import { noRetryOptions, SERVER_PORT } from '../../shared/redis.ts'
@@ -16,9 +16,27 @@ const CONNECT_LIMIT_MS = 400
 /** The message with which ioredis fails all pending commands, sent or not, when a connection closes. */
 const CLOSED = 'Connection is closed.'
 
-class StrictCluster extends Cluster {
+export class StrictCluster extends Cluster {
+  /** The nodes of the cluster, by `host:port` of their endpoints. */
+  readonly nodeNames = new Map<string, string>()
+  /** The node that each command of the current call was last sent to. A redirect replaces the entry. */
+  private readonly destinations = new Map<Command, string | undefined>()
   /** The socket on which the last command was sent. */
   private socket: Socket | undefined
+
+  /** The nodes that received the commands since `beginCall`. */
+  get servedBy(): string | undefined {
+    const names = [...new Set(this.destinations.values())].filter((name) => name !== undefined)
+    return names.length === 0 ? undefined : names.sort().join('+')
+  }
+
+  beginCall(): void {
+    this.destinations.clear()
+  }
+
+  private get lastServer(): Redis | undefined {
+    return this.nodes().find(({ stream }) => stream === this.socket)
+  }
 
   override sendCommand(command: Command, ...place: never[]): unknown {
     let sentTo: Socket | undefined
@@ -26,6 +44,8 @@ class StrictCluster extends Cluster {
     const write = command.toWritable.bind(command)
     command.toWritable = (socket) => {
       this.socket = sentTo = socket as Socket
+      const { host, port } = this.lastServer?.options ?? {}
+      this.destinations.set(command, this.nodeNames.get(`${host}:${port}`))
       return write(socket)
     }
     command.reject = (error) => {
@@ -39,7 +59,7 @@ class StrictCluster extends Cluster {
 
   /** Sends WAIT to the server that executed the last command. */
   override wait(replicas: number, limitMs: number): Promise<number> {
-    const server = this.nodes().find(({ stream }) => stream === this.socket)
+    const server = this.lastServer
     if (server === undefined) throw new Error('the connection is closed')
     return server.wait(replicas, limitMs)
   }
@@ -52,7 +72,7 @@ export const openCluster = async (
     reads,
     ...login
   }: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'> & { readonly reads?: string },
-): Promise<Cluster> => {
+): Promise<StrictCluster> => {
   const endpointOf = (place: string) => {
     const at = place.lastIndexOf(':')
     const host = place.slice(0, at)
@@ -85,6 +105,10 @@ export const openCluster = async (
       natMap: endpointOf,
     },
   )
+  for (const node of nodes) {
+    const { host, port } = node.endpoint(SERVER_PORT)
+    client.nodeNames.set(`${host}:${port}`, node.name)
+  }
   client.on('error', () => {})
   const close = (): void => client.disconnect()
   try {

@@ -85,6 +85,25 @@ describe("Redis' client", () => {
     await client.close()
   })
 
+  it('names the primary for a write and the replica for a read, and no node for an unsent call', async () => {
+    const { context } = await serve(
+      { get: replyWith('$1\r\n5\r\n'), role: replyWith('*1\r\n$5\r\nslave\r\n') },
+      { reads: 'replica' },
+    )
+    // The client belongs to r2, and the Sentinel announces the address of r1.
+    const node = { ...context.node, name: 'r2', address: '198.18.0.11' }
+    const cluster = makeStubCluster([...context.cluster.nodes, node])
+    const client = await openRegister({ ...context, cluster, node })
+    const { signal } = new AbortController()
+    await client.invoke(write, signal)
+    expect(client.servedBy?.()).toBe('r1')
+    await client.invoke({ f: 'read', key: 1, value: null }, signal)
+    expect(client.servedBy?.()).toBe('r2')
+    await failureOf(client, write, AbortSignal.abort())
+    expect(client.servedBy?.()).toBeUndefined()
+    await client.close()
+  })
+
   it('fails to open when the primary that Sentinel reports is a replica or does not respond', async () => {
     const replica = await serve({ info: replyWith('$12\r\nrole:slave\r\n\r\n') })
     await expect(openRegister(replica.context)).rejects.toThrow()

@@ -4,7 +4,6 @@
  * data.
  */
 
-import type { Cluster, Redis } from 'ioredis'
 import {
   type Call,
   type Client,
@@ -19,7 +18,8 @@ import {
   parseInteger,
   parseIntegerOrNull,
 } from '../../shared/clients.ts'
-import { openPrimary, openReplica } from './connection.ts'
+import type { StrictCluster } from '../redis-cluster/connection.ts'
+import { openPrimary, openReplica, type ServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
 import type { RedisClientContext } from './options.ts'
 
@@ -101,13 +101,15 @@ export const openSession = async ({
 const WAIT_LIMIT_MS = 500
 
 /** A connection to a single Redis server or to a Redis Cluster. */
-export type RedisConnection = Redis | Cluster
+export type RedisConnection = ServerConnection | StrictCluster
 
 /** A client's connections for writing and for reading. */
 export class RedisSession {
   /** The signal that already has an abort listener. Usually all operations of a client share one signal. */
   private signal: AbortSignal | undefined
   private readonly onAbort = (): void => this.close()
+  /** The connection that the current call uses. */
+  private used: RedisConnection | undefined
 
   constructor(
     private readonly writes: RedisConnection,
@@ -117,12 +119,14 @@ export class RedisSession {
 
   /** The connection for writes. @throws DefiniteError if it is not connected */
   get primary(): RedisConnection {
-    return requireConnected(this.writes)
+    this.used = requireConnected(this.writes)
+    return this.used
   }
 
   /** The connection for reads. @throws DefiniteError if it is not connected */
   get reader(): RedisConnection {
-    return requireConnected(this.reads)
+    this.used = requireConnected(this.reads)
+    return this.used
   }
 
   /**
@@ -132,6 +136,8 @@ export class RedisSession {
   client<C extends Call>(perform: PerformCall<C>): Client<C> {
     return {
       invoke: (call, signal) => {
+        this.used = undefined
+        if ('beginCall' in this.writes) this.writes.beginCall()
         try {
           if (signal !== this.signal || signal.aborted) this.listen(signal)
           return perform(call, signal)
@@ -140,6 +146,7 @@ export class RedisSession {
         }
       },
       close: async () => this.close(),
+      servedBy: () => this.used?.servedBy,
     }
   }
 

@@ -11,15 +11,25 @@ const CONNECT_LIMIT_MS = 400
 
 const strict = { ...noRetryOptions, connectTimeout: CONNECT_LIMIT_MS }
 
+/** A connection to one server. */
+export class ServerConnection extends Redis {
+  /** The name of the server, if the client had to search for it. */
+  servedBy: string | undefined
+}
+
 /**
  * Connects to the primary that a Sentinel reports, and verifies its role. Clients of different nodes ask different Sentinels
  * first, like applications on different machines.
  */
-export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
+export const openPrimary = async (
+  cluster: Cluster,
+  node: ClusterNode,
+): Promise<ServerConnection> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const sentinels = cluster.nodes.filter(({ role }) => role === 'sentinel')
   const first = servers.findIndex(({ name }) => name === node.name) % sentinels.length
-  return openChecked({
+  let primary: ClusterNode | undefined
+  const redis = await openChecked({
     ...strict,
     sentinels: rotated(sentinels, first).map((sentinel) => sentinel.endpoint(SENTINEL_PORT)),
     name: PRIMARY_NAME,
@@ -27,27 +37,39 @@ export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis>
     updateSentinels: false,
     sentinelCommandTimeout: CONNECT_LIMIT_MS,
     // Sentinels announce cluster-internal addresses, so translate those into endpoints that the client can reach.
-    natMap: Object.fromEntries(
-      servers.map((server) => [`${server.address}:${SERVER_PORT}`, server.endpoint(SERVER_PORT)]),
-    ),
+    // Only here does ioredis reveal which server the Sentinel named.
+    natMap: (announced: string) => {
+      primary = servers.find(({ address }) => `${address}:${SERVER_PORT}` === announced)
+      return primary?.endpoint(SERVER_PORT) ?? null
+    },
   })
+  redis.servedBy = primary?.name
+  return redis
 }
 
 /** Connects to a server of any role. */
 export const openServer = (
   node: ClusterNode,
   login: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'>,
-): Promise<Redis> => openChecked({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
+): Promise<ServerConnection> => openChecked({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
 
 /** Connects to the first server that is a replica, starting with the client's own node. */
-export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
+export const openReplica = async (
+  cluster: Cluster,
+  node: ClusterNode,
+): Promise<ServerConnection> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const own = servers.findIndex(({ name }) => name === node.name)
   for (const server of rotated(servers, own)) {
     try {
-      return await openChecked({ ...strict, ...server.endpoint(SERVER_PORT) }, async (redis) => {
-        if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
-      })
+      const replica = await openChecked(
+        { ...strict, ...server.endpoint(SERVER_PORT) },
+        async (redis) => {
+          if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
+        },
+      )
+      replica.servedBy = server.name
+      return replica
     } catch {
       // This server is unreachable or is the primary, so try the next one.
     }
@@ -76,8 +98,8 @@ const openChecked = async (
   // ioredis derives the types of replies from this option.
   options: RedisOptions & { readonly replyMapping: 'legacy' },
   check = async (_: Redis): Promise<void> => {},
-): Promise<Redis> => {
-  const redis = new Redis(options)
+): Promise<ServerConnection> => {
+  const redis = new ServerConnection(options)
   const close = (): void => redis.disconnect()
   try {
     await withTimeout({ limitMs: OPEN_LIMIT_MS }, close, async () => {

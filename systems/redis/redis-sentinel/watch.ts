@@ -7,7 +7,7 @@ import type { Client, WatchCall } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
 import { adaptWatches, BufferedWatch, decodeChanges, encodeChanges } from '../../shared/watches.ts'
 import { handleReply, openSession } from './clients.ts'
-import { openPrimary, openReplica } from './connection.ts'
+import { openPrimary, openReplica, type ServerConnection } from './connection.ts'
 import type { RedisClientContext } from './options.ts'
 
 const REVISION = 'revision'
@@ -25,6 +25,9 @@ return revision`
 export const openWatch = async (context: RedisClientContext): Promise<Client<WatchCall>> => {
   const session = await openSession(context)
   const watches = new Set<BufferedWatch>()
+  /** A watch has its own connection, which may lead to another server than the session's. */
+  let watchedServer: string | undefined
+  let isWatching = false
   const client = session.client(
     adaptWatches({
       write: (changes) =>
@@ -34,7 +37,11 @@ export const openWatch = async (context: RedisClientContext): Promise<Client<Wat
       read: () =>
         handleReply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
       open: async () => {
-        const watch = await startWatch(context)
+        const { cluster, node, options } = context
+        watchedServer = undefined
+        const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
+        watchedServer = redis.servedBy
+        const watch = await startWatch(redis)
         watches.add(watch)
         return watch
       },
@@ -42,7 +49,11 @@ export const openWatch = async (context: RedisClientContext): Promise<Client<Wat
     }),
   )
   return {
-    invoke: client.invoke,
+    invoke: (call, signal) => {
+      isWatching = call.f === 'watch'
+      return client.invoke(call, signal)
+    },
+    servedBy: () => (isWatching ? watchedServer : client.servedBy?.()),
     close: () => {
       for (const watch of watches) watch.close()
       return client.close()
@@ -51,12 +62,7 @@ export const openWatch = async (context: RedisClientContext): Promise<Client<Wat
 }
 
 /** Reads the current revision and subscribes. Changes between those two steps are missed, which Redis's guarantees allow. */
-const startWatch = async ({
-  cluster,
-  node,
-  options,
-}: RedisClientContext): Promise<BufferedWatch> => {
-  const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
+const startWatch = async (redis: ServerConnection): Promise<BufferedWatch> => {
   try {
     await redis.config('SET', 'notify-keyspace-events', 'K$')
     const watch = new BufferedWatch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () =>

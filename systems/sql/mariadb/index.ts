@@ -17,15 +17,15 @@ const clients = createSqlClients(
   () => dialect,
   async ({ cluster, node, options }) => {
     const [primary, ...replicas] = cluster.nodes
-    const writes = await Connection.open(primary!)
-    if (options.reads !== 'replica') return writes
+    const writes = { node: primary!.name, connection: await Connection.open(primary!) }
+    if (options.reads !== 'replica') return { writes, reads: writes }
     const replica = replicas.find(({ name }) => name === node.name) ?? replicas[0]
     try {
       if (replica === undefined)
         throw new Error('there is no replica to read from: --nodes 2 has one')
-      return { writes, reads: await Connection.open(replica) }
+      return { writes, reads: { node: replica.name, connection: await Connection.open(replica) } }
     } catch (error) {
-      writes.close()
+      writes.connection.close()
       throw error
     }
   },

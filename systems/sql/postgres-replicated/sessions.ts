@@ -4,7 +4,7 @@
  */
 
 import type { ClusterNode } from '../../../harness/index.ts'
-import { createSqlClients } from '../clients.ts'
+import { createSqlClients, type Route } from '../clients.ts'
 import { Connection, type ConnectionOptions } from '../postgres/connection.ts'
 import { chooseDialect, dialect } from '../postgres/dialect.ts'
 import { getSqlIsolationLevel } from '../postgres/isolation.ts'
@@ -38,11 +38,11 @@ export const clients = createSqlClients<typeof patroniOptions>(
       // slow.
       const reads =
         options.reads === 'own'
-          ? await Connection.open(node, weaker)
+          ? { node: node.name, connection: await Connection.open(node, weaker) }
           : await connectToRole(nodes, 'standby', weaker)
       return { writes, reads }
     } catch (error) {
-      writes.close()
+      writes.connection.close()
       throw error
     }
   },
@@ -53,11 +53,12 @@ const connectToRole = async (
   nodes: readonly ClusterNode[],
   wanted: 'primary' | 'standby',
   connectionOptions: ConnectionOptions,
-): Promise<Connection> => {
+): Promise<Route> => {
   for (const node of nodes) {
     try {
       const connection = await Connection.open(node, connectionOptions)
-      if ((await dialect.isWritable(connection)) === (wanted === 'primary')) return connection
+      if ((await dialect.isWritable(connection)) === (wanted === 'primary'))
+        return { node: node.name, connection }
       connection.close()
     } catch {
       // The server is down, starting or paused, so try the next one.
