@@ -81,6 +81,7 @@ export interface RaceResult extends CheckResult {
  *   create: (scheduler) => {
  *     const store = scheduler.wrap(new Map<string, number>())
  *     return {
+ *       // The race: two calls can both read the ID before either writes it.
  *       async next() {
  *         const id = ((await store.get('id')) ?? 0) + 1
  *         await store.set('id', id)
@@ -89,10 +90,12 @@ export interface RaceResult extends CheckResult {
  *     }
  *   },
  *   calls: { next: [] },
+ *   // One at a time, the calls return 1, 2, 3 and so on.
  *   model: { init: 0, step: (id) => ({ state: id + 1, result: id + 1 }) },
  * })
  * assert.equal(race.outcome, 'violation')
- * assert.equal(race.program.length, 2)
+ * assert.equal(race.program.length, 2) // two concurrent calls are enough
+ * console.log(race.message) // the proof, the program, its schedule and the seed
  * ```
  */
 export const findRaces = async <T, Names extends string, State>(
@@ -106,13 +109,38 @@ export const findRaces = async <T, Names extends string, State>(
  * @example
  * ```ts
  * import fc from 'fast-check'
- * import { assertNoRaces } from 'schism/races'
+ * import { assertNoRaces, type Scheduler } from 'schism/races'
+ *
+ * function createWallet(scheduler: Scheduler) {
+ *   // The map stands in for a database. schism decides when each call to it runs and answers.
+ *   const database = scheduler.wrap(new Map<string, number>())
+ *   const balance = async () => (await database.get('balance')) ?? 0
+ *   const add = async (amount: number) => {
+ *     const sum = (await balance()) + amount
+ *     await database.set('balance', sum)
+ *     return sum
+ *   }
+ *   let queue = Promise.resolve(0)
+ *   const deposit = (amount: number) => {
+ *     // Without this queue, two deposits can read the same balance, and the assertion fails.
+ *     queue = queue.then(() => add(amount))
+ *     return queue
+ *   }
+ *   return { balance, deposit }
+ * }
  *
  * await assertNoRaces({
- *   create: (scheduler) => scheduler.wrap(new Set<number>()),
- *   calls: { has: [fc.nat(2)], delete: [fc.nat(2)] },
- *   model: { init: null, step: (state) => ({ state, result: false }) },
- *   programs: 10,
+ *   create: createWallet,
+ *   // The methods to call concurrently, with a generator for each argument.
+ *   calls: { balance: [], deposit: [fc.integer({ min: 1, max: 100 })] },
+ *   // What each call must return if the calls run one at a time.
+ *   model: {
+ *     init: 0,
+ *     step: (before, call) => {
+ *       const after = call.f === 'deposit' ? before + call.value : before
+ *       return { state: after, result: after }
+ *     },
+ *   },
  * })
  * ```
  */
