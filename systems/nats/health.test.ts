@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { findClusterUnreadyReason, findStreamUnreadyReason, type ServerReport } from './health.ts'
+import {
+  findClusterUnreadyReason,
+  findStreamUnreadyReason,
+  leadsStream,
+  type ServerReport,
+} from './health.ts'
 
 /** Builds a server's report about the cluster and, optionally, the stream. */
 const buildReport = (
@@ -63,6 +68,14 @@ describe('a stream', () => {
       findStreamUnreadyReason([...views('n2', 'n2', 'n2'), buildReport('n4', 'n1')]),
     ).toBeUndefined()
     expect(findStreamUnreadyReason(views('n2', 'n2', 'n3'))).toBeUndefined()
+  })
+
+  it('is neither ready nor led by a server that is outside its Raft group', () => {
+    const stream = { name: 'schism', cluster: { leader: 'n1' } }
+    const detached = { name: 'n1', state: { account_details: [{ stream_detail: [stream] }] } }
+    const states = [detached, ...views('n2', 'n2', 'n2').slice(1)]
+    expect(findStreamUnreadyReason(states)).toMatch(/^n1 .* has not joined its Raft group/)
+    expect(states.map(leadsStream)).toEqual([false, true, false])
   })
 
   it.each([

@@ -1,6 +1,7 @@
 /**
  * Readiness and leader checks for NATS. It is ready when:
  * - all servers are healthy and agree on the cluster's leader;
+ * - every server that has the stream is in the stream's Raft group;
  * - a majority of the stream's servers agree on the stream's leader (after a full restart, one server of 2.9 may report an
  *   old leader forever);
  * - that leader considers itself the leader, and reports all replicas as up to date.
@@ -39,9 +40,8 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LEADER_LIMIT_MS)])
-  return findPrimaries(
-    nodes,
-    async (node) => findStream(await fetchState(node, limit))?.cluster?.leader === node.name,
+  return findPrimaries(nodes, async (node) =>
+    leadsStream({ name: node.name, state: await fetchState(node, limit) }),
   )
 }
 
@@ -92,6 +92,9 @@ export const findStreamUnreadyReason = (states: readonly ServerReport[]): string
   })
   if (views.length !== STREAM_REPLICAS)
     return `${views.length} of ${STREAM_REPLICAS} servers have the stream`
+  const detached = states.find(isDetached)
+  if (detached !== undefined)
+    return `${detached.name} has the stream's files, but has not joined its Raft group`
   const votes = (one: string): number => views.filter(({ leader }) => leader === one).length
   const leading = views.find(
     ({ name, leader }) => leader === name && 2 * votes(name) > STREAM_REPLICAS,
@@ -104,6 +107,19 @@ export const findStreamUnreadyReason = (states: readonly ServerReport[]): string
     ? undefined
     : `${leader} finds ${current.length} of ${STREAM_REPLICAS - 1} replicas up to date`
 }
+
+/**
+ * Whether a server holds the stream outside its Raft group. It then reports itself as a leader without replicas. That is normal
+ * just after a start, but a killed server of 2.9.10 may stay so forever, and never receives another message.
+ */
+const isDetached = ({ name, state }: ServerReport): boolean => {
+  const { leader, replicas = [] } = findStream(state)?.cluster ?? {}
+  return leader === name && replicas.length === 0
+}
+
+/** Whether a server considers itself the leader of the stream's Raft group. */
+export const leadsStream = (report: ServerReport): boolean =>
+  findStream(report.state)?.cluster?.leader === report.name && !isDetached(report)
 
 const findStream = (state: JetStreamState): StreamState | undefined =>
   state.account_details
