@@ -10,7 +10,11 @@ import {
 const buildReport = (
   name: string,
   meta: string | undefined,
-  stream?: { readonly leader?: string; readonly current?: readonly string[] },
+  stream?: {
+    readonly leader?: string
+    readonly current?: readonly string[]
+    readonly last?: number
+  },
 ): ServerReport => {
   const others = ['n1', 'n2', 'n3'].filter((other) => other !== name)
   const replicas = others.map((other) => ({
@@ -19,11 +23,14 @@ const buildReport = (
   }))
   // `cluster.name` is the cluster's name, which is easy to mistake for the server's.
   const cluster = { name: 'schism', replicas, ...(stream?.leader && { leader: stream.leader }) }
+  const messages = stream?.last === undefined ? {} : { state: { last_seq: stream.last } }
   return {
     name,
     state: {
       meta_cluster: { cluster_size: 3, ...(meta && { leader: meta }) },
-      account_details: stream ? [{ stream_detail: [{ name: 'schism', cluster }] }] : [],
+      account_details: stream
+        ? [{ stream_detail: [{ name: 'schism', cluster, ...messages }] }]
+        : [],
     },
   }
 }
@@ -68,6 +75,18 @@ describe('a stream', () => {
       findStreamUnreadyReason([...views('n2', 'n2', 'n2'), buildReport('n4', 'n1')]),
     ).toBeUndefined()
     expect(findStreamUnreadyReason(views('n2', 'n2', 'n3'))).toBeUndefined()
+  })
+
+  it('is ready if a replica that the leader does not hear follows it and has all messages', () => {
+    const findReason = (unheard: { readonly leader?: string; readonly last: number }) =>
+      findStreamUnreadyReason([
+        buildReport('n1', 'n1', unheard),
+        buildReport('n2', 'n1', { leader: 'n2', current: ['n3'], last: 7 }),
+        buildReport('n3', 'n1', { leader: 'n2', last: 7 }),
+      ])
+    expect(findReason({ leader: 'n2', last: 7 })).toBeUndefined()
+    expect(findReason({ leader: 'n2', last: 6 })).toContain('1 of 2 replicas')
+    expect(findReason({ last: 7 })).toContain('1 of 2 replicas')
   })
 
   it('is neither ready nor led by a server that is outside its Raft group', () => {

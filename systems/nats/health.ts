@@ -4,7 +4,8 @@
  * - every server that has the stream is in the stream's Raft group;
  * - a majority of the stream's servers agree on the stream's leader (after a full restart, one server of 2.9 may report an
  *   old leader forever);
- * - that leader considers itself the leader, and reports all replicas as up to date.
+ * - that leader considers itself the leader;
+ * - every replica is up to date, according to the leader or to its own messages.
  *
  * If no server has the stream, the check creates it. So a run continues after a power failure destroys the stream, and its
  * final reads show the loss.
@@ -53,6 +54,7 @@ export interface JetStreamState {
 
 interface StreamState {
   readonly name: string
+  readonly state?: { readonly last_seq: number }
   readonly cluster?: {
     readonly leader?: string
     readonly replicas?: readonly {
@@ -88,7 +90,9 @@ export const findClusterUnreadyReason = (states: readonly ServerReport[]): strin
 export const findStreamUnreadyReason = (states: readonly ServerReport[]): string | undefined => {
   const views = states.flatMap(({ name, state }) => {
     const stream = findStream(state)
-    return stream === undefined ? [] : [{ ...stream.cluster, name }]
+    return stream === undefined
+      ? []
+      : [{ ...stream.cluster, name, lastSequence: stream.state?.last_seq }]
   })
   if (views.length !== STREAM_REPLICAS)
     return `${views.length} of ${STREAM_REPLICAS} servers have the stream`
@@ -101,8 +105,14 @@ export const findStreamUnreadyReason = (states: readonly ServerReport[]): string
   )
   if (leading === undefined)
     return `no leader of the stream: ${views.map(({ name, leader = 'nobody' }) => `${name} names ${leader}`).join(', ')}`
-  const { name: leader, replicas = [] } = leading
-  const current = replicas.filter((replica) => replica.current && replica.offline !== true)
+  const { name: leader, replicas = [], lastSequence = Number.POSITIVE_INFINITY } = leading
+  // After a full restart, the leader of 2.10 may never hear from a replica that follows it and stores every message.
+  const followers = views.filter((view) => view.leader === leader)
+  const hasAllMessages = (name: string): boolean =>
+    followers.some((view) => view.name === name && view.lastSequence === lastSequence)
+  const current = replicas.filter(
+    ({ name, current, offline }) => offline !== true && (current || hasAllMessages(name)),
+  )
   return current.length === STREAM_REPLICAS - 1
     ? undefined
     : `${leader} finds ${current.length} of ${STREAM_REPLICAS - 1} replicas up to date`
