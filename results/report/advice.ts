@@ -12,7 +12,9 @@ export const suggestNextSteps = ({
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
-  const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
+  const overrides =
+    run === undefined ? adviceForFiles : run.cluster === 'hosts' ? adviceForHosts : {}
+  const table = { ...advice, ...overrides }
   const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => table[code] ?? [])
   return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
@@ -91,4 +93,14 @@ const adviceForHosts: Partial<AdviceTable> = {
   'fault-failed': 'Check the commands of the fault by hand.',
   'fault-not-healed':
     'The fault may still be in effect on your hosts: check them, and heal it yourself.',
+}
+
+const RECORD_MORE = 'Record a longer history, in which writes and reads complete with the type ok.'
+
+/** Overrides for a history from another tool. schism did not run that test, so the options of a run cannot help. */
+const adviceForFiles: Partial<AdviceTable> = {
+  vacuous: RECORD_MORE,
+  'too-few-operations': RECORD_MORE,
+  'no-final-reads':
+    'End the history with a successful read on every node, after all other operations have ended.',
 }

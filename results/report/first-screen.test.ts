@@ -106,8 +106,39 @@ test('a failed run does not claim that the system satisfies a consistency level'
 test('a run that proves nothing says so in its headline', () => {
   const { word, sentence } = screen(register, concludeWith('vacuous', 'no ok operation')).headline
   expect(word).toBe('PROVES NOTHING')
-  expect(sentence).toBe('the register test of etcd proves nothing: no ok operation')
+  expect(sentence).toBe('the register test of etcd tested too little: no ok operation')
 })
+
+test('a reason that several checkers give appears once', () => {
+  const vacuous = conclude([
+    ...['stats', 'linearizable'].map(
+      (checker) => ({ code: 'vacuous', message: 'no ok operation', checker }) as const,
+    ),
+    ...['causal', 'sequential'].map(
+      (checker) => ({ code: 'out-of-time', message: 'too slow', checker }) as const,
+    ),
+  ])
+  const text = consoleReport({
+    ...register,
+    verdict: { ...register.verdict, ...vacuous },
+    folder: 'x',
+  })
+  expect(text.match(/no ok operation/g)).toHaveLength(1)
+  expect(text).toMatch(/ stats, linearizable: unknown$/m)
+  expect(screen(register, vacuous).reasons).toEqual(['causal, sequential: too slow'])
+})
+
+test.each(['vacuous', 'too-few-operations', 'no-final-reads'] as const)(
+  'the advice for %s names no option of a run if the history is from another tool',
+  (code) => {
+    const verdict = { ...register.verdict, ...concludeWith(code, 'a reason') }
+    const { advice } = buildVerdictOverview(
+      buildReportInput(undefined, verdict, register.history),
+      [],
+    )
+    expect(advice).toEqual([expect.not.stringContaining('--')])
+  },
+)
 
 describe('the consistency summary', () => {
   const standing = (change: Partial<VerdictRecord>) => summarizeLevels(findings(register, change))

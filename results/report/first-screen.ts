@@ -9,6 +9,7 @@ import { suggestNextSteps } from './advice.ts'
 import { describeTestSubject, findVacuity, neverStarted, type ReportInput } from './findings.ts'
 import {
   formatPromise,
+  groupByMessage,
   type Headline,
   headline,
   listFindingSummaries,
@@ -39,7 +40,6 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     /** The run's ID, or the history file that was checked. */
     title: printableLine(run?.id ?? verdict.input, 120),
     outcome,
-    provesNothing: findVacuity(findings) !== undefined,
     headline: shortHeadline(findings),
     /** What went wrong in the harness or the environment. */
     problems: someLines(
@@ -78,7 +78,7 @@ const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
   const vacuity = findVacuity(findings)
   if (vacuity !== undefined) {
-    const sentence = `${describeTestSubject(findings)} proves nothing: ${printableLine(vacuity.message)}`
+    const sentence = `${describeTestSubject(findings)} tested too little: ${printableLine(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // Shorten a long error. The list of problems below the headline has the full text.
@@ -96,15 +96,19 @@ const AFTER_VIOLATION: readonly ReasonCode[] = [
   'vacuous',
 ]
 
-const undecided = ({ verdict }: ReportInput): readonly string[] =>
-  someLines(
-    verdict.reasons
-      .filter((reason) => outcomeOfReason(reason) === 'unknown')
-      .filter(({ code }) => verdict.outcome !== 'violation' || !AFTER_VIOLATION.includes(code))
-      .map(({ checker, message }) =>
-        checker ? `${printableLine(checker, 60)}: ${message}` : message,
-      ),
+const undecided = (findings: ReportInput): readonly string[] => {
+  const { verdict } = findings
+  const reasons = verdict.reasons
+    .filter((reason) => outcomeOfReason(reason) === 'unknown')
+    .filter(({ code }) => verdict.outcome !== 'violation' || !AFTER_VIOLATION.includes(code))
+    // The headline of a vacuous run already gives this reason.
+    .filter(({ message }) => message !== findVacuity(findings)?.message)
+  return someLines(
+    groupByMessage(reasons).map(({ checkers, message }) =>
+      checkers === '' ? message : `${checkers}: ${message}`,
+    ),
   )
+}
 
 /**
  * Summarizes which consistency levels the history satisfies and violates. Uses the result of a checker that tested several

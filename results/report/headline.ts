@@ -3,7 +3,7 @@
  * own sentence. The others get their name from the literature; the checker's summary follows below the headline.
  */
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { hasReason } from '../outcome.ts'
+import { hasReason, type Reason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { formatCount, formatList, pluralize, printableLine } from './text.ts'
@@ -99,13 +99,26 @@ export const listFindingSummaries = (findings: ReportInput): readonly string[] =
   const left = anomalies.length - summaries.length
   if (left > 0) summaries.push(`and ${pluralize(left, 'more anomaly', 'more anomalies')}`)
   if (summaries.length > 0) return summaries
-  const undecided = reasons.flatMap(({ checker, message }) =>
-    checker === undefined
+  const undecided = groupByMessage(reasons).flatMap(({ checkers, message }) =>
+    checkers === ''
       ? []
-      : [`${printableLine(checker, 60)}: unknown, ${printableLine(message)}`],
+      : [
+          `${checkers}: unknown${isInHeadline(findings, message) ? '' : `, ${printableLine(message)}`}`,
+        ],
   )
   return [...listPassedCheckers(findings), ...undecided]
 }
+
+/** Whether the headline already has this text, so that the rest of the report need not repeat it. */
+export const isInHeadline = (findings: ReportInput, text: string): boolean =>
+  text !== '' && headline(findings).sentence.includes(printableLine(text))
+
+/** Lists each message once, with the names of the checkers that gave it. */
+export const groupByMessage = (reasons: readonly Reason[]) =>
+  [...new Set(reasons.map(({ message }) => message))].map((message) => {
+    const names = reasons.flatMap((one) => (one.message === message ? (one.checker ?? []) : []))
+    return { message, checkers: names.map((name) => printableLine(name, 60)).join(', ') }
+  })
 
 const FOUND_MAX = 6
 

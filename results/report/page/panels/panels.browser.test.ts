@@ -300,7 +300,8 @@ describe('a run without a verdict', () => {
       verdict: { ...verdict, valid: 'unknown', ...concludeWith('fault-without-effect', reason) },
     })
     expect(await page.textContent('.badge')).toBe('PROVES NOTHING')
-    expect(await order()).toEqual(['Why this run proves nothing', 'What to do'])
+    expect(await order()).toEqual(['What to do'])
+    expect(await page.textContent('h1')).toContain(reason)
     expect(await page.textContent('.advice')).toContain('schism doctor')
   })
 

@@ -103,7 +103,7 @@ const ProofLog = ({ proofLines }: Page) =>
   )
 
 /** Shows harness problems, the reasons why checkers could not decide, and advice. */
-const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems }: Page) => {
+const Reasons = ({ outcome, reasons, lastLines, advice, problems }: Page) => {
   const block = (title: string, isShown: boolean, content: ComponentChildren, name = 'reasons') =>
     isShown ? (
       <div class={name}>
@@ -112,8 +112,7 @@ const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems 
       </div>
     ) : null
   const rows = lastLines.map((one) => <LogRow key={`${one.node} ${one.number}`} {...one} />)
-  const undecided = outcome === 'unknown' ? 'Why there is no verdict' : 'Undecided'
-  const title = provesNothing ? 'Why this run proves nothing' : undecided
+  const title = outcome === 'unknown' ? 'Why there is no verdict' : 'Undecided'
   return (
     <>
       {block('Harness problems', problems.length > 0, <LineList texts={problems} />)}
