@@ -86,7 +86,7 @@ test.each([
     'prints garbage',
     'if (requests > 3) console.log("oops")',
     '',
-    /^1 .*protocol-error: .*n0 printed 'oops': expected one JSON/,
+    /^1 .*n0 printed 'oops': expected one JSON.* found protocol-error/,
   ],
   [
     'exits at the start',
@@ -111,13 +111,13 @@ test.each([
     'sends a malformed reply',
     'delete answer.echo',
     '',
-    /^1 .*malformed-answer: .*echo_ok.*expected another echo/,
+    /^1 .*echo_ok.*expected another echo.* found malformed-answer/,
   ],
   [
     'gives a wrong answer and then crashes',
     'answer.echo = 1; if (requests > 5) throw 1',
     '',
-    /^1 .*crash: n0 ended.*wrong-echo/,
+    /^1 .*crashed: n0 ended.* found crash .*wrong-echo/,
   ],
   [
     'does not answer',

@@ -201,3 +201,29 @@ describe('the consistency summary', () => {
     expect(standing({ ...concludeWith('out-of-time', ''), checkers: {} })).toEqual({})
   })
 })
+
+describe('the error of a node', () => {
+  const place = 'uncaught-exception: 1 line in the logs; first n0, n0.log:9'
+  const notes = [
+    `${place}: Error: boom`,
+    'panic: 1 line in the logs; first n1, n1.log:2: panic: other',
+  ]
+  const message = 'n0 ended with exit code 1; its log says: Error: boom'
+
+  test('appears once on the console if the node crashed', () => {
+    const anomalies = [{ type: 'crash', checker: 'run-processes', summary: message, ops: [] }]
+    const verdict = { ...set.verdict, anomalies, notes }
+    expect(consoleReport({ ...set, verdict, folder: 'x' }).match(/boom/g)).toHaveLength(1)
+    expect(screen(set, verdict).notes).toEqual([place, notes[1]])
+  })
+
+  test('leaves a whole sentence as the headline if the node did not start', () => {
+    const failure = concludeWith(
+      'not-ready',
+      `${message}; last on standard error: ${'at main, '.repeat(9)}`,
+    )
+    const overview = screen(register, { ...failure, notes })
+    expect(overview.headline.sentence).toBe('n0 ended with exit code 1')
+    expect(overview.notes).toEqual([place, notes[1]])
+  })
+})

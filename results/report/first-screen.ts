@@ -12,6 +12,7 @@ import {
   groupByMessage,
   type Headline,
   headline,
+  isInHeadline,
   listFindingSummaries,
   listPassedCheckers,
 } from './headline.ts'
@@ -66,13 +67,21 @@ const someLines = (texts: readonly string[]): readonly string[] =>
   texts.slice(0, LINES_MAX).map((text) => printableLine(text, 1000))
 
 /** Returns the verdict's notes and the history's warnings, except warnings already reported as problems. */
-export const collectVerdictNotes = ({ verdict, events }: ReportInput): readonly string[] => [
-  ...verdict.notes,
-  ...events.warnings.filter(
+export const collectVerdictNotes = (findings: ReportInput): readonly string[] => [
+  ...findings.verdict.notes.map((note) => omitRepeatedQuote(findings, note)),
+  ...findings.events.warnings.filter(
     (text) =>
-      !listErrorReasons(verdict).some(({ message }) => text.endsWith(printableLine(message))),
+      !listErrorReasons(findings.verdict).some(({ message }) =>
+        text.endsWith(printableLine(message)),
+      ),
   ),
 ]
+
+/** A note about the logs ends with `FILE:LINE: TEXT`. If the headline quotes that text, the note keeps only its place. */
+const omitRepeatedQuote = (findings: ReportInput, note: string): string => {
+  const [, place, quote] = /^(.*?\.log:\d+): (.+)$/.exec(note) ?? []
+  return quote !== undefined && isInHeadline(findings, quote) ? place! : note
+}
 
 const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
@@ -82,7 +91,7 @@ const shortHeadline = (findings: ReportInput): Headline => {
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // Shorten a long error. The list of problems below the headline has the full text.
-  const end = whole.sentence.indexOf(': ')
+  const end = whole.sentence.search(/[:;] /)
   return findings.verdict.outcome === 'error' && whole.sentence.length > 100 && end >= 0
     ? { ...whole, sentence: whole.sentence.slice(0, end) }
     : whole

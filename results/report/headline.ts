@@ -95,7 +95,11 @@ export const listFindingSummaries = (findings: ReportInput): readonly string[] =
   if (neverStarted(findings)) return []
   const summaries = anomalies
     .slice(0, FOUND_MAX)
-    .map(({ type, summary }) => `${printableLine(type, 60)}: ${printableLine(summary)}`)
+    .map(({ type, summary }) =>
+      isInHeadline(findings, `: ${summary}`)
+        ? printableLine(type, 60)
+        : `${printableLine(type, 60)}: ${printableLine(summary)}`,
+    )
   const left = anomalies.length - summaries.length
   if (left > 0) summaries.push(`and ${pluralize(left, 'more anomaly', 'more anomalies')}`)
   if (summaries.length > 0) return summaries
@@ -111,7 +115,7 @@ export const listFindingSummaries = (findings: ReportInput): readonly string[] =
 
 /** Whether the headline already has this text, so that the rest of the report need not repeat it. */
 export const isInHeadline = (findings: ReportInput, text: string): boolean =>
-  text !== '' && headline(findings).sentence.includes(printableLine(text))
+  headline(findings).sentence.includes(printableLine(text))
 
 /** Lists each message once, with the names of the checkers that gave it. */
 export const groupByMessage = (reasons: readonly Reason[]) =>

@@ -6,7 +6,10 @@ import type { PanelProps } from '../run-data.ts'
 
 export const Proofs = ({ data: { page }, view }: PanelProps) => {
   const { proofs, partial, placement } = page
-  const [first, ...others] = proofs
+  // The headline of a crash has the whole summary.
+  const [first, ...others] = proofs.map((proof) =>
+    page.headline.sentence.includes(proof.summary) ? { ...proof, summary: '' } : proof,
+  )
   return (
     <>
       {/* The first screen has the sentence and the drawing of the first proof, unless it has no operations to draw. */}

@@ -17,9 +17,11 @@ export const ProofView = ({ proof, view }: ProofProps) => (
     <h3>
       <bdi>{proof.title}</bdi> <span class="quiet">found by {proof.checker}</span>
     </h3>
-    <p>
-      <bdi>{proof.summary}</bdi>
-    </p>
+    {proof.summary === '' ? null : (
+      <p>
+        <bdi>{proof.summary}</bdi>
+      </p>
+    )}
     <DrawingWithLegend proof={proof} view={view} />
     <ProofDetails proof={proof} view={view} />
     <ProofContext {...proof.context} />
