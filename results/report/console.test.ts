@@ -223,6 +223,12 @@ describe('an imported history', () => {
     expect(text).not.toMatch(/ ms|a second/)
   })
 
+  test('without timestamps gets a proof with indexes instead of times', () => {
+    const anomalies = [{ type: 'G1c', summary: 's', ops: [0], checker: 'c' }]
+    const text = told({ ...set.verdict, anomalies }, history)
+    expect(text).toMatch(/^ {2}operation +process +f +value +outcome\n {2}0 +0 +write +1 +ok$/m)
+  })
+
   test('without nemesis events gets no mention of faults or leaders', () => {
     const valid = told(register.verdict, history)
     expect(valid).toMatch(/^VALID {2}\S+ was linearizable over 1 operation$/m)

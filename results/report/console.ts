@@ -170,8 +170,9 @@ const proofLines = (found: Proof): readonly string[] => {
   const some =
     total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
   const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`
-  // A step-by-step proof refers to operations by index, so the table must show the index.
-  const hasNumbers = !hasRealTime || anomaly.summary.includes('T1 is operation')
+  // The table shows the index if no time identifies an operation, or if a step-by-step proof refers to it.
+  const hasNumbers =
+    !hasRealTime || !operations[0]?.isTimed || anomaly.summary.includes('T1 is operation')
   const row = (number: string, cells: readonly string[]): readonly string[] => [
     ...(hasNumbers ? [number] : []),
     ...(hasRealTime ? cells : cells.slice(1, -1)),
@@ -223,7 +224,7 @@ const wholeRunLines = (
   if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX) return undefined
   const operations = [...history.operations()].slice(0, calls).map((one) => {
     const [, process, f, key, value, outcome, node, took] = formatOperationCells(
-      operationView(one, VALUE_WIDTH),
+      operationView(history, one, VALUE_WIDTH),
       3,
     )
     const call = [f, key, value].filter((text) => text !== '').join(' ')

@@ -69,7 +69,7 @@ export const layOutProof = (found: Proof, contradicting?: number) => {
       name: `leader: ${change.to.join(' + ')}`,
       label: describeLeaderChange(change),
     })),
-    ticks: [...new Set(ends)]
+    ticks: [...new Set(operations[0]!.isTimed ? ends : [])]
       .sort((a, b) => a - b)
       .map((ns) => ({ at: place(ns), label: `${formatSeconds(ns, digits)} s` })),
     before: realTimeOrder(operations),

@@ -4,7 +4,12 @@ import { History } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
 import { sampleRun } from './sample.test-helper.ts'
-import { type OpenedReport, type OpenReportOptions, setUpReportBrowser } from './testing/browser.ts'
+import {
+  type OpenedReport,
+  type OpenReportOptions,
+  setUpReportBrowser,
+  waitUntilDrawn,
+} from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'
 
 const openText = setUpReportBrowser()
@@ -12,7 +17,7 @@ const openText = setUpReportBrowser()
 /** Opens a report, and waits until its charts are drawn. */
 const open = async (input: PageInput, opening: OpenReportOptions = {}): Promise<OpenedReport> => {
   const opened = await openText(await htmlReport(input), opening)
-  await opened.page.waitForSelector('#rate canvas')
+  await waitUntilDrawn(opened.page, input.history)
   return opened
 }
 

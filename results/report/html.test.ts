@@ -47,7 +47,7 @@ describe('the page', () => {
     const figures = (input: PageInput) => pageData(input).figures.map(({ name }) => name)
     expect(figures(set)).toContain('faults installed')
     // Without a run record, it is unknown whether there were faults.
-    expect(figures(empty)).toEqual(['operations', 'ok per second'])
+    expect(figures(empty)).toEqual(['operations'])
   })
 })
 

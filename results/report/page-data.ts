@@ -70,7 +70,7 @@ export const pageData = (input: PageInput) => {
     },
     /** Whether the run failed before its first client operation, which leaves nothing to draw. */
     neverStarted: !hasStarted,
-    figures: hasStarted ? figures(findings) : [],
+    figures: hasStarted ? figures(findings, history) : [],
     timeline: timelineData(history, findings),
     /** Each node's clock offset over time. Undefined if no clock was sampled. */
     clocks: clockOffsets(history, POINTS_MAX),
@@ -96,14 +96,16 @@ export const pageData = (input: PageInput) => {
   }
 }
 
-const figures = (findings: ReportInput): readonly Fact[] => {
+const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => {
   const { measures, events } = findings
   const { faults, leaders, leaderChanges, recoveryMs } = events
   const installed = faults.filter((fault) => fault.installed).length
   const changes = leaders.length > 0 ? formatCount(leaderChanges.length) : 'unknown'
   return [
     { name: 'operations', text: formatCount(measures.operations) },
-    { name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) },
+    ...(timed
+      ? [{ name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) }]
+      : []),
     ...(hasFaultRecords(findings)
       ? [
           {
@@ -132,6 +134,8 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
     leaderChanges: leaderChanges.slice(0, FAULTS_MAX),
     phases,
     operations,
+    /** False if the history has no timestamps. Times then only give the order of events, and the page does not show them. */
+    isTimed: history.timed,
     endNs,
     /**
      * Where the time axis starts: at the first operation, because a cluster may take minutes to start. It is 0 if the first

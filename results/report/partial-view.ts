@@ -17,7 +17,7 @@ const WIDTH = 120
 export const buildPrefixView = (history: History, partial: LongestPrefix) => {
   const view = (index: number): readonly OperationView[] => {
     const operation = operationAt(history, index)
-    return operation === undefined ? [] : [operationView(operation, WIDTH)]
+    return operation === undefined ? [] : [operationView(history, operation, WIDTH)]
   }
   const [stuck] = view(partial.stuck)
   if (stuck === undefined) return undefined

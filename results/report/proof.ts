@@ -48,7 +48,7 @@ export const buildProof = (
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
   const shown = narrowPolls(all.filter((one) => chosen.has(one)))
   const operations = shown.map((operation) => {
-    const view = operationView(operation, width, findFocus(operation, shown, anomaly))
+    const view = operationView(history, operation, width, findFocus(operation, shown, anomaly))
     const missing =
       view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
     return missing === undefined ? view : { ...view, value: missing, shortValue: missing }
@@ -139,6 +139,7 @@ export const operationAt = (history: History, index: number): Operation | undefi
 
 /** Formats an operation, truncating its value to about `width` characters. */
 export const operationView = (
+  history: History,
   { invoke, completion, outcome }: Operation,
   width: number,
   focus?: Focus,
@@ -155,6 +156,8 @@ export const operationView = (
   error: printableLine(completion?.error ?? '', 80),
   /** The node that served the operation if the client reported it, and otherwise the client's own node. */
   node: printableLine(completion?.servedBy ?? invoke.node ?? completion?.node ?? '', 24),
+  /** False if the history has no timestamps. `fromNs` and `toNs` then only give the order of events. */
+  isTimed: history.timed,
   fromNs: invoke.time,
   /** The completion time. Undefined if the operation never completed. */
   toNs: completion?.time,
@@ -172,18 +175,19 @@ export const operationHeaders: readonly string[] = [
   'took',
 ]
 
+/** The cells for times are empty if the history has no timestamps. Tables omit empty columns. */
 export const formatOperationCells = (
-  { fromNs, toNs, process, f, key, value, outcome, error, node }: OperationView,
+  { isTimed, fromNs, toNs, process, f, key, value, outcome, error, node }: OperationView,
   digits: number,
 ): readonly string[] => [
-  formatSeconds(fromNs, digits),
+  isTimed ? formatSeconds(fromNs, digits) : '',
   String(process),
   f,
   key,
   value,
   error === '' ? outcome : `${outcome}: ${error}`,
   node,
-  toNs === undefined ? 'never' : formatDuration((toNs - fromNs) / 1e6),
+  toNs === undefined ? 'never' : isTimed ? formatDuration((toNs - fromNs) / 1e6) : '',
 ]
 
 const valueText = (f: string, value: unknown, width: number, focus?: Focus): string => {

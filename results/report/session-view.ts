@@ -43,6 +43,6 @@ const sessionView = (history: History, process: number, inProof: readonly number
     inProof,
     /** How many operations between those shown were left out. */
     omitted: around.length - shown.length,
-    operations: shown.map((position) => operationView(history.operation(position), WIDTH)),
+    operations: shown.map((position) => operationView(history, history.operation(position), WIDTH)),
   }
 }

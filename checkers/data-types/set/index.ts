@@ -126,7 +126,7 @@ const makeStats = (history: History, fates: ElementTimelines, groups: ElementsBy
     .map((element) => time[fates.acked[element]!]! / 1e9)
   const lostUnacknowledged = groups.lost.length - lostAt.length
   const window: Stats =
-    lostAt.length === 0
+    lostAt.length === 0 || !history.timed
       ? {}
       : {
           'lost.firstAckS': roundToThousandths(lostAt.reduce((a, b) => Math.min(a, b))),

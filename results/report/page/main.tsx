@@ -9,8 +9,9 @@ import { View } from './view-state.ts'
 
 const page = JSON.parse(document.getElementById('data')!.textContent) as PageData
 document.title = `${page.headline.word} · ${page.title}`
-const { startNs, endNs } = page.timeline
-const view = new View({ from: startNs, to: endNs }, location.hash)
+const { startNs, endNs, isTimed } = page.timeline
+// Without timestamps, events are one unit apart.
+const view = new View({ from: startNs, to: endNs }, location.hash, isTimed ? undefined : 1)
 
 const Page = () => {
   const data = useRunData(page)

@@ -40,9 +40,13 @@ export class View {
   readonly whole: Window
   private readonly listeners = new Set<() => void>()
 
-  /** Restores the view from a URL fragment such as `#op=12&from=1.5`, if one is given. */
-  constructor({ from, to }: Window, address = '') {
-    this.whole = { from, to: Math.max(to, from + SHORTEST_NS) }
+  /** Restores the view from a URL fragment such as `#op=12&from=1.5`, if one is given. `shortest` limits the zoom. */
+  constructor(
+    { from, to }: Window,
+    address = '',
+    private readonly shortest = SHORTEST_NS,
+  ) {
+    this.whole = { from, to: Math.max(to, from + shortest) }
     this.current = { ...readAddress(address), window: this.whole }
     this.setWindow({ ...this.whole, ...readWindow(address) })
   }
@@ -59,7 +63,7 @@ export class View {
   /** Sets the window, shifted and clamped to fit the run. */
   setWindow({ from, to }: Window): void {
     const { whole } = this
-    const span = Math.min(whole.to - whole.from, Math.max(SHORTEST_NS, to - from))
+    const span = Math.min(whole.to - whole.from, Math.max(this.shortest, to - from))
     const start = Math.min(Math.max(whole.from, from), whole.to - span)
     if (Number.isFinite(start + span)) this.set({ window: { from: start, to: start + span } })
   }

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll } from 'vitest'
+import type { History } from '../../../checkers/core/history/history.ts'
 import { collectBrowserErrors, launchChromium } from './chromium.ts'
 
 export interface OpenedReport {
@@ -44,4 +45,9 @@ export const setUpReportBrowser = () => {
     await page.goto(`file://${file}${address}`)
     return { page, complaints }
   }
+}
+
+/** Waits until the page has drawn the operations: in its charts or, for a history without timestamps, on its timeline. */
+export const waitUntilDrawn = async (page: Page, { timed }: History): Promise<void> => {
+  await page.waitForSelector(timed ? '#rate canvas' : '.timeline-frame canvas')
 }

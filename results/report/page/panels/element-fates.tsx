@@ -8,9 +8,13 @@ import type { PanelProps } from '../run-data.ts'
 
 export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
   const { totals, rows } = page.fates!
+  const { isTimed } = page.timeline
   const found = (Object.keys(totals) as Fate[]).filter((fate) => totals[fate] > 0)
   const all = found.reduce((sum, fate) => sum + totals[fate], 0)
-  const time = (s: number | undefined) => (s === undefined ? 'never' : `${s.toFixed(3)} s`)
+  const time = (s: number | undefined) => {
+    if (s === undefined) return 'never'
+    return isTimed ? `${s.toFixed(3)} s` : 'yes'
+  }
   return (
     <>
       <Legend
@@ -18,7 +22,15 @@ export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
       />
       <div class="fates-table">
         <Table
-          heads={['element', 'fate', 'add', 'added', 'acknowledged', 'first read', 'last read']}
+          heads={[
+            'element',
+            'fate',
+            'add',
+            'added',
+            'acknowledged',
+            isTimed ? 'first read' : 'read',
+            'last read',
+          ]}
           rows={rows.map(({ element, fate, op, addedS, ...times }) => [
             element,
             <span class={`fate-word-${fate}`}>{fateTexts[fate]}</span>,
@@ -30,7 +42,7 @@ export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
             time(addedS),
             time(times.acknowledgedS),
             time(times.firstSeenS),
-            time(times.lastSeenS),
+            isTimed ? time(times.lastSeenS) : '',
           ])}
         />
       </div>

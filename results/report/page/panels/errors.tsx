@@ -24,7 +24,9 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
           <OperationButton
             view={view}
             {...operation}
-            text={`${formatSeconds(operation.fromNs)} s`}
+            text={
+              page.timeline.isTimed ? `${formatSeconds(operation.fromNs)} s` : `#${operation.index}`
+            }
           />
         )),
         <button type="button" onClick={() => showAll(view, group)}>

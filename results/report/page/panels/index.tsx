@@ -32,7 +32,12 @@ export const panels: readonly Panel[] = [
     shows: ({ page }) => page.messages.length > 0,
   },
   { id: 'logs', title: 'Node logs', Panel: Logs, shows: ({ page }) => page.logs.length > 0 },
-  { id: 'charts', title: 'Charts', Panel: Charts, shows: hasStarted },
+  {
+    id: 'charts',
+    title: 'Charts',
+    Panel: Charts,
+    shows: ({ page }) => !page.neverStarted && page.timeline.isTimed,
+  },
   {
     id: 'fates',
     title: 'Elements',

@@ -13,7 +13,7 @@ import { htmlReport } from '../../html.ts'
 import { logExcerpt } from '../../log-excerpt.ts'
 import type { PageInput } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
-import { setUpReportBrowser } from '../../testing/browser.ts'
+import { setUpReportBrowser, waitUntilDrawn } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'
 import { type Recorded, recordedRun } from '../../testing/recorded-runs.ts'
 
@@ -26,7 +26,7 @@ const open = async (input: PageInput): Promise<void> => {
   const html = await htmlReport(input)
   await page?.close()
   ;({ page, complaints } = await opened(html))
-  await page.waitForSelector('#rate canvas')
+  await waitUntilDrawn(page, input.history)
 }
 
 const openRecorded = async (name: Recorded): Promise<void> => open(await recordedRun(name))
@@ -214,6 +214,25 @@ test('a transaction cycle is drawn as a graph, with a reason for each edge', asy
   )
   await page.locator('.graph .node').nth(1).click()
   await expect.poll(() => address().get('op'), pollOptions).toBe('0')
+  expect(complaints).toEqual([])
+})
+
+test('a history without timestamps gets no times in any panel', async () => {
+  const history = History.from([
+    { process: 0, type: 'invoke', f: 'add', value: 1 },
+    { process: 0, type: 'ok', f: 'add', value: 1 },
+    { process: 0, type: 'invoke', f: 'add', value: 2 },
+    { process: 0, type: 'fail', f: 'add', value: 2, error: 'refused' },
+    { process: 1, type: 'invoke', f: 'read', value: null },
+    { process: 1, type: 'ok', f: 'read', value: [] },
+  ])
+  const verdict = makeVerdictRecord('x', { set: setChecker(history, unlimited) })
+  await open({ run: undefined, verdict, history })
+  await page.locator('#proof button.operation').first().click()
+  await page.click('.visible-operations summary')
+  await page.waitForSelector('.visible-operations table')
+  await page.waitForSelector('.selected')
+  expect(await page.innerText('#page')).not.toMatch(/0\.0|\d m?s\b|per second|AckS/)
   expect(complaints).toEqual([])
 })
 

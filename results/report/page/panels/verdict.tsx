@@ -44,7 +44,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       </h1>
       {isSettled ? null : reasons}
       <FactList class="claims" facts={claims.filter(({ text }) => text !== undefined)} />
-      {page.fates !== undefined && showsLoss(page) ? (
+      {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
         <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
       ) : null}
       {drawn === undefined ? (

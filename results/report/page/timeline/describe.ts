@@ -23,11 +23,12 @@ export const formatBarLabel = ({ operations }: Scene, place: number): string => 
 export const describeOperation = (scene: Scene, place: number): readonly string[] => {
   const { index, outcome, process, node, from, to, error } = scene.operations.facts(place)
   const took = to === undefined ? 'never completed' : `took ${formatDuration((to - from) / 1e6)}`
+  const when = scene.timeline.isTimed ? `, at ${formatSeconds(from, 6)} s, ${took}` : ''
   const where = node === '' ? '' : ` on ${printableLine(node, 40)}`
   return [
     formatBarLabel(scene, place),
     `${outcome}${error === '' ? '' : `: ${printableLine(error, 160)}`}`,
-    `#${index}, process ${process}${where}, at ${formatSeconds(from, 6)} s, ${took}`,
+    `#${index}, process ${process}${where}${when}`,
     ...(scene.violations.has(place) ? ['proves a violation'] : []),
   ]
 }

@@ -21,7 +21,7 @@ interface OperationDetailsProps {
 export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProps) => {
   const { timeline } = scene
   const facts = scene.operations.facts(place)
-  const { index, from, to, outcome, process, completion } = facts
+  const { index, from, to, outcome, process } = facts
   const active = timeline.faults.filter(
     ({ fromNs, toNs }) => fromNs <= (to ?? timeline.endNs) && toNs >= from,
   )
@@ -42,15 +42,7 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
           { name: 'outcome', text: to === undefined ? `${outcome}: it never completed` : outcome },
           { name: 'process', text: String(process) },
           { name: 'node', text: printableLine(facts.node, 60) },
-          { name: 'invoked', text: `${formatSeconds(from, 9)} s` },
-          {
-            name: 'completed',
-            text:
-              to === undefined
-                ? 'never'
-                : `${formatSeconds(to, 9)} s, event ${formatCount(completion!)}`,
-          },
-          { name: 'took', text: to === undefined ? '' : formatDuration((to - from) / 1e6) },
+          ...timeFacts(scene, place),
           ...valueFacts(scene, place, timeline.states),
         ].filter(({ text }) => text !== '')}
       />
@@ -71,6 +63,22 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
       )}
     </section>
   )
+}
+
+const timeFacts = ({ operations, timeline: { isTimed } }: Scene, place: number) => {
+  const { index, from, to, completion } = operations.facts(place)
+  const invoked = {
+    name: 'invoked',
+    text: isTimed ? `${formatSeconds(from, 9)} s` : `event ${formatCount(index)}`,
+  }
+  if (to === undefined) return [invoked, { name: 'completed', text: 'never' }]
+  const event = `event ${formatCount(completion!)}`
+  if (!isTimed) return [invoked, { name: 'completed', text: event }]
+  return [
+    invoked,
+    { name: 'completed', text: `${formatSeconds(to, 9)} s, ${event}` },
+    { name: 'took', text: formatDuration((to - from) / 1e6) },
+  ]
 }
 
 const valueFacts = ({ operations }: Scene, place: number, states: TimelineData['states']) => {

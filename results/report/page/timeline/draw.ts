@@ -116,7 +116,7 @@ const boxOf = ({ scene, geometry }: DrawingContext, place: number) => {
   }
 }
 
-const drawAxis = ({ canvas, geometry, palette }: DrawingContext): void => {
+const drawAxis = ({ canvas, scene, geometry, palette }: DrawingContext): void => {
   const { width, window } = geometry
   canvas.fillStyle = palette.page
   canvas.fillRect(0, 0, width, FAULTS_TOP)
@@ -124,6 +124,10 @@ const drawAxis = ({ canvas, geometry, palette }: DrawingContext): void => {
   canvas.fillRect(GUTTER, FAULTS_TOP - 1, width - GUTTER, 1)
   canvas.font = NAMES_FONT
   canvas.fillStyle = palette.quiet
+  if (!scene.timeline.isTimed) {
+    canvas.fillText('Events in order; the history has no times', GUTTER, FAULTS_TOP - 14)
+    return
+  }
   for (const { ns, label } of computeTicks(window, width - GUTTER, TICK_ROOM)) {
     const x = Math.round(timeToX(geometry, ns))
     canvas.fillRect(x, FAULTS_TOP - 6, 1, 6)

@@ -240,8 +240,8 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
         ref={frame}
         role="application"
         aria-label={
-          `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads in ` +
-          `${formatSeconds(timeline.endNs, 1)} s, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
+          `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads` +
+          `${timeline.isTimed ? ` in ${formatSeconds(timeline.endNs, 1)} s` : ''}, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
         onKeyDown={(event) => moveByKey(event, view, keys)}
       >

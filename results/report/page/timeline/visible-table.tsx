@@ -13,14 +13,15 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
   const window = useSettledWindow(view)
   const lanes = scene.rows.map(({ lane }) => scene.index.within(lane, window.from, window.to))
   const total = lanes.reduce((sum, [first, end]) => sum + end - first, 0)
+  const range = scene.timeline.isTimed
+    ? `from ${formatSeconds(window.from)} to ${formatSeconds(window.to)} s`
+    : 'in view'
   return (
     <details
       class="visible-operations"
       onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
     >
-      <summary>
-        {`Table of the ${formatCount(total)} operations from ${formatSeconds(window.from)} to ${formatSeconds(window.to)} s`}
-      </summary>
+      <summary>{`Table of the ${formatCount(total)} operations ${range}`}</summary>
       {isOpen ? (
         <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} />
       ) : null}
@@ -36,7 +37,7 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
  * @param lanes each lane's operations, as a range of `index.places`
  */
 const firstOperations = (
-  { index, operations }: Scene,
+  { index, operations, timeline }: Scene,
   lanes: readonly (readonly [first: number, end: number])[],
 ): readonly OperationView[] =>
   lanes
@@ -53,6 +54,7 @@ const firstOperations = (
         node: printableLine(node, 40),
         error: printableLine(error, 80),
         value: `${printableLine(input, 80)}${answer}`,
+        isTimed: timeline.isTimed,
         fromNs: from,
         toNs: to,
       }
