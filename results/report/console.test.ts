@@ -149,6 +149,18 @@ describe('a violation', () => {
     expect(rows.at(-1)).toMatch(/read {2}\[.*…\] 3,\d{3} items +ok/)
   })
 
+  test('marks the operation that is wrong, and no other', () => {
+    const marked = (shown: string) => shown.split('\n').filter((row) => row.endsWith('← wrong'))
+    expect(marked(text)).toEqual([expect.stringContaining(' read ')])
+    const anomaly = set.verdict.anomalies[0]!
+    const [from, to] = [anomaly.ops[0]!, anomaly.ops.at(-1)!]
+    const edges = [
+      { from, to, relation: 'ww', why: '' },
+      { from: to, to: from, relation: 'rw', why: '' },
+    ]
+    expect(marked(report(set, { anomalies: [{ ...anomaly, edges }] }))).toEqual([])
+  })
+
   test('names the faults between its first and its last operation with their evidence, and the fail-over', () => {
     expect(text).toContain('partition #1 on n1 (isolate primary) from 8.0 to 14.1 s')
     expect(text).toContain('4 of 4 cut links dropped a probe')

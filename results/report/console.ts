@@ -21,6 +21,7 @@ import {
   type ReportInput,
 } from './findings.ts'
 import { collectVerdictNotes, summarizeLevels } from './first-screen.ts'
+import { findMarkedOperation } from './graph.ts'
 import { formatPromise, headline, listFindingSummaries, type Tone } from './headline.ts'
 import type { NodeLog } from './log-excerpt.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
@@ -76,7 +77,8 @@ export const consoleReport = (report: ConsoleReport): string => {
   const findings = buildReportInput(run, verdict, history)
   const { sentence } = headline(findings)
   const [anomaly] = verdict.anomalies
-  const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
+  const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
+  const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH, stuck }
   const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
   const messageLog = join(folder, 'logs', MESSAGE_LOG)
   const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
@@ -177,10 +179,14 @@ const proofLines = (found: Proof): readonly string[] => {
     ...(hasNumbers ? [number] : []),
     ...(hasRealTime ? cells : cells.slice(1, -1)),
   ]
-  const rows = operations.map((one) => row(String(one.index), formatOperationCells(one, digits)))
+  const wrong = findMarkedOperation(found)
+  const rows = operations.map((one) => [
+    ...row(String(one.index), formatOperationCells(one, digits)),
+    one.index === wrong ? '← wrong' : '',
+  ])
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
-    ...textTable(row('operation', operationHeaders), rows, { width: WIDTH }),
+    ...textTable([...row('operation', operationHeaders), ''], rows, { width: WIDTH }),
     ...reasoningLines(anomaly.reasoning ?? []),
   ]
 }

@@ -37,6 +37,10 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
   }
 }
 
+/** The `index` of the operation that reports mark as wrong. A cycle has none, because all its operations share the blame. */
+export const findMarkedOperation = (found: Proof): number | undefined =>
+  buildCycleGraph(found) === undefined ? found.wrong : undefined
+
 /** Returns the length of the cycle at the start of `edges`, or 0 if the leading edges do not form one. */
 const cycleLength = (edges: readonly Edge[]): number => {
   for (let at = 0; at < edges.length; at++) {

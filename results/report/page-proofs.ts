@@ -5,7 +5,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { type Drawing, layOutProof } from './drawing.ts'
-import { buildCycleGraph, type Graph } from './graph.ts'
+import { buildCycleGraph, findMarkedOperation, type Graph } from './graph.ts'
 import { buildPrefixView } from './partial-view.ts'
 import { buildProof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
@@ -76,7 +76,7 @@ const pageProof = (
   const found = buildProof(history, anomaly, events, { limit: 40, width: 120, stuck })
   const { operations, digits, total } = found
   const cycle = buildCycleGraph(found)
-  const drawn = layOutProof(found, cycle === undefined ? found.wrong : undefined)
+  const drawn = layOutProof(found, findMarkedOperation(found))
   const { edges = [], elements = [], reasoning = [] } = anomaly
   const { heading, faults, quiet, leaderChanges } = describeProofContext(found, events.isRecorded)
   return {

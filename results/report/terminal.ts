@@ -5,7 +5,7 @@ import chalk from 'chalk'
 const require = createRequire(import.meta.url)
 
 /** Matches text that has only single-width characters. Such text avoids the Unicode width libraries, which are slow to load. */
-const NARROW = /^[ -~…→×µ–—]*$/
+const NARROW = /^[ -~…→←×µ–—]*$/
 
 const stringWidth = (text: string): number =>
   NARROW.test(text)
