@@ -169,9 +169,24 @@ test('histories that are not about sets have no fate plot', () => {
 })
 
 describe('the legend counts as many lost elements as the checker', () => {
-  const read = (elements: readonly number[]) => call(9, 'read', null, 'ok', elements)
+  const read = (elements: readonly unknown[]) => call(9, 'read', null, 'ok', elements)
+  const readKeys = (count: number) =>
+    Array.from({ length: count }, (_, key) => read([1]).map((event) => ({ ...event, key }))).flat()
 
   test.each([
+    [
+      'unread initial strings and lists',
+      { beginning: { initial: ['a', 'b', [1]] } },
+      read(['a']),
+      2,
+    ],
+    [
+      'keys that lose an unread initial element',
+      { beginning: { initial: [1, 2] } },
+      readKeys(2),
+      2,
+    ],
+    ['more such keys than the verdict lists', { beginning: { initial: [1, 2] } }, readKeys(30), 30],
     ['initial elements', { beginning: { initial: [1, 2, 3] } }, [...read([1, 2]), ...read([1])], 2],
     [
       'an unacknowledged add',

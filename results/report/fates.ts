@@ -20,11 +20,13 @@ import {
   traceElements,
 } from '../../checkers/data-types/set/element-fates.ts'
 import { findFinalGaps } from '../../checkers/data-types/set/final-gaps.ts'
+import { toElements } from '../../checkers/shared/format.ts'
 import { Meter } from '../../checkers/shared/limits.ts'
 import { type KeyHistory, splitByKey } from '../../checkers/shared/split-by-key.ts'
 import { defined } from '../defined.ts'
 import type { VerdictRecord } from '../run.ts'
 import { roundStep } from './numbers.ts'
+import { operationAt } from './proof.ts'
 import { printableLine } from './text.ts'
 
 /**
@@ -121,7 +123,9 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
 /** Returns no elements if the history does not fit the set model, even if the verdict lists a set checker. */
 const setElements = (history: History, verdict: VerdictRecord): readonly Element[] => {
   const trace = (seenIsKnown: boolean) =>
-    [...splitByKey(history)].flatMap((part) => elementsOfPart(part, verdict, seenIsKnown))
+    [...splitByKey(history)].flatMap((part) =>
+      elementsOfPart(part, verdict, seenIsKnown, listLostElements(history, verdict, part)),
+    )
   const { lost } = verdict.checkers.set?.stats ?? {}
   const countsAgree = (elements: readonly Element[]) =>
     lost === undefined || elements.filter(({ fate }) => fate === 'lost').length === lost
@@ -133,54 +137,68 @@ const setElements = (history: History, verdict: VerdictRecord): readonly Element
       return elements.map((one) => (one.fate === 'lost' ? { ...one, fate: 'unknown' } : one))
     // The verdict does not record the checker's options. A linearizable set can also lose an element that was only read.
     const strict = trace(true)
-    return countsAgree(strict) ? strict : elements
+    return countsAgree(strict) ? strict : [...elements, ...unlistedLosses(elements, Number(lost))]
   } catch (error) {
     if (error instanceof NotInModel) return []
     throw error
   }
 }
 
-/** The verdict does not record the initial elements. They are those that no client added and that the checker accepts. */
-const inferInitialElements = (
-  { key }: KeyHistory,
-  fates: SetFates,
-  verdict: VerdictRecord,
-): readonly unknown[] => {
-  if (verdict.checkers.set?.stats?.unexpected !== 0) return []
-  const present = new Set<unknown>(fates.elements)
-  const lost = verdict.anomalies.flatMap(({ type, elements = [] }) =>
-    type === 'lost' ? elements : [],
-  )
-  return [
-    ...fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER),
-    // Anomalies do not record their keys, so a lost element that was never read can be placed only if there are no keys.
-    ...(key === undefined
-      ? lost.filter((element) => typeof element === 'number' && !present.has(element))
-      : []),
-  ]
+/** A lost initial element that no operation mentions. */
+const lostUnseen = (name: string): Element => ({
+  name,
+  fate: 'lost',
+  add: NEVER,
+  acked: NEVER,
+  firstSeen: NEVER,
+  lastSeen: NEVER,
+})
+
+/** Anomalies list only some keys and elements, so the checker may count lost initial elements that nothing names. */
+const unlistedLosses = (elements: readonly Element[], lost: number): readonly Element[] => {
+  const length = Math.max(0, lost - elements.filter(({ fate }) => fate === 'lost').length)
+  return Array.from({ length }, () => lostUnseen('(an initial element)'))
 }
+
+/** Returns the elements of a key that the checker lists as lost. An anomaly has the key of the operations that prove it. */
+const listLostElements = (history: History, { anomalies }: VerdictRecord, { key }: KeyHistory) =>
+  anomalies
+    .filter(({ checker, type, ops }) => checker === 'set' && type === 'lost' && ops.length > 0)
+    .filter(({ ops }) => operationAt(history, ops[0]!)?.invoke.key === key)
+    .flatMap(({ elements = [] }) => elements)
+
+/** The verdict does not record the initial elements. They are those that no client added and that the checker accepts. */
+const inferInitialElements = (fates: SetFates, verdict: VerdictRecord): readonly unknown[] =>
+  verdict.checkers.set?.stats?.unexpected === 0
+    ? fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER)
+    : []
 
 const elementsOfPart = (
   part: KeyHistory,
   verdict: VerdictRecord,
   seenIsKnown: boolean,
+  listedAsLost: readonly (string | number)[],
 ): readonly Element[] => {
   const { key, history, positions } = part
   const meter = new Meter(unlimited)
   const fromEmpty = traceElements(history, seenIsKnown, meter)
-  const initial = inferInitialElements(part, fromEmpty, verdict)
+  const initial = inferInitialElements(fromEmpty, verdict)
   const fates =
     initial.length === 0 ? fromEmpty : traceElements(history, seenIsKnown, meter, initial)
   const divergent = new Set(
     findFinalGaps(history, fates, meter).gaps.flatMap((gap) => gap.elements),
   )
   const whole = (position: number): number => positions[position] ?? NEVER
-  return fates.elements.flatMap((element, at): Element[] => {
-    const fate = divergent.has(at) ? 'divergent' : fateInSet(fates, at)
+  const nameOf = (element: Primitive) =>
+    key === undefined ? show(element) : `${key}: ${show(element)}`
+  const unmatched = new Set(listedAsLost)
+  const traced = fates.elements.flatMap((element, at): Element[] => {
+    const isListed = unmatched.size > 0 && unmatched.delete(toElements([element])[0]!)
+    const fate = isListed ? 'lost' : divergent.has(at) ? 'divergent' : fateInSet(fates, at)
     if (fate === undefined) return []
     return [
       {
-        name: key === undefined ? show(element) : `${key}: ${show(element)}`,
+        name: nameOf(element),
         fate,
         add: whole(fates.added[at] === NEVER ? fates.attempted[at]! : fates.added[at]!),
         acked: whole(fates.acked[at]!),
@@ -189,6 +207,7 @@ const elementsOfPart = (
       },
     ]
   })
+  return [...traced, ...[...unmatched].map((element) => lostUnseen(nameOf(element)))]
 }
 
 /** Classifies an element as the `set` checker does. Returns undefined if it was never read and all its adds failed. */
