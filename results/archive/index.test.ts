@@ -42,6 +42,17 @@ const outcomes = (index = new RunIndex(store)) =>
   index.rows().map(({ id, outcome }) => `${id} ${outcome}`)
 
 describe('the index of a store', () => {
+  test('takes neither a placeholder nor the image tag of a compose project for a version', () => {
+    const versionOf = (id: string, change: object) => {
+      const folder = keep(id, 'register')
+      writeRun(folder, { ...samples.register.run, id, systemVersion: '7.2', ...change })
+      return new RunIndex(store).rows().find((row) => row.id === id)!.systemVersion
+    }
+    expect(versionOf('a', {})).toBe('7.2')
+    expect(versionOf('b', { systemVersion: 'program' })).toBe('')
+    expect(versionOf('c', { userSystem: { compose: 'compose.yml' } })).toBe('')
+  })
+
   test('has a row for every run, newest first, with the data from the run’s files', () => {
     keep('a', 'register', '2026-01-02T00:00:00.000Z')
     keep('b', 'set', '2026-01-03T00:00:00.000Z')

@@ -29,7 +29,7 @@ interface IndexHeader {
   readonly sha256: string
 }
 
-const VERSION = 1
+const VERSION = 2
 
 /** A cached list of the runs in a store, with one summary row for each run. */
 export class RunIndex {

@@ -7,6 +7,7 @@ import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { defined } from '../defined.ts'
 import { outcomes } from '../outcome.ts'
+import { knownVersion } from '../report/known-version.ts'
 import { printableLine } from '../report/text.ts'
 import { runRecord, type VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
@@ -22,7 +23,7 @@ export const runRow = z.object({
   id: z.string(),
   startedAt: z.string().describe('ISO 8601; for a damaged run, when its folder was last changed'),
   system: z.string().describe('empty for a damaged run'),
-  systemVersion: z.string(),
+  systemVersion: z.string().describe('empty if unknown'),
   workload: z.string(),
   faults: z.array(z.string()).readonly(),
   options: z.record(z.string(), z.string()).describe('options of the system and the workload'),
@@ -54,22 +55,24 @@ export const runRow = z.object({
 export type RunRow = z.infer<typeof runRow>
 
 /** The fields of `run.json` that a row needs. The others are not validated, so they may come from another version. */
-const planPart = runRecord.pick({
-  startedAt: true,
-  system: true,
-  systemVersion: true,
-  workload: true,
-  faults: true,
-  template: true,
-  nodes: true,
-  seed: true,
-  timeLimitS: true,
-  rate: true,
-  concurrency: true,
-  options: true,
-  claim: true,
-  environment: true,
-})
+const planPart = runRecord
+  .pick({
+    startedAt: true,
+    system: true,
+    systemVersion: true,
+    workload: true,
+    faults: true,
+    template: true,
+    nodes: true,
+    seed: true,
+    timeLimitS: true,
+    rate: true,
+    concurrency: true,
+    options: true,
+    claim: true,
+    environment: true,
+  })
+  .extend({ userSystem: z.unknown().optional() })
 
 const verdictPart = z.object({
   outcome: z.enum(outcomes),
@@ -97,10 +100,11 @@ const refuseLink = (path: string): void => {
 
 const readPlanFields = (folder: string) => {
   const plan = readJson(join(folder, files.run), planPart)
-  const { claim, environment, ...same } = plan
+  const { claim, environment, userSystem: _, ...same } = plan
   return {
     id: basename(folder),
     ...same,
+    systemVersion: knownVersion(plan),
     cluster: environment.cluster ?? 'containers',
     schism: environment.schism ?? '',
     promised: claim.model,

@@ -55,12 +55,6 @@ export const describeTestSubject = ({ run, verdict }: ReportInput): string =>
     ? printableLine(verdict.input, 120)
     : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`
 
-/**
- * Returns the system's name and, if known, its version: `etcd 3.4.23`. The image tag of a compose project does not count as
- * a version.
- */
-export const describeSystem = ({ system, systemVersion, userSystem }: RunRecord): string => {
-  const isCompose = typeof userSystem === 'object' && 'compose' in userSystem
-  const hasVersion = !isCompose && knownVersion(systemVersion) !== ''
-  return printableLine(hasVersion ? `${system} ${systemVersion}` : system, 120)
-}
+/** Returns the system's name and, if known, its version: `etcd 3.4.23`. */
+export const describeSystem = (run: RunRecord): string =>
+  printableLine(`${run.system} ${knownVersion(run)}`.trim(), 120)

@@ -1,6 +1,5 @@
 /** All runs with the same configuration over time: verdicts, number of violations, latencies. */
 import type { RunRow } from '../../../results/archive/row.ts'
-import { knownVersion } from '../../../results/report/known-version.ts'
 import { Table } from '../../../results/report/page/elements.tsx'
 import { type ConfigurationHistory, useRequest } from './api.ts'
 import {
@@ -38,7 +37,7 @@ export const HistoryView = ({ id }: { readonly id: string }) => {
                   <a href={`#/run/${run.id}`}>{formatStartTime(run)}</a>,
                   <OutcomeBadge of={run.outcome} />,
                   String(run.seed),
-                  knownVersion(run.systemVersion),
+                  run.systemVersion,
                   formatNumber(run.counts?.ok),
                   formatMilliseconds(run.counts?.p50Ms),
                   formatMilliseconds(run.counts?.p99Ms),

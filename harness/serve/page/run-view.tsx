@@ -2,7 +2,6 @@
 
 import { useState } from 'preact/hooks'
 import { listErrorReasons } from '../../../results/outcome.ts'
-import { knownVersion } from '../../../results/report/known-version.ts'
 import { FactList, LineList } from '../../../results/report/page/elements.tsx'
 import { formatCount } from '../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
@@ -96,7 +95,7 @@ const Details = ({ details, reload }: DetailsProps) => {
 const factsOf = ({ row, run }: RunDetails) => {
   const options = Object.entries(row.options).map(([name, value]) => `${name}=${value}`)
   const facts = {
-    system: `${row.system} ${knownVersion(row.systemVersion)}`.trim(),
+    system: `${row.system} ${row.systemVersion}`.trim(),
     promised: run === undefined ? row.promised : `${row.promised}: ${run.claim.says}`,
     faults: row.faults.join(', ') || 'none',
     options: options.join(', ') || 'none',

@@ -1,6 +1,5 @@
 /** The table of all runs. The server searches, filters and sorts it according to the URL's query. */
 import { useState } from 'preact/hooks'
-import { knownVersion } from '../../../results/report/known-version.ts'
 import { SearchField, Select, Table } from '../../../results/report/page/elements.tsx'
 import type { TablePage } from '../query.ts'
 import { useRequest } from './api.ts'
@@ -148,7 +147,7 @@ const Rows = ({ query, page, chosen, toggle }: RowsProps) => (
       <a href={`#/run/${row.id}`}>{formatStartTime(row) || row.id}</a>,
       <OutcomeBadge of={row.outcome} />,
       <>
-        {row.system} <span class="quiet">{knownVersion(row.systemVersion)}</span>
+        {row.system} <span class="quiet">{row.systemVersion}</span>
       </>,
       row.workload,
       row.faults.join(', '),
