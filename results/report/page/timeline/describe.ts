@@ -1,6 +1,7 @@
 /** The timeline's text: tooltips, bar labels, and descriptions for screen readers. */
 import { describeFault, type FaultView } from '../../run-events.ts'
 import { formatDuration, formatSeconds, printableLine } from '../../text.ts'
+import { formatTransaction } from '../../transactions.ts'
 import { describeOffset } from './draw-nodes.ts'
 import type { Hit } from './hit.ts'
 import type { NodeRow, Scene } from './scene.ts'
@@ -11,13 +12,30 @@ export const describeHit = (scene: Scene, hit: Hit): readonly string[] => {
   return hit.kind === 'fault' ? describeWithEvidence(hit.fault) : describeNode(hit.node, hit.ns)
 }
 
-/** Returns the label of an operation's bar, such as `k: write 5` or `read → 7`. */
+/** Formats the JSON of a transaction as the proofs do. Returns undefined for any other value. */
+export const formatEncodedTransaction = (input: string, output: string): string | undefined => {
+  // A completion repeats its invocation, with the values that were read.
+  const json = output.startsWith('[[') ? output : input
+  if (!json.startsWith('[[')) return undefined
+  try {
+    return formatTransaction(JSON.parse(json), 120)
+  } catch {
+    // The report has only the beginning of a very long value.
+    return undefined
+  }
+}
+
+/** Returns the label of an operation's bar, such as `k: write 5`, `read → 7` or `append x 1 · r y [1]`. */
 export const formatBarLabel = ({ operations }: Scene, place: number): string => {
   const { key, f, input, output, outcome } = operations.facts(place)
+  const prefix = key === '' ? '' : `${printableLine(key, 20)}: `
+  const transaction = formatEncodedTransaction(input, output)
+  if (transaction !== undefined)
+    return `${prefix}${f === 'txn' || transaction.startsWith(`${f} `) ? '' : `${printableLine(f, 20)} `}${transaction}`
   const value = input === '' || input === 'null' ? '' : ` ${printableLine(input, 60)}`
   const isAnswer = outcome === 'ok' && output !== '' && output !== input
   const answer = isAnswer ? ` → ${printableLine(output, 60)}` : ''
-  return `${key === '' ? '' : `${printableLine(key, 20)}: `}${printableLine(f, 20)}${value}${answer}`
+  return `${prefix}${printableLine(f, 20)}${value}${answer}`
 }
 
 export const describeOperation = (scene: Scene, place: number): readonly string[] => {

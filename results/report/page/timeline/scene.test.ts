@@ -3,7 +3,7 @@ import { History } from '../../../../checkers/core/history/history.ts'
 import { pageData } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
-import { describeHit } from './describe.ts'
+import { describeHit, formatBarLabel } from './describe.ts'
 import {
   computeGeometry,
   computeHeights,
@@ -100,4 +100,20 @@ test('lanes that a filter leaves empty take no room', () => {
   expect(one.rows.map(({ lane }) => lane)).toEqual([lanes.laneOf[3]])
   expect(one.rowOf(3)).toBe(0)
   expect(computeHeights(one).height).toBeLessThan(computeHeights(scene).height)
+})
+
+test('a bar shows a transaction in the same short form as a proof', () => {
+  const append = ['append', 'x', 1]
+  const transactions = History.from([
+    { process: 0, type: 'invoke', f: 'txn', value: [append, ['r', 'y', null]] },
+    { process: 0, type: 'ok', f: 'txn', value: [append, ['r', 'y', [1, 2]]] },
+    { process: 0, type: 'invoke', f: 'txn', value: [append] },
+    { process: 1, type: 'invoke', f: 'write', value: [[1, 2]] },
+  ])
+  const shown = { ...scene, operations: roundTripOperations(transactions) }
+  expect([0, 1, 2].map((place) => formatBarLabel(shown, place))).toEqual([
+    'append x 1 · r y [1, 2]',
+    'append x 1',
+    'write [[1,2]]',
+  ])
 })

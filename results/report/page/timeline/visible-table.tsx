@@ -4,6 +4,7 @@ import type { OperationView } from '../../proof.ts'
 import { formatCount, formatSeconds, printableLine } from '../../text.ts'
 import { OperationsTable } from '../proof/operations-table.tsx'
 import { useSettledWindow, type View } from '../view-state.ts'
+import { formatEncodedTransaction } from './describe.ts'
 import type { Scene } from './scene.ts'
 
 const ROWS_MAX = 100
@@ -53,7 +54,7 @@ const firstOperations = (
         key: printableLine(key, 40),
         node: printableLine(node, 40),
         error: printableLine(error, 80),
-        value: `${printableLine(input, 80)}${answer}`,
+        value: formatEncodedTransaction(input, output) ?? `${printableLine(input, 80)}${answer}`,
         isTimed: timeline.isTimed,
         fromNs: from,
         toNs: to,
