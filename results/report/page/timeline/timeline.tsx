@@ -233,6 +233,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
     Escape: () => view.select(undefined),
   }
   const { operations, rows, timeline } = scene
+  const duration = timeline.isTimed ? ` in ${formatSeconds(timeline.endNs, 1)} s` : ''
   return (
     <div class="timeline-picture">
       <div
@@ -241,7 +242,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
         role="application"
         aria-label={
           `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads` +
-          `${timeline.isTimed ? ` in ${formatSeconds(timeline.endNs, 1)} s` : ''}, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
+          `${duration}, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
         onKeyDown={(event) => moveByKey(event, view, keys)}
       >
