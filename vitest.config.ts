@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { share } from './checkers/testing/runs.ts'
+import { suite } from './checkers/testing/runs.ts'
 import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
 import {
@@ -43,14 +43,16 @@ const tags = [
     name: 'slow',
     description: 'Takes many seconds, and cannot be scaled down. A plain `npm test` skips it.',
   },
+  { name: 'nightly', description: 'Too costly for CI. `npm run nightly` runs it.' },
 ]
+
+const sample = { setupFiles: ['./scripts/suite/sample.ts'], tags }
 
 const unit = {
   plugins: [replaceExportGettersPlugin],
   test: {
     name: 'unit',
-    setupFiles: ['./scripts/suite/sample.ts'],
-    tags,
+    ...sample,
     include: ['**/*.test.ts'],
     // Without Docker or Chromium, this project counts their tests, because it has already loaded most of the modules.
     exclude: [
@@ -75,6 +77,7 @@ const unit = {
 const docker = {
   test: {
     name: 'docker',
+    ...sample,
     include: ['**/*.docker.test.ts'],
     // .ci/run starts the tests of the virtual machine separately, long before the others.
     exclude: process.env.SCHISM_MACHINE_APART ? [...exclude, 'harness/vm/**'] : exclude,
@@ -132,7 +135,7 @@ export default defineConfig({
   test: {
     sequence: { sequencer: Sequencer },
     globalSetup: './scripts/suite/test-folder.ts',
-    reporters: [new ShortReporter({ missingTools, share, unportable })],
+    reporters: [new ShortReporter({ missingTools, suite, unportable })],
     projects: [unit, ...(has('Docker') ? [docker] : []), ...(has('Chromium') ? [browser] : [])],
   },
 })

@@ -35,6 +35,12 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
+const followSection = async ({ title, steps }: (typeof sections)[number]): Promise<void> => {
+  let at = folder
+  for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
+    at = await runGuideStep(step, at)
+}
+
 describe('the guide to testing your own system', () => {
   test('uses a package that installs without scripts and has no dangling source maps', () => {
     expect(installed).toContain('added')
@@ -51,15 +57,13 @@ describe('the guide to testing your own system', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
   })
 
-  test.each([
-    ...sections,
-    ...readGuide('guides/extending.md'),
-    ...readGuide('guides/applications.md'),
-  ])('the commands of the section $title end as documented', async ({ title, steps }) => {
-    let at = folder
-    for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
-      at = await runGuideStep(step, at)
-  })
+  test.each(sections)('the commands of the section $title end as documented', followSection)
+
+  test.each([...readGuide('guides/extending.md'), ...readGuide('guides/applications.md')])(
+    'the commands of the section $title in another guide end as documented',
+    { tags: ['nightly'] },
+    followSection,
+  )
 
   test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>

@@ -86,7 +86,10 @@ test('two replays of a stored finding share a new snapshot, and give the same hi
   expect(all).toMatch(/^2 of 2 replays gave the recorded|these inputs have changed/m)
 }, 2_400_000)
 
-test('the commands in the replay guide find a violation, and its finding replays exactly', async () => {
+test('the commands in the replay guide find a violation, and its finding replays exactly', {
+  tags: ['nightly'],
+  timeout: 2_400_000,
+}, async () => {
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(join(root, 'bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
   const { steps } = readGuide('guides/replay.md')[0]!
@@ -125,4 +128,4 @@ test('the commands in the replay guide find a violation, and its finding replays
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
   expect(readdirSync(locateMachineCache())).toEqual([])
-}, 2_400_000)
+})

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { isInSample, NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
+import { isInSample, NOT_IN_SAMPLE, suites } from '../../checkers/testing/runs.ts'
 import { LACKS_TOOLCHAIN } from '../../harness/testing/toolchains.ts'
 import { formatClosingLines, isAvoidableSkip } from './closing-lines.ts'
 import { maySkipTests } from './tools.ts'
 
-const complete = { missingTools: [], share: 1, unportable: [] }
+const complete = { missingTools: [], suite: suites.full, unportable: [] }
 const passed = { file: 'a.test.ts', state: 'passed' } as const
 const skipped = (file: string, note?: string) => ({ file, state: 'skipped', note }) as const
 
@@ -21,25 +21,25 @@ test('each skipped test is counted once under its reason, with the command that 
     skipped(file),
   )
   const tests = [passed, ...blocked, skipped('a.test.ts', NOT_IN_SAMPLE), skipped('a.test.ts')]
-  expect(formatClosingLines(tests, { ...complete, missingTools, share: 0.2 })).toEqual([
+  expect(formatClosingLines(tests, { ...complete, missingTools, suite: suites.quick })).toEqual([
     'Skipped 2 tests for lack of Docker: no engine answers',
     'Skipped 1 test for lack of Redis: no server',
     expect.stringContaining('sudo bash scripts/install-test-tools.sh'),
     expect.stringMatching(/^Skipped 1 test to save time, .* 20 %/),
-    expect.stringContaining('SCHISM_SHARE=1 npm test'),
+    expect.stringContaining('SCHISM_SUITE=full npm test'),
     expect.stringMatching(/^Skipped 1 test for other reasons/),
     '1 passed, 0 failed, 5 skipped',
   ])
 })
 
-test('a test that lacks an optional toolchain is counted, and is the only skip that CI accepts', () => {
+test('CI accepts a skipped test only if it is outside the suite or lacks an optional toolchain', () => {
   const withoutGo = skipped('a.test.ts', `${LACKS_TOOLCHAIN}: \`go version\` fails`)
   expect(formatClosingLines([withoutGo], complete)).toEqual([
     'Skipped 1 test for lack of an optional toolchain: `go version` fails',
     '0 passed, 0 failed, 1 skipped',
   ])
   const tests = [passed, withoutGo, skipped('a.test.ts'), skipped('a.test.ts', NOT_IN_SAMPLE)]
-  expect(tests.map(isAvoidableSkip)).toEqual([false, false, true, true])
+  expect(tests.map(isAvoidableSkip)).toEqual([false, false, true, false])
 })
 
 test('CI may skip tests only if the job allows it', () => {

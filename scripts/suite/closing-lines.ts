@@ -1,5 +1,5 @@
 /** The last lines of a test run: the tests that did not run, the reasons, the command that runs them, and the totals. */
-import { NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
+import { NOT_IN_SAMPLE, type Suite } from '../../checkers/testing/runs.ts'
 import { LACKS_TOOLCHAIN } from '../../harness/testing/toolchains.ts'
 import { INSTALL_COMMAND, listMissingFor, type MissingTool } from './tools.ts'
 
@@ -12,8 +12,7 @@ export interface TestOutcome {
 
 export interface SuiteLimits {
   readonly missingTools: readonly MissingTool[]
-  /** The value of `SCHISM_SHARE`. */
-  readonly share: number
+  readonly suite: Suite
   /** Patterns of the files that cannot be loaded on this platform, so their tests cannot be counted. */
   readonly unportable: readonly string[]
 }
@@ -24,13 +23,13 @@ const countTests = ({ length }: readonly unknown[]): string =>
 const lacksToolchain = ({ note }: TestOutcome): boolean =>
   note?.startsWith(LACKS_TOOLCHAIN) === true
 
-/** Whether a test was skipped although CI provides everything that it needs. */
+/** Whether a test was skipped although it belongs to the suite, and CI provides everything that it needs. */
 export const isAvoidableSkip = (test: TestOutcome): boolean =>
-  test.state === 'skipped' && !lacksToolchain(test)
+  test.state === 'skipped' && test.note !== NOT_IN_SAMPLE && !lacksToolchain(test)
 
 export const formatClosingLines = (
   tests: readonly TestOutcome[],
-  { missingTools, share, unportable }: SuiteLimits,
+  { missingTools, suite: { inputShare }, unportable }: SuiteLimits,
 ): readonly string[] => {
   const inState = (wanted: TestOutcome['state']) => tests.filter(({ state }) => state === wanted)
   const skipped = inState('skipped')
@@ -47,14 +46,14 @@ export const formatClosingLines = (
 
   const runnable = skipped.filter((test) => firstMissing(test) === undefined)
   const unsampled = runnable.filter(({ note }) => note === NOT_IN_SAMPLE)
-  if (share < 1)
+  if (inputShare < 1)
     lines.push(
-      `Skipped ${countTests(unsampled)} to save time, and drew only ${Math.round(share * 100)} % of the inputs of the large random tests.`,
-      '  To run everything, as CI does: SCHISM_SHARE=1 npm test',
+      `Skipped ${countTests(unsampled)} to save time, and drew only ${Math.round(inputShare * 100)} % of the inputs of the large random tests.`,
+      '  To run everything: SCHISM_SUITE=full npm test',
     )
   for (const note of new Set(runnable.filter(lacksToolchain).map((test) => test.note)))
     lines.push(`Skipped ${countTests(runnable.filter((test) => test.note === note))} ${note}`)
-  const others = runnable.filter((test) => test.note !== NOT_IN_SAMPLE && !lacksToolchain(test))
+  const others = runnable.filter(isAvoidableSkip)
   if (others.length > 0)
     lines.push(
       `Skipped ${countTests(others)} for other reasons, such as the platform, a need for root, or a name filter.`,

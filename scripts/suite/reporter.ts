@@ -1,7 +1,7 @@
 /**
  * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console output
  * of the failed tests. In CI, a skipped test fails the run, because CI provides everything that the tests need.
- * The exception is a test that lacks an optional toolchain, which is only counted.
+ * Tests outside the suite, and those that lack an optional toolchain, are only counted.
  */
 import { writeFileSync } from 'node:fs'
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
