@@ -1,0 +1,159 @@
+/* The table of trapped system calls, and the seccomp filter that follows from it. The kernel runs all other calls unseen. */
+#include "supervisor.h"
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
+#include <sys/prctl.h>
+
+static void let_pass(Thread *thread) { (void)thread; }
+
+static bool always(const Thread *thread) {
+  (void)thread;
+  return true;
+}
+
+static bool never_waits(const Thread *thread) {
+  return argument(thread, 1) != F_SETLKW && argument(thread, 1) != F_OFD_SETLKW;
+}
+
+#define CALL(name, ...) [SYS_##name] = {#name, __VA_ARGS__}
+
+static const Call calls[] = {
+    CALL(read, handle_read, is_on_file),
+    CALL(readv, handle_read, is_on_file),
+    CALL(recvfrom, handle_read),
+    CALL(recvmsg, handle_read),
+    CALL(recvmmsg, handle_read),
+    CALL(accept, handle_read),
+    CALL(accept4, handle_read),
+    CALL(write, handle_write, is_on_file),
+    CALL(writev, handle_write, is_on_file),
+    CALL(pwrite64, handle_write, is_on_file),
+    CALL(pwritev, handle_write, is_on_file),
+    CALL(sendto, handle_write),
+    CALL(sendmsg, handle_write),
+
+    CALL(epoll_wait, handle_epoll_wait),
+    CALL(epoll_pwait, handle_epoll_wait),
+    CALL(poll, handle_poll),
+    CALL(ppoll, handle_poll),
+    CALL(select, handle_select),
+    CALL(pselect6, handle_select),
+    CALL(futex, handle_futex),
+
+    CALL(clock_gettime, handle_clock_gettime),
+    CALL(gettimeofday, handle_gettimeofday),
+    CALL(time, handle_time),
+    CALL(nanosleep, handle_nanosleep),
+    CALL(clock_nanosleep, handle_nanosleep),
+    CALL(sched_yield, handle_yield),
+
+    CALL(alarm, handle_alarm),
+    CALL(setitimer, handle_itimer),
+    CALL(getitimer, handle_itimer),
+    CALL(timer_create, handle_timer_create),
+    CALL(timer_delete, handle_timer_delete),
+    CALL(timer_settime, handle_timer_time),
+    CALL(timer_gettime, handle_timer_time),
+    CALL(timer_getoverrun, handle_timer_time),
+    CALL(timerfd_create, handle_timerfd_create),
+    CALL(timerfd_settime, handle_timerfd_time),
+    CALL(timerfd_gettime, handle_timerfd_time),
+
+    CALL(kill, handle_kill),
+    CALL(tkill, handle_kill),
+    CALL(tgkill, handle_kill),
+    CALL(rt_sigqueueinfo, handle_kill),
+    CALL(rt_tgsigqueueinfo, handle_kill),
+    CALL(signalfd, handle_signalfd),
+    CALL(signalfd4, handle_signalfd),
+    CALL(pause, handle_signal_wait),
+    CALL(rt_sigsuspend, handle_signal_wait),
+    CALL(rt_sigtimedwait, handle_signal_wait),
+
+    CALL(wait4, handle_child_wait),
+    CALL(waitid, handle_child_wait),
+    CALL(flock, handle_lock),
+    CALL(fcntl, handle_lock, never_waits),
+    CALL(semop, handle_semop),
+    CALL(semtimedop, handle_semop),
+
+    CALL(stat, handle_stat, always),
+    CALL(lstat, handle_stat, always),
+    CALL(fstat, handle_stat, always),
+    CALL(newfstatat, handle_stat, always),
+    CALL(statx, handle_stat, always),
+    CALL(fsync, handle_sync),
+    CALL(fdatasync, handle_sync),
+    CALL(syncfs, handle_sync),
+    CALL(sync, handle_sync),
+
+    CALL(getrandom, handle_getrandom),
+    CALL(getrusage, handle_host_query),
+    CALL(times, handle_host_query),
+    CALL(getcpu, handle_host_query),
+    CALL(sysinfo, handle_host_query),
+    CALL(sched_getaffinity, handle_host_query),
+    CALL(sched_setaffinity, handle_host_query),
+
+    /* The scheduler must know that only this thread ends, and not the process. */
+    CALL(exit, let_pass),
+};
+
+/*
+ * These calls fail as on an old kernel, and programs fall back to older ones. They would work in the background, bypass the
+ * handlers of `read` and `write`, or show on which processor a thread runs.
+ */
+static const int missing_calls[] = {
+    SYS_io_uring_setup, SYS_io_setup, SYS_rseq,     SYS_epoll_pwait2, SYS_futex_waitv,
+    SYS_pidfd_open,     SYS_sendmmsg, SYS_sendfile, SYS_splice,       SYS_vmsplice,
+    SYS_tee,            SYS_preadv2,  SYS_pwritev2, SYS_copy_file_range, SYS_perf_event_open,
+};
+
+/* The supervisor's child is root on the host if schism is, and these calls would set the host's clock. */
+static const int forbidden_calls[] = {SYS_settimeofday, SYS_clock_settime, SYS_adjtimex,
+                                      SYS_clock_adjtime};
+
+const Call *find_call(long number) {
+  static const Call unknown = {"unknown", let_pass, NULL};
+  return (size_t)number < LENGTH(calls) && calls[number].name ? &calls[number] : &unknown;
+}
+
+typedef struct {
+  struct sock_filter instructions[512];
+  unsigned short length;
+} Filter;
+
+static void add(Filter *filter, struct sock_filter instruction) {
+  filter->instructions[filter->length++] = instruction;
+}
+
+static void add_rule(Filter *filter, int number, unsigned action) {
+  add(filter, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1));
+  add(filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, action));
+}
+
+static void add_load(Filter *filter, size_t offset) {
+  add(filter, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
+}
+
+/* Called in a new job before `execve`. Its descendants inherit the filter. */
+void install_filter(void) {
+  Filter filter = {0};
+  add_load(&filter, offsetof(struct seccomp_data, arch));
+  add_rule(&filter, AUDIT_ARCH_I386, SECCOMP_RET_KILL_PROCESS);
+  add_load(&filter, offsetof(struct seccomp_data, nr));
+  for (size_t number = 0; number < LENGTH(calls); number++)
+    if (calls[number].name) add_rule(&filter, number, SECCOMP_RET_TRACE);
+  for (size_t i = 0; i < LENGTH(missing_calls); i++)
+    add_rule(&filter, missing_calls[i], SECCOMP_RET_ERRNO | ENOSYS);
+  for (size_t i = 0; i < LENGTH(forbidden_calls); i++)
+    add_rule(&filter, forbidden_calls[i], SECCOMP_RET_ERRNO | EPERM);
+  add(&filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
+
+  struct sock_fprog program = {filter.length, filter.instructions};
+  if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) ||
+      syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program))
+    fail("cannot install a seccomp filter");
+}

@@ -1,0 +1,73 @@
+/* Prepares a program between `execve` and its first instruction: it gets the virtual clock and seeded random bytes. */
+#include "supervisor.h"
+#include <elf.h>
+#include <sys/mman.h>
+
+#define SYSCALL_INSTRUCTION 0x050f
+#define AT_RANDOM_SIZE 16
+
+/* Makes the thread run one system call. A `syscall` instruction must stand at `start.rip`. */
+static long inject_call(Thread *thread, Registers start, long number, const long arguments[6]) {
+  Registers registers = start;
+  registers.rax = number;
+  registers.orig_rax = -1;
+  for (int i = 0; i < 6; i++) set_argument(&registers, i, arguments[i]);
+  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  for (;;) {
+    ptrace(PTRACE_SINGLESTEP, thread->tid, 0, 0);
+    int status = await_stop(thread);
+    if (!WIFSTOPPED(status)) return -ESRCH;
+    if (status >> 8 == SIGTRAP) break;
+    if (WSTOPSIG(status) != SIGTRAP) thread->signal = WSTOPSIG(status);
+  }
+  ptrace(PTRACE_GETREGS, thread->tid, 0, &registers);
+  return registers.rax;
+}
+
+static bool map_clock(Thread *thread, Registers start) {
+  long path = start.rsp - sizeof CLOCK_FILE;
+  poke(thread, path, CLOCK_FILE, sizeof CLOCK_FILE);
+  long first_instruction = ptrace(PTRACE_PEEKTEXT, thread->tid, start.rip, 0);
+  ptrace(PTRACE_POKETEXT, thread->tid, start.rip, SYSCALL_INSTRUCTION);
+
+  long fd = inject_call(thread, start, SYS_open, (long[6]){path, O_RDWR});
+  long mapping[6] = {VDSO_ADDRESS, SHARED_SIZE, PROT_READ | PROT_WRITE | PROT_EXEC,
+                     MAP_SHARED | MAP_FIXED_NOREPLACE, fd};
+  long address = inject_call(thread, start, SYS_mmap, mapping);
+  inject_call(thread, start, SYS_close, (long[6]){fd});
+
+  ptrace(PTRACE_POKETEXT, thread->tid, start.rip, first_instruction);
+  ptrace(PTRACE_SETREGS, thread->tid, 0, &start);
+  return address == VDSO_ADDRESS;
+}
+
+/* Returns the address behind a list of pointers that ends with NULL. */
+static long skip_list(const Thread *thread, long address) {
+  for (long pointer = 1; pointer && peek(thread, address, &pointer, sizeof pointer);)
+    address += sizeof pointer;
+  return address;
+}
+
+/* The stack of a new program holds argc, the arguments, the environment and the auxiliary vector (getauxval(3)). */
+static void edit_auxiliary_vector(Thread *thread, long stack) {
+  long address = skip_list(thread, skip_list(thread, stack + sizeof(long)));
+  Elf64_auxv_t entry;
+  for (; peek(thread, address, &entry, sizeof entry) && entry.a_type; address += sizeof entry) {
+    if (entry.a_type == AT_RANDOM) write_random_bytes(thread, entry.a_un.a_val, AT_RANDOM_SIZE);
+    if (entry.a_type != AT_SYSINFO_EHDR) continue;
+    entry.a_un.a_val = VDSO_ADDRESS;
+    poke(thread, address, &entry, sizeof entry);
+  }
+}
+
+void prepare_program(Thread *thread) {
+  /* Let `execve` return first, because it would overwrite the registers. */
+  ptrace(PTRACE_SYSCALL, thread->tid, 0, 0);
+  await_stop(thread);
+  Registers start;
+  if (ptrace(PTRACE_GETREGS, thread->tid, 0, &start)) return;
+  if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.rsp);
+  else give_up(thread, "started a program that cannot map the virtual clock");
+  remove_timers(thread->process, true);
+  end_vfork(thread->tid);
+}

@@ -1,0 +1,101 @@
+/*
+ * The times and inode numbers of files, and syncing.
+ *
+ * A file that is older than the run is an input, and keeps its modification time, on which caches such as Python's depend. A
+ * file that the run has changed shows the virtual time of its last write. Inodes are numbered in the order of first sight.
+ */
+#include "supervisor.h"
+#include <search.h>
+#include <sys/sysmacros.h>
+
+#define MIN_SYNC_TIME (200 * MICROSECOND)
+#define MAX_SYNC_TIME MILLISECOND
+
+typedef struct {
+  dev_t device;
+  ino_t inode;
+  ino_t shown_inode;
+  struct timespec modified; /* zero if the supervisor has not seen a change */
+} File;
+
+static int compare_files(const void *first, const void *second) {
+  const File *a = first, *b = second;
+  if (a->device != b->device) return a->device < b->device ? -1 : 1;
+  return a->inode == b->inode ? 0 : a->inode < b->inode ? -1 : 1;
+}
+
+static File *find_file(dev_t device, ino_t inode) {
+  static void *tree;
+  static ino_t count;
+  File key = {.device = device, .inode = inode};
+  File **found = tfind(&key, &tree, compare_files);
+  if (found) return *found;
+  key.shown_inode = 2 + count++;
+  File *file = memcpy(resize(NULL, sizeof key), &key, sizeof key);
+  tsearch(file, &tree, compare_files);
+  return file;
+}
+
+static struct timespec read_wall_clock(void) {
+  long ns = clock_page->wall_base + now();
+  return (struct timespec){ns / SECOND, ns % SECOND};
+}
+
+void note_file_write(const struct stat *file) {
+  find_file(file->st_dev, file->st_ino)->modified = read_wall_clock();
+}
+
+/* The real time just before the sandbox was created, in seconds. The kernel stamps files with a clock that lags a little. */
+static time_t real_start;
+
+__attribute__((constructor)) static void note_real_start(void) { real_start = time(NULL) - 1; }
+
+static struct timespec find_shown_time(File *file, struct timespec real) {
+  /* The kernel has set a time between the start and now. Any other time is old, or the program has set it. */
+  bool is_from_kernel = real.tv_sec >= real_start && real.tv_sec <= time(NULL) + 1;
+  if (!is_from_kernel) return real;
+  if (!file->modified.tv_sec) file->modified = read_wall_clock();
+  return file->modified;
+}
+
+static void edit_stat(const Thread *thread, long address) {
+  struct stat result;
+  if (!peek(thread, address, &result, sizeof result)) return;
+  File *file = find_file(result.st_dev, result.st_ino);
+  result.st_dev = makedev(0, 1);
+  result.st_ino = file->shown_inode;
+  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
+  poke(thread, address, &result, sizeof result);
+}
+
+static void edit_statx(const Thread *thread, long address) {
+  struct statx result;
+  if (!peek(thread, address, &result, sizeof result)) return;
+  File *file = find_file(makedev(result.stx_dev_major, result.stx_dev_minor), result.stx_ino);
+  struct timespec real = {result.stx_mtime.tv_sec, result.stx_mtime.tv_nsec};
+  struct timespec shown = find_shown_time(file, real);
+  result.stx_dev_major = 0;
+  result.stx_dev_minor = 1;
+  result.stx_ino = file->shown_inode;
+  result.stx_mtime = (struct statx_timestamp){.tv_sec = shown.tv_sec, .tv_nsec = shown.tv_nsec};
+  result.stx_atime = result.stx_btime = result.stx_ctime = result.stx_mtime;
+  poke(thread, address, &result, sizeof result);
+}
+
+void handle_stat(Thread *thread) {
+  long call = thread->registers.orig_rax;
+  if (run_call(thread, thread->registers) != 0) return;
+  if (call == SYS_statx) edit_statx(thread, argument(thread, 4));
+  else edit_stat(thread, argument(thread, call == SYS_newfstatat ? 2 : 1));
+}
+
+/* Takes as long as on a fast disk, so that other threads run meanwhile. Nothing needs to reach the host's disk. */
+void handle_sync(Thread *thread) {
+  long duration = MIN_SYNC_TIME + thread->jitter % (MAX_SYNC_TIME - MIN_SYNC_TIME);
+  long deadline = deadline_after(thread, duration);
+  if (now() >= deadline) return answer(thread, 0);
+  /* No signal interrupts a sync. */
+  thread->state = WAITS_FOR_TIME;
+  thread->deadline = deadline;
+  thread->is_in_call = true;
+}

@@ -1,0 +1,90 @@
+/* Futexes, on which mutexes, condition variables and semaphores are built. The supervisor keeps the queues (futex(2)). */
+#include "supervisor.h"
+#include <limits.h>
+#include <linux/futex.h>
+
+static long find_deadline(const Thread *thread, int operation) {
+  long timeout = argument(thread, 3);
+  if (!timeout) return NEVER;
+  long time = read_duration(thread, timeout, 1);
+  if (operation == FUTEX_WAIT) return deadline_after(thread, time);
+  bool is_wall = argument(thread, 1) & FUTEX_CLOCK_REALTIME;
+  return deadline_at(is_wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, time);
+}
+
+static void wait_on_futex(Thread *thread, int operation) {
+  static long tickets;
+  if (thread->futex.was_woken) return answer(thread, 0);
+  uint32_t value;
+  if (!peek(thread, argument(thread, 0), &value, sizeof value)) return answer(thread, -EFAULT);
+  if (value != (uint32_t)argument(thread, 2)) return answer(thread, -EAGAIN);
+
+  thread->futex.address = argument(thread, 0);
+  thread->futex.value = value;
+  thread->futex.mask = operation == FUTEX_WAIT ? FUTEX_BITSET_MATCH_ANY : argument(thread, 5);
+  thread->futex.is_shared = !(argument(thread, 1) & FUTEX_PRIVATE_FLAG);
+  if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
+  WaitResult result = wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
+  if (result != HELD) answer(thread, result == TIMED_OUT ? -ETIMEDOUT : -EINTR);
+}
+
+/* A waiter that was woken to look at a signal or at the clock is still in the queue. */
+static bool is_queued(const Thread *thread) {
+  return thread->state < EXITED && thread->is_in_call && thread->futex.ticket &&
+         !thread->futex.was_woken;
+}
+
+static void wake_waiter(Thread *thread) {
+  thread->futex.was_woken = true;
+  wake(thread);
+}
+
+/*
+ * Wakes the waiters on shared futexes in this job whose word has changed. Processes may map a shared word at different
+ * addresses, so the address cannot identify it. Programs must expect a wake-up without a cause anyway.
+ */
+void wake_changed_futexes(const Process *process) {
+  FOR_EACH(Thread, thread, threads) {
+    if (!is_queued(thread) || !thread->futex.is_shared || thread->process->job != process->job)
+      continue;
+    uint32_t value;
+    if (peek(thread, thread->futex.address, &value, sizeof value) && value != thread->futex.value)
+      wake_waiter(thread);
+  }
+}
+
+static Thread *find_first_waiter(const Process *process, long address, uint32_t mask) {
+  Thread *first = NULL;
+  FOR_EACH(Thread, thread, threads) {
+    bool matches = is_queued(thread) && thread->process == process &&
+                   thread->futex.address == address && thread->futex.mask & mask;
+    if (matches && (!first || thread->futex.ticket < first->futex.ticket)) first = thread;
+  }
+  return first;
+}
+
+static void wake_waiters(Thread *thread, int limit, uint32_t mask) {
+  int woken = 0;
+  for (Thread *waiter; woken < limit; woken++) {
+    if (!(waiter = find_first_waiter(thread->process, argument(thread, 0), mask))) break;
+    wake_waiter(waiter);
+  }
+  if (!(argument(thread, 1) & FUTEX_PRIVATE_FLAG)) wake_changed_futexes(thread->process);
+  answer(thread, woken);
+}
+
+void handle_futex(Thread *thread) {
+  int operation = argument(thread, 1) & FUTEX_CMD_MASK;
+  switch (operation) {
+  case FUTEX_WAIT:
+  case FUTEX_WAIT_BITSET: return wait_on_futex(thread, operation);
+  case FUTEX_WAKE: return wake_waiters(thread, argument(thread, 2), FUTEX_BITSET_MATCH_ANY);
+  case FUTEX_WAKE_BITSET: return wake_waiters(thread, argument(thread, 2), argument(thread, 5));
+  /* Moving waiters to another futex only saves time. Waking them all has the same effect. */
+  case FUTEX_REQUEUE:
+  case FUTEX_CMP_REQUEUE: return wake_waiters(thread, INT_MAX, FUTEX_BITSET_MATCH_ANY);
+  /* glibc probes for priority inheritance with this call. */
+  case FUTEX_UNLOCK_PI: return;
+  default: give_up(thread, "uses futex operation %d, which the supervisor does not emulate", operation);
+  }
+}

@@ -1,0 +1,141 @@
+/* Starts jobs, feeds their input, and reports their end. */
+#include "supervisor.h"
+#include <stdarg.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+
+Job *jobs;
+
+Job *find_job(int id) {
+  FOR_EACH(Job, job, jobs) if (job->id == id) return job;
+  return NULL;
+}
+
+static void set_soft_limit(int resource, rlim_t value) {
+  struct rlimit limit;
+  getrlimit(resource, &limit);
+  limit.rlim_cur = value < limit.rlim_max ? value : limit.rlim_max;
+  setrlimit(resource, &limit);
+}
+
+/* Undoes what a process inherits from the user's shell, and switches off the randomness of the kernel and the processor. */
+static void reset_process(void) {
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
+  set_soft_limit(RLIMIT_STACK, 8 << 20);
+  set_soft_limit(RLIMIT_NOFILE, 4096);
+  set_soft_limit(RLIMIT_CORE, 0);
+  setsid();
+  if (personality(ADDR_NO_RANDOMIZE) < 0) fail("cannot switch off address randomization");
+  if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
+}
+
+static _Noreturn void become_job(char *const argv[], char *const env[], const char *folder) {
+  if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
+  raise(SIGSTOP);
+  if (chroot(SANDBOX) || chdir(folder)) fail("cannot enter %s", folder);
+  reset_process();
+  install_filter();
+  /* `execvp` searches the PATH of `environ`. */
+  environ = (char **)env;
+  execvp(argv[0], argv);
+  fprintf(stderr, "cannot run %s: %s\n", argv[0], strerror(errno));
+  _exit(127);
+}
+
+/* Creates the pipes of a job, and returns the ends for its descriptors 0 to 2. */
+static void create_pipes(Job *job, int standard[3]) {
+  for (int fd = 0; fd < 3; fd++) {
+    int ends[2];
+    struct stat pipe;
+    if (pipe2(ends, O_CLOEXEC) || fstat(ends[0], &pipe)) fail("cannot create a pipe");
+    standard[fd] = ends[fd == 0 ? 0 : 1];
+    if (fd == 0) job->input = ends[1];
+    else {
+      job->outputs[fd - 1] = ends[0];
+      job->output_inodes[fd - 1] = pipe.st_ino;
+    }
+  }
+  fcntl(job->input, F_SETFL, O_NONBLOCK);
+}
+
+void start_job(int id, Node *node, char *const argv[], char *const env[], const char *folder) {
+  Job *job = resize(NULL, sizeof *job);
+  *job = (Job){.next = jobs, .id = id, .node = node, .status = -1};
+  job->random = next_random(&schedule_random);
+  jobs = job;
+
+  int standard[3];
+  create_pipes(job, standard);
+  job->first_pid = fork();
+  if (job->first_pid < 0) fail("cannot fork");
+  if (job->first_pid == 0) {
+    for (int fd = 0; fd < 3; fd++) dup2(standard[fd], fd);
+    become_job(argv, env, folder);
+  }
+  for (int fd = 0; fd < 3; fd++) close(standard[fd]);
+
+  await_stop(add_thread(job->first_pid, NULL, job));
+  long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
+                 PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD |
+                 PTRACE_O_EXITKILL;
+  if (ptrace(PTRACE_SETOPTIONS, job->first_pid, 0, options)) fail("cannot use ptrace");
+}
+
+void signal_job(Job *job, int signal) {
+  FOR_EACH(Process, process, processes)
+    if (process->job == job && !process->has_ended) send_signal(process, signal);
+}
+
+/* Moves waiting input into the pipes, as far as it fits. */
+void feed_jobs(void) {
+  FOR_EACH(Job, job, jobs) {
+    Bytes *backlog = &job->backlog;
+    if (backlog->size == 0) continue;
+    ssize_t size = write(job->input, backlog->data, backlog->size);
+    if (size > 0) {
+      backlog->size -= size;
+      memmove(backlog->data, backlog->data + size, backlog->size);
+    }
+    if (backlog->size == job->reported_backlog) continue;
+    job->reported_backlog = backlog->size;
+    send_event("backlog", job->id, backlog->size, NULL, 0);
+  }
+}
+
+/* Removes the jobs whose first process has ended. Returns whether there were any. */
+bool report_ended_jobs(void) {
+  bool found = false;
+  for (Job **link = &jobs, *job; (job = *link);) {
+    if (job->status < 0) {
+      link = &job->next;
+      continue;
+    }
+    signal_job(job, SIGKILL);
+    forget_dead_threads();
+    int code = WIFSIGNALED(job->status) ? -WTERMSIG(job->status) : WEXITSTATUS(job->status);
+    send_event("exit", job->id, code, NULL, 0);
+    close(job->input);
+    close(job->outputs[0]);
+    close(job->outputs[1]);
+    *link = job->next;
+    free(job->backlog.data);
+    free(job);
+    found = true;
+  }
+  return found;
+}
+
+/* Kills a job that the supervisor cannot run, and tells schism why. The reason follows the name of the node in a sentence. */
+void give_up(Thread *thread, const char *format, ...) {
+  char reason[256];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(reason, sizeof reason, format, arguments);
+  va_end(arguments);
+  send_event("stuck", thread->process->job->id, 0, reason, strlen(reason));
+  signal_job(thread->process->job, SIGKILL);
+}

@@ -1,0 +1,74 @@
+/*
+ * Calls that cannot be polled: waiting for a child, a file lock or a System V semaphore. The kernel runs the form of the call
+ * that does not wait. If that fails, the thread is held, and tries again later.
+ */
+#include "supervisor.h"
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <sys/sem.h>
+
+/* The supervisor does not see when a lock is released, because `close` is not trapped. */
+#define RETRY_INTERVAL MILLISECOND
+
+void handle_child_wait(Thread *thread) {
+  bool is_waitid = thread->registers.orig_rax == SYS_waitid;
+  int options = is_waitid ? 3 : 2;
+  Registers registers = thread->registers;
+  set_argument(&registers, options, argument(thread, options) | WNOHANG);
+  /* `waitid` says only in its `siginfo_t` whether it has found a child. */
+  long info_address = argument(thread, 2);
+  siginfo_t info = {0};
+  if (is_waitid && !info_address) {
+    info_address = push_scratch(thread, &info, sizeof info);
+    set_argument(&registers, 2, info_address);
+  }
+  bool may_wait = !(argument(thread, options) & WNOHANG);
+  /* With a signal pending, the kernel completes the call at once. */
+  if (may_wait && has_signal(thread)) return;
+
+  long result = run_call(thread, registers);
+  if (is_waitid && result == 0 && peek(thread, info_address, &info, sizeof info))
+    result = info.si_pid;
+  if (result > 0) poke_zeros(thread, argument(thread, options + 1), sizeof(struct rusage));
+  else if (result == 0 && !may_wait) thread->vain_polls++;
+  else if (result == 0 && rewind_call(thread)) wait_for(thread, WAITS_FOR_CHILD, NEVER);
+}
+
+static void try_until(Thread *thread, Registers attempt, long deadline) {
+  if (has_signal(thread)) return;
+  long result = run_call(thread, attempt);
+  if (result == -EAGAIN && now() < deadline && rewind_call(thread))
+    wait_for(thread, WAITS_FOR_TIME, earlier(deadline, now() + RETRY_INTERVAL));
+}
+
+void handle_lock(Thread *thread) {
+  int command = argument(thread, 1), attempt;
+  if (thread->registers.orig_rax == SYS_flock) attempt = command | LOCK_NB;
+  else if (command == F_SETLKW) attempt = F_SETLK;
+  else if (command == F_OFD_SETLKW) attempt = F_OFD_SETLK;
+  else return;
+  if (attempt == command) return;
+  Registers registers = thread->registers;
+  set_argument(&registers, 1, attempt);
+  try_until(thread, registers, NEVER);
+}
+
+static bool has_operation_that_never_waits(const Thread *thread) {
+  struct sembuf operation;
+  for (long i = 0; i < (unsigned)argument(thread, 2); i++) {
+    if (!peek(thread, argument(thread, 1) + i * sizeof operation, &operation, sizeof operation))
+      return true;
+    if (operation.sem_flg & IPC_NOWAIT) return true;
+  }
+  return false;
+}
+
+void handle_semop(Thread *thread) {
+  static const struct timespec zero;
+  long timeout = thread->registers.orig_rax == SYS_semtimedop ? argument(thread, 3) : 0;
+  long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
+  Registers registers = thread->registers;
+  registers.orig_rax = SYS_semtimedop;
+  set_argument(&registers, 3, push_scratch(thread, &zero, sizeof zero));
+  try_until(thread, registers, has_operation_that_never_waits(thread) ? 0 : deadline);
+}

@@ -1,0 +1,94 @@
+/*
+ * Signals. The kernel queues and delivers them: a stopped thread takes a pending signal as soon as it continues. The supervisor
+ * only has to wake the threads that it holds, and to keep stopped processes out of the schedule.
+ */
+#include "supervisor.h"
+
+#define BIT(signal) (1UL << ((signal) - 1))
+#define IGNORED_BY_DEFAULT (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
+
+/* Call this after a signal was sent to a process or to one of its threads. */
+void notice_signal(Process *process, int signal) {
+  if (signal == SIGKILL) return await_end(process);
+  if (signal == SIGSTOP || signal == SIGCONT) process->is_stopped = signal == SIGSTOP;
+  FOR_EACH(Thread, thread, threads) {
+    if (thread->process != process) continue;
+    thread->may_have_signal = true;
+    if (thread->state != WAITS_FOR_VFORK) wake(thread);
+    /* Linux prefers the main thread, and Python depends on that. */
+    if (thread->tid == process->pid) thread->is_urgent = true;
+  }
+}
+
+void send_signal(Process *process, int signal) {
+  kill(process->pid, signal);
+  notice_signal(process, signal);
+}
+
+/* Returns the address of the signal mask that applies during the thread's call, or 0 if it keeps its own. */
+static long find_temporary_mask(const Thread *thread) {
+  long address = 0;
+  switch (thread->registers.orig_rax) {
+  case SYS_rt_sigsuspend: return argument(thread, 0);
+  case SYS_ppoll: return argument(thread, 3);
+  case SYS_epoll_pwait: return argument(thread, 4);
+  case SYS_pselect6: peek(thread, argument(thread, 5), &address, sizeof address); return address;
+  default: return 0;
+  }
+}
+
+/* Whether a pending signal ends the call of this thread. */
+bool has_signal(Thread *thread) {
+  if (!thread->may_have_signal) return false;
+  char status[4096];
+  read_text(status, sizeof status, "/proc/%d/status", thread->tid);
+  uint64_t pending = find_field(status, "SigPnd:", 16) | find_field(status, "ShdPnd:", 16);
+  thread->may_have_signal = pending != 0;
+
+  uint64_t blocked = find_field(status, "SigBlk:", 16), awaited = 0;
+  long mask = find_temporary_mask(thread);
+  if (mask) peek(thread, mask, &blocked, sizeof blocked);
+  if (thread->registers.orig_rax == SYS_rt_sigtimedwait)
+    peek(thread, argument(thread, 0), &awaited, sizeof awaited);
+  uint64_t ignored = find_field(status, "SigIgn:", 16) | BIT(SIGSTOP) |
+                     (IGNORED_BY_DEFAULT & ~find_field(status, "SigCgt:", 16));
+  return pending & (awaited | ~(blocked | ignored));
+}
+
+bool may_have_signalfd_input(const Thread *thread) {
+  return thread->process->has_signalfd && thread->may_have_signal;
+}
+
+void handle_signalfd(Thread *thread) { thread->process->has_signalfd = true; }
+
+static bool is_target(const Thread *sender, const Process *process) {
+  pid_t target = argument(sender, 0);
+  if (sender->registers.orig_rax == SYS_tkill) {
+    const Thread *thread = find_thread(target);
+    return thread && thread->process == process;
+  }
+  if (target > 0) return process->pid == target;
+  if (target == -1) return process != sender->process;
+  return getpgid(process->pid) == (target ? -target : getpgid(sender->tid));
+}
+
+void handle_kill(Thread *thread) {
+  long call = thread->registers.orig_rax;
+  int signal = argument(thread, call == SYS_tgkill || call == SYS_rt_tgsigqueueinfo ? 2 : 1);
+  if (signal == 0) return;
+  /* The targets are found first, because a killed process has no group. */
+  FOR_EACH(Process, process, processes)
+    process->is_signalled = !process->has_ended && is_target(thread, process);
+  bool was_sent = run_call(thread, thread->registers) == 0 || thread->state == DEAD;
+  FOR_EACH(Process, process, processes)
+    if (was_sent && process->is_signalled) notice_signal(process, signal);
+}
+
+void handle_signal_wait(Thread *thread) {
+  long timeout = thread->registers.orig_rax == SYS_rt_sigtimedwait ? argument(thread, 2) : 0;
+  long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
+  /* The kernel may have sent a signal by itself, such as SIGPIPE. With a signal pending, it completes the call at once. */
+  thread->may_have_signal = true;
+  if (has_signal(thread)) return;
+  if (wait_for(thread, WAITS_FOR_TIME, deadline) == TIMED_OUT) answer(thread, -EAGAIN);
+}

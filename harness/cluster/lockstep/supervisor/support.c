@@ -1,0 +1,66 @@
+/* Errors, memory, random numbers and small text files. */
+#include "supervisor.h"
+#include <stdarg.h>
+
+/* Ends the supervisor, and with it every job. For errors of the supervisor or the host, never for those of a job. */
+_Noreturn void fail(const char *format, ...) {
+  int error = errno;
+  va_list arguments;
+  va_start(arguments, format);
+  vfprintf(stderr, format, arguments);
+  va_end(arguments);
+  if (error) fprintf(stderr, ": %s", strerror(error));
+  fputc('\n', stderr);
+  _exit(125);
+}
+
+void *resize(void *memory, size_t size) {
+  void *resized = realloc(memory, size ? size : 1);
+  if (!resized) fail("cannot allocate %zu bytes", size);
+  return resized;
+}
+
+void append(Bytes *bytes, const void *data, size_t size) {
+  bytes->data = resize(bytes->data, bytes->size + size);
+  memcpy(bytes->data + bytes->size, data, size);
+  bytes->size += size;
+}
+
+/* SplitMix64 (Steele, Lea and Flood, "Fast Splittable Pseudorandom Number Generators", 2014). */
+uint64_t next_random(uint64_t *state) {
+  uint64_t value = *state += 0x9e3779b97f4a7c15;
+  value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9;
+  value = (value ^ value >> 27) * 0x94d049bb133111eb;
+  return value ^ value >> 31;
+}
+
+/* Reads the beginning of a file as a string, and returns its length. A missing file is empty. */
+size_t read_text(char *text, size_t capacity, const char *path_format, ...) {
+  char path[256];
+  va_list arguments;
+  va_start(arguments, path_format);
+  vsnprintf(path, sizeof path, path_format, arguments);
+  va_end(arguments);
+
+  size_t length = 0;
+  int fd = open(path, O_RDONLY | O_CLOEXEC);
+  for (ssize_t size; fd >= 0 && (size = read(fd, text + length, capacity - 1 - length)) > 0;)
+    length += size;
+  if (fd >= 0) close(fd);
+  text[length] = 0;
+  return length;
+}
+
+/* Returns the number that follows `name` in a text such as /proc/PID/status, or 0. */
+uint64_t find_field(const char *text, const char *name, int base) {
+  const char *field = strstr(text, name);
+  return field ? strtoull(field + strlen(name), NULL, base) : 0;
+}
+
+/* Returns how many descriptors are ready, without waiting. The watchdog's signal must not change the result. */
+int poll_now(struct pollfd *descriptors, size_t count) {
+  int ready;
+  do ready = poll(descriptors, count, 0);
+  while (ready < 0 && errno == EINTR);
+  return ready;
+}

@@ -1,0 +1,99 @@
+/* Reading the clock and sleeping. Most readings go through guest/vdso.c, and never reach this file. */
+#include "supervisor.h"
+
+/* 2030-01-01T00:00:00Z. It is in the future, so that the files of the host look older than the run. */
+#define WALL_AT_START (1893456000 * SECOND)
+
+/* Sleeps end late, as they do on a real machine. Without that, the monitor thread of Go would cause half of all steps. */
+#define MIN_OVERSLEEP (50 * MICROSECOND)
+#define MAX_OVERSLEEP (2 * MILLISECOND)
+
+void select_node_clock(const Node *node) {
+  clock_page->wall_base = WALL_AT_START + node->clock_offset;
+}
+
+/* Reads a `timespec` (with unit 1) or a `timeval` (with unit 1000). */
+long read_duration(const Thread *thread, long address, long fraction_unit) {
+  long parts[2] = {0};
+  peek(thread, address, parts, sizeof parts);
+  if (parts[0] < 0 || parts[1] < 0 || parts[1] > SECOND) return 0;
+  return parts[0] >= NEVER / SECOND - 2000 ? NEVER : parts[0] * SECOND + parts[1] * fraction_unit;
+}
+
+/* Writes an optional `timespec` or `timeval`. A negative duration counts as 0. */
+void write_duration(const Thread *thread, long address, long ns, long fraction_unit) {
+  if (ns < 0) ns = 0;
+  long parts[2] = {ns / SECOND, ns % SECOND / fraction_unit};
+  if (address) poke(thread, address, parts, sizeof parts);
+}
+
+long deadline_after(const Thread *thread, long duration) {
+  return earlier(thread->entered + duration, NEVER);
+}
+
+/* Converts a time on one of the running node's clocks to the supervisor's time. */
+long deadline_at(clockid_t clock, long time) {
+  return time >= NEVER ? NEVER : time - clock_base(clock_page, clock);
+}
+
+static long read_clock(clockid_t clock) { return clock_base(clock_page, clock) + now(); }
+
+void handle_clock_gettime(Thread *thread) {
+  write_duration(thread, argument(thread, 1), read_clock(argument(thread, 0)), 1);
+  thread->vain_polls++;
+  answer(thread, 0);
+}
+
+void handle_gettimeofday(Thread *thread) {
+  write_duration(thread, argument(thread, 0), read_clock(CLOCK_REALTIME), MICROSECOND);
+  poke_zeros(thread, argument(thread, 1), 2 * sizeof(int));
+  thread->vain_polls++;
+  answer(thread, 0);
+}
+
+void handle_time(Thread *thread) {
+  time_t seconds = read_clock(CLOCK_REALTIME) / SECOND;
+  if (argument(thread, 0)) poke(thread, argument(thread, 0), &seconds, sizeof seconds);
+  thread->vain_polls++;
+  answer(thread, seconds);
+}
+
+void handle_nanosleep(Thread *thread) {
+  bool has_clock = thread->registers.orig_rax == SYS_clock_nanosleep;
+  bool is_absolute = has_clock && argument(thread, 1) & TIMER_ABSTIME;
+  long time = read_duration(thread, argument(thread, has_clock ? 2 : 0), 1);
+  long deadline = is_absolute ? deadline_at(argument(thread, 0), time) : deadline_after(thread, time);
+  long oversleep = MIN_OVERSLEEP + thread->jitter % MAX_OVERSLEEP;
+
+  WaitResult result = wait_for(thread, WAITS_FOR_TIME, earlier(deadline + oversleep, NEVER));
+  if (result == INTERRUPTED && !is_absolute)
+    write_duration(thread, argument(thread, has_clock ? 3 : 1), deadline - now(), 1);
+  if (result != HELD) answer(thread, result == TIMED_OUT ? 0 : -EINTR);
+}
+
+void handle_yield(Thread *thread) {
+  thread->vain_polls++;
+  thread->yields = argument(thread, 0) != CLOCK_WAS_READ;
+  answer(thread, 0);
+}
+
+/* The instructions RDTSC and RDTSCP raise SIGSEGV in a job. Returns whether the thread stands at one, and emulates it. */
+bool emulate_rdtsc(Thread *thread) {
+  static const uint8_t rdtsc[] = {0x0f, 0x31}, rdtscp[] = {0x0f, 0x01, 0xf9};
+  Registers *registers = &thread->registers;
+  uint8_t code[3];
+  if (!peek(thread, registers->rip, code, sizeof code)) return false;
+  if (!memcmp(code, rdtsc, sizeof rdtsc)) registers->rip += sizeof rdtsc;
+  else if (!memcmp(code, rdtscp, sizeof rdtscp)) {
+    registers->rip += sizeof rdtscp;
+    registers->rcx = 0;
+  } else return false;
+
+  /* The counter runs at 1 GHz. A thread may be waiting for it, so time must pass. */
+  clock_page->now += MICROSECOND;
+  uint64_t cycles = read_clock(CLOCK_MONOTONIC);
+  registers->rax = (uint32_t)cycles;
+  registers->rdx = cycles >> 32;
+  ptrace(PTRACE_SETREGS, thread->tid, 0, registers);
+  return true;
+}

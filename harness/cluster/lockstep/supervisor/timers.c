@@ -1,0 +1,212 @@
+/* Alarms, interval timers, POSIX timers and timerfds. Timers that count processor time never expire, because computing is free. */
+#include "supervisor.h"
+#include <sys/time.h>
+#include <sys/timerfd.h>
+
+typedef enum { ALARM, POSIX_TIMER, TIMERFD } TimerKind;
+
+typedef struct Timer {
+  struct Timer *next;
+  TimerKind kind;
+  Process *process;
+  long id; /* of a POSIX timer, or the kernel's ID of the eventfd that stands in for a timerfd */
+  int fd;  /* of a timerfd; a copy would keep it open after the process has closed it */
+  clockid_t clock;
+  struct sigevent notification;
+  long due, interval;
+} Timer;
+
+static Timer *timers;
+
+static Timer *find_timer(const Process *process, TimerKind kind, long id) {
+  /* A child inherits timerfds. */
+  FOR_EACH(Timer, timer, timers)
+    if (timer->kind == kind && timer->id == id && (kind == TIMERFD || timer->process == process))
+      return timer;
+  return NULL;
+}
+
+static Timer *add_timer(Process *process, TimerKind kind, long id) {
+  Timer *timer = resize(NULL, sizeof *timer);
+  *timer = (Timer){.next = timers, .kind = kind, .process = process, .id = id, .due = NEVER};
+  return timers = timer;
+}
+
+static void remove_timer(Timer *timer) {
+  Timer **link = &timers;
+  while (*link != timer) link = &(*link)->next;
+  *link = timer->next;
+  free(timer);
+}
+
+void remove_timers(const Process *process, bool keeps_those_that_survive_exec) {
+  for (Timer *timer = timers, *next; timer; timer = next) {
+    next = timer->next;
+    bool survives = keeps_those_that_survive_exec && timer->kind != POSIX_TIMER;
+    if (timer->process == process && !survives) remove_timer(timer);
+  }
+}
+
+static long time_left(const Timer *timer) { return timer->due == NEVER ? 0 : timer->due - now(); }
+
+/* Writes an optional `itimerspec` or `itimerval`: the interval, then the time that is left. */
+static void write_setting(const Thread *thread, long address, const Timer *timer, long unit) {
+  if (!address) return;
+  write_duration(thread, address, timer->interval, unit);
+  write_duration(thread, address + sizeof(struct timespec), time_left(timer), unit);
+}
+
+static void read_setting(const Thread *thread, long address, Timer *timer, long unit,
+                         bool is_absolute) {
+  long time = read_duration(thread, address + sizeof(struct timespec), unit);
+  bool counts_processor_time = timer->clock < 0 || timer->clock == CLOCK_PROCESS_CPUTIME_ID ||
+                               timer->clock == CLOCK_THREAD_CPUTIME_ID;
+  timer->interval = read_duration(thread, address, unit);
+  if (time == 0 || counts_processor_time) timer->due = NEVER;
+  else timer->due = is_absolute ? deadline_at(timer->clock, time) : deadline_after(thread, time);
+}
+
+static Timer *find_alarm(Process *process) {
+  return find_timer(process, ALARM, 0) ?: add_timer(process, ALARM, 0);
+}
+
+void handle_alarm(Thread *thread) {
+  Timer *timer = find_alarm(thread->process);
+  unsigned seconds = argument(thread, 0);
+  answer(thread, (time_left(timer) + SECOND - 1) / SECOND);
+  timer->due = seconds ? deadline_after(thread, seconds * SECOND) : NEVER;
+  timer->interval = 0;
+}
+
+void handle_itimer(Thread *thread) {
+  Timer unused = {.due = NEVER};
+  Timer *timer = argument(thread, 0) == ITIMER_REAL ? find_alarm(thread->process) : &unused;
+  Timer old = *timer;
+  bool sets = thread->registers.orig_rax == SYS_setitimer;
+  if (sets) read_setting(thread, argument(thread, 1), timer, MICROSECOND, false);
+  write_setting(thread, argument(thread, sets ? 2 : 1), &old, MICROSECOND);
+  answer(thread, 0);
+}
+
+void handle_timer_create(Thread *thread) {
+  int id = 0;
+  while (find_timer(thread->process, POSIX_TIMER, id)) id++;
+  Timer *timer = add_timer(thread->process, POSIX_TIMER, id);
+  timer->clock = argument(thread, 0);
+  timer->notification = (struct sigevent){.sigev_signo = SIGALRM, .sigev_value.sival_int = id};
+  if (argument(thread, 1))
+    peek(thread, argument(thread, 1), &timer->notification, sizeof timer->notification);
+  answer(thread, poke(thread, argument(thread, 2), &id, sizeof id) ? 0 : -EFAULT);
+}
+
+void handle_timer_delete(Thread *thread) {
+  Timer *timer = find_timer(thread->process, POSIX_TIMER, (int)argument(thread, 0));
+  answer(thread, timer ? 0 : -EINVAL);
+  if (timer) remove_timer(timer);
+}
+
+/* POSIX timers and timerfds have the same arguments. */
+static void get_or_set(Thread *thread, Timer *timer, bool sets) {
+  Timer old = *timer;
+  if (sets) read_setting(thread, argument(thread, 2), timer, 1, argument(thread, 1) & TIMER_ABSTIME);
+  write_setting(thread, argument(thread, sets ? 3 : 1), &old, 1);
+  answer(thread, 0);
+}
+
+void handle_timer_time(Thread *thread) {
+  long call = thread->registers.orig_rax;
+  Timer *timer = find_timer(thread->process, POSIX_TIMER, (int)argument(thread, 0));
+  if (!timer) answer(thread, -EINVAL);
+  else if (call == SYS_timer_getoverrun) answer(thread, 0);
+  else get_or_set(thread, timer, call == SYS_timer_settime);
+}
+
+/* Returns -1 if the descriptor is not an eventfd. */
+static long find_eventfd_id(const Process *process, int fd) {
+  char text[512];
+  read_text(text, sizeof text, "/proc/%d/fdinfo/%d", process->pid, fd);
+  return strstr(text, "eventfd-id:") ? (long)find_field(text, "eventfd-id:", 10) : -1;
+}
+
+/* An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the expirations to its counter. */
+void handle_timerfd_create(Thread *thread) {
+  Registers registers = thread->registers;
+  registers.orig_rax = SYS_eventfd2;
+  set_argument(&registers, 0, 0);
+  long fd = run_call(thread, registers);
+  if (fd < 0) return;
+  long id = find_eventfd_id(thread->process, fd);
+  /* The kernel reuses IDs, also among the processes of the host. */
+  for (Timer *timer = timers, *next; timer; timer = next) {
+    next = timer->next;
+    bool has_same_fd = timer->process == thread->process && timer->fd == fd;
+    if (timer->kind == TIMERFD && (timer->id == id || has_same_fd)) remove_timer(timer);
+  }
+  Timer *timer = add_timer(thread->process, TIMERFD, id);
+  timer->clock = argument(thread, 0);
+  timer->fd = fd;
+}
+
+static void clear_expirations(const Timer *timer) {
+  uint64_t count;
+  int copy = borrow(timer->process, timer->fd);
+  if (poll_now(&(struct pollfd){.fd = copy, .events = POLLIN}, 1) > 0 &&
+      read(copy, &count, sizeof count) < 0)
+    fail("cannot read an eventfd");
+  close(copy);
+}
+
+void handle_timerfd_time(Thread *thread) {
+  int fd = argument(thread, 0);
+  Timer *timer = find_timer(thread->process, TIMERFD, find_eventfd_id(thread->process, fd));
+  if (!timer) return; /* The kernel reports the error. */
+  bool sets = thread->registers.orig_rax == SYS_timerfd_settime;
+  if (sets) {
+    timer->process = thread->process;
+    timer->fd = fd;
+    clear_expirations(timer);
+  }
+  get_or_set(thread, timer, sets);
+}
+
+static void add_expirations(Timer *timer, uint64_t count) {
+  bool is_closed = find_eventfd_id(timer->process, timer->fd) != timer->id;
+  if (is_closed) {
+    timer->due = NEVER;
+    return;
+  }
+  int copy = borrow(timer->process, timer->fd);
+  if (write(copy, &count, sizeof count) < 0) fail("cannot write to an eventfd");
+  close(copy);
+}
+
+static void send_timer_signal(const Timer *timer) {
+  const struct sigevent *event = &timer->notification;
+  if (event->sigev_notify == SIGEV_NONE) return;
+  siginfo_t info = {.si_signo = event->sigev_signo, .si_code = SI_TIMER};
+  info.si_timerid = timer->id;
+  info.si_value = event->sigev_value;
+  pid_t pid = timer->process->pid;
+  if (event->sigev_notify == SIGEV_THREAD_ID)
+    syscall(SYS_rt_tgsigqueueinfo, pid, event->_sigev_un._tid, info.si_signo, &info);
+  else syscall(SYS_rt_sigqueueinfo, pid, info.si_signo, &info);
+  notice_signal(timer->process, info.si_signo);
+}
+
+static void expire(Timer *timer) {
+  long count = timer->interval ? 1 + (now() - timer->due) / timer->interval : 1;
+  timer->due = timer->interval ? earlier(timer->due + count * timer->interval, NEVER) : NEVER;
+  if (timer->kind == ALARM) send_signal(timer->process, SIGALRM);
+  else if (timer->kind == TIMERFD) add_expirations(timer, count);
+  else send_timer_signal(timer);
+}
+
+/* Fires the timers that are due, and returns when the next one is. */
+long fire_timers(void) {
+  long next = NEVER;
+  FOR_EACH(Timer, timer, timers) {
+    if (timer->due <= now()) expire(timer);
+    next = earlier(next, timer->due);
+  }
+  return next;
+}

@@ -1,0 +1,118 @@
+/*
+ * One turn of one thread. A turn is a random number of steps, and a step is a trapped system call. Each step costs a
+ * microsecond of virtual time, and computing between steps is free.
+ *
+ * Calls on regular files are not steps. How many of them a program makes while it loads depends on its folder and on caches
+ * such as Python's .pyc files, and that must not change the schedule.
+ */
+#include "supervisor.h"
+
+#define MAX_STEPS_PER_TURN 200
+#define STEP_COST MICROSECOND
+/* A thread that only reads files, such as one that polls for a file, takes a step after this many calls. */
+#define MAX_FILE_CALLS_PER_STEP 20000
+
+uint64_t digest = 0xcbf29ce484222325;
+long steps;
+FILE *trace;
+
+/* FNV-1a. Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
+void add_to_digest(const void *data, size_t size) {
+  for (size_t i = 0; i < size; i++) digest = (digest ^ ((const uint8_t *)data)[i]) * 0x100000001b3;
+}
+
+static void count_step(Thread *thread, const char *name) {
+  /* A thread that polls in vain pays more each time, up to 256 steps. Otherwise a second of polling would take minutes. */
+  clock_page->now += STEP_COST << earlier(thread->vain_polls / 2, 8);
+  clock_page->readings = 0;
+  thread->file_calls = 0;
+  thread->jitter = next_random(&schedule_random);
+  steps++;
+  long step[] = {now(), thread->tid, thread->registers.orig_rax};
+  add_to_digest(step, sizeof step);
+  if (trace)
+    fprintf(trace, "%ld %d %d %s %016lx\n", now(), thread->process->job->id, thread->tid, name,
+            digest);
+}
+
+static void run_handler(Thread *thread) {
+  thread->is_in_call = false;
+  find_call(thread->registers.orig_rax)->handle(thread);
+}
+
+/* Returns whether the call counts as a step. */
+static bool enter_call(Thread *thread) {
+  const Call *call = find_call(thread->registers.orig_rax);
+  bool is_step = !call->is_file_call || !call->is_file_call(thread) ||
+                 ++thread->file_calls > MAX_FILE_CALLS_PER_STEP;
+  if (is_step) count_step(thread, call->name);
+  thread->is_in_call = true;
+  thread->entered = now();
+  thread->written = 0;
+  thread->futex.ticket = 0;
+  thread->futex.was_woken = false;
+  return is_step;
+}
+
+static void adopt_child(Thread *parent, bool is_vfork) {
+  unsigned long tid;
+  ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid);
+  await_stop(add_thread(tid, parent->process, parent->process->job));
+  if (!is_vfork) return;
+  parent->state = WAITS_FOR_VFORK;
+  parent->vfork_child = tid;
+}
+
+static void receive_signal(Thread *thread, int signal) {
+  if (signal == SIGSEGV && emulate_rdtsc(thread)) return;
+  /* A real stop would confuse ptrace. `notice_signal` has already taken the process out of the schedule. */
+  if (signal == SIGSTOP) thread->yields = true;
+  else thread->signal = signal;
+}
+
+static bool has_other_threads(const Thread *thread) {
+  FOR_EACH(Thread, other, threads)
+    if (other != thread && other->process == thread->process && other->state < EXITED) return true;
+  return false;
+}
+
+/* Lets the thread run to its next stop. Returns whether it has taken a step. */
+static bool resume(Thread *thread) {
+  bool exits_alone = thread->registers.orig_rax == SYS_exit && has_other_threads(thread);
+  ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
+  thread->signal = 0;
+  if (exits_alone) {
+    if (thread->tid == thread->process->pid) await_main_thread_exit(thread);
+    else await_stop(thread);
+    /* The kernel has cleared the word on which `pthread_join` waits. */
+    wake_changed_futexes(thread->process);
+    return false;
+  }
+
+  int status = await_stop(thread);
+  if (thread->state == DEAD) return false;
+  ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
+  int event = status >> 16;
+  if (event == PTRACE_EVENT_SECCOMP) return enter_call(thread);
+  if (event == PTRACE_EVENT_EXEC) prepare_program(thread);
+  else if (event) adopt_child(thread, event == PTRACE_EVENT_VFORK);
+  else receive_signal(thread, WSTOPSIG(status));
+  return false;
+}
+
+/* Runs a thread until it is held, yields, ends or has used its steps. */
+void take_turn(Thread *thread) {
+  select_node_clock(thread->process->job->node);
+  thread->is_urgent = false;
+  thread->yields = false;
+  /* A turn ends before a handler runs, never after: another thread could invalidate what the handler has checked. */
+  for (long left = 1 + next_random(&schedule_random) % MAX_STEPS_PER_TURN; left > 0;) {
+    if (thread->is_in_call) run_handler(thread);
+    if (thread->state != RUNNABLE || thread->yields) break;
+    left -= resume(thread);
+    if (thread->state != RUNNABLE) break;
+  }
+  bool took_process_along = thread->state == DEAD &&
+                            (thread->registers.orig_rax != SYS_exit || !has_other_threads(thread));
+  if (took_process_along) await_end(thread->process);
+}
