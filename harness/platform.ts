@@ -23,8 +23,8 @@ import { catchMessages } from './errors.ts'
 /** Whether a process can be paused, and can be asked to end by a signal. */
 export const hasSignals = !isWindows
 
-/** Why this host cannot run the deterministic machine; undefined if it can. */
-export const whyVmUnsupported = (): string | undefined =>
+/** Why this host cannot run the deterministic machine or the supervisor; undefined if it can. */
+export const whyNotLinuxOnX64 = (): string | undefined =>
   process.platform === 'linux' && process.arch === 'x64'
     ? undefined
     : `needs Linux on x86-64, found ${process.platform} on ${process.arch}`

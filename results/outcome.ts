@@ -23,6 +23,8 @@ const noVerdictCodes = [
   'not-run',
   /** A violation was expected, and no run showed it. */
   'not-reproduced',
+  /** The backend cannot run the system, for example because a thread spins on virtual time. */
+  'unsupported',
   /** Too few runs of a search have a verdict. */
   'too-few-verdicts',
 ] as const

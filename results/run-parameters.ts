@@ -7,8 +7,8 @@
  */
 import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
 
-/** The backends that can execute a run. `--program` and `--hosts` imply their backends; `--cluster` selects the others. */
-export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const
+/** The backends that can execute a run. `--hosts` implies its backend; `--cluster` selects the others. */
+export const clusterNames = ['docker', 'sim', 'vm', 'lockstep', 'programs', 'hosts'] as const
 export type ClusterName = (typeof clusterNames)[number]
 
 export const MAX_SEED = 2 ** 31 - 1
@@ -86,10 +86,10 @@ export const runParameters = {
   },
   cluster: {
     type: 'choice',
-    choices: ['docker', 'sim', 'vm'],
+    choices: ['docker', 'sim', 'vm', 'lockstep', 'programs'],
     summary:
-      'docker; sim to simulate a reference system; vm for containers in a machine that replays exactly',
-    usually: 'docker if an engine answers',
+      'docker; sim to simulate a reference system; vm for containers in a machine that replays exactly; for --program: lockstep for virtual time, programs for real time',
+    usually: 'docker if an engine answers; for --program, lockstep if it works here',
   },
   nodes: {
     type: 'integer',

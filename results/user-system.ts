@@ -48,6 +48,14 @@ export type HostsSystem = z.infer<typeof hostsSystem>
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
 export type UserSystem = z.infer<typeof userSystem>
 
+/** Whether a run tests a Maelstrom program, on whichever backend. */
+export const testsProgram = (run: {
+  readonly cluster?: string | undefined
+  readonly userSystem?: UserSystem | undefined
+}): boolean =>
+  // A run.json that was written by hand may name only the backend.
+  run.cluster === 'programs' || (typeof run.userSystem === 'object' && 'program' in run.userSystem)
+
 /** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
 export const systemOptionNames = {
   program: 'program',

@@ -1,9 +1,17 @@
 /**
  * The step of `npm run build` that follows the compiler. Removes compiled files whose source is gone, because they would be
- * loaded as plug-ins. Then puts the bundled pages, the download digests, and the Perl and shell programs for containers next
+ * loaded as plug-ins. Then puts the bundled pages, the download digests, and the programs in Perl, shell and C next
  * to the compiled code that reads them.
  */
-import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join, sep } from 'node:path'
 import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
@@ -27,9 +35,9 @@ for (const page of ['results/report/page', 'harness/serve/page']) {
     writeFileSync(join(folder, name), files[part])
 }
 
-for (const folder of ['harness/cluster/docker', 'harness/vm'])
+for (const folder of ['harness/cluster/docker', 'harness/cluster/lockstep', 'harness/vm'])
   for (const file of listFiles(folder))
-    if (/\.(pl|sh)$|hold\.s$/.test(file) && !file.includes('testing/'))
-      copyFileSync(join(root, folder, file), join(root, 'dist', folder, file))
+    if (/\.(pl|sh|c|h|ld)$|hold\.s$/.test(file) && !file.includes('testing/'))
+      cpSync(join(root, folder, file), join(root, 'dist', folder, file))
 
 copyFileSync(join(root, 'downloads.lock.json'), join(root, 'dist', 'downloads.lock.json'))

@@ -170,7 +170,7 @@ const configFields = {
   /**
    * Default cluster for entries. `auto`: containers if an engine is available, otherwise the simulation if possible.
    */
-  cluster: z.enum(['docker', 'sim', 'vm', 'auto']).default('auto'),
+  cluster: z.enum(['docker', 'sim', 'vm', 'lockstep', 'programs', 'auto']).default('auto'),
 }
 
 const config = z

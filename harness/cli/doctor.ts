@@ -4,6 +4,7 @@ import chalk from 'chalk'
 import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
 import { loadCatalog } from '../catalog.ts'
 import { examineEngine } from '../cluster/docker/examine.ts'
+import { checkLockstep } from '../cluster/lockstep/environment.ts'
 import { checkQemu } from '../vm/qemu.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
@@ -14,7 +15,11 @@ export const doctorCommand = defineCommand({
 
 async function doctor(args: Arguments, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
-  const support = [...(await examineEngine({ progress: console.error, signal })), await checkQemu()]
+  const support = [
+    ...(await examineEngine({ progress: console.error, signal })),
+    await checkLockstep(),
+    await checkQemu(),
+  ]
   if (args.json) printJson({ support })
   else {
     const width = Math.max(...support.map(({ name }) => name.length))

@@ -78,7 +78,7 @@ const commandLines = [
 const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
   const { parameters } = args
-  const cluster = system.cluster?.name ?? 'docker'
+  const cluster = system.cluster?.names[0] ?? 'docker'
   const options = parsePlugInOptions(args as never)
   planRun(makeRequest({ system, cluster, parameters, options, warn }), system.catalog)
   return []

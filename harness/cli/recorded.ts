@@ -2,7 +2,7 @@
 
 import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
-import { whyVmUnsupported } from '../platform.ts'
+import { whyNotLinuxOnX64 } from '../platform.ts'
 import { findRunArgument } from '../replay/find-run.ts'
 import {
   loadRecordedRun,
@@ -67,7 +67,7 @@ export const openRecordedRun = async (
   let recorded = await load(changes.cluster)
   // A queue worker may be able to run the virtual machine even if this host cannot.
   const isChosen = changes.cluster !== undefined || args.queue !== undefined
-  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? whyVmUnsupported() : undefined
+  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? whyNotLinuxOnX64() : undefined
   if (obstacle !== undefined) {
     warn(
       `${args.run}: the deterministic machine ${obstacle}; using containers, which do not repeat a run exactly`,

@@ -1,5 +1,7 @@
 /** The ways in which a hunt chooses its runs. A campaign has its own, in `seed-chooser.ts`. */
+
 import { MAX_SEED } from '../../results/run-parameters.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import type { Catalog } from '../catalog.ts'
 import { backends } from '../run/backends.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
@@ -32,7 +34,7 @@ export const createGuidedChooser = (
   catalog: Catalog,
 ): RunChooser => {
   // Use no feedback for a fixed schedule, or for Maelstrom programs, which need many similar runs (`program-schedules.ts`).
-  if (hasOwnSchedule(hunt) || hunt.cluster === 'programs')
+  if (hasOwnSchedule(hunt) || testsProgram(hunt))
     return createSeedOrderChooser(hunt, firstSeed, catalog)
   const nextSeed = countFrom(firstSeed)
   if (!backends[hunt.cluster].isInMemory) {

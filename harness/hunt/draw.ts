@@ -2,11 +2,13 @@
  * A hunt is a run specification with some fields left open. This file draws them from a seed: nodes, clients, rate,
  * workload, options and faults. The same hunt and seed always give the same run.
  */
+
 import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../checkers/core/options.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
 import { MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { simAbilities } from '../cluster/sim/sim.ts'
 import { UsageError } from '../errors.ts'
@@ -139,7 +141,7 @@ const drawFaults = (
     .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
   const isReal = hunt.cluster !== 'sim'
-  const isProgram = hunt.cluster === 'programs'
+  const isProgram = testsProgram(hunt)
   const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
   if (plain) return { schedule: plain, lenientFaults: true }
   const drawn = generateHuntSchedule({
@@ -263,7 +265,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
         : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
   })
   const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0]!
-  if (hunt.cluster !== 'programs') return drawn
+  if (!testsProgram(hunt)) return drawn
   // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few runs to
   // rely on luck.
   return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) }

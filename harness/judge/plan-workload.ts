@@ -15,6 +15,7 @@ import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
@@ -82,7 +83,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     expectMessagesPerOp: messagesPerOp,
     expectAvailability: availability,
   } = run
-  const isProgram = run.cluster === 'programs'
+  const isProgram = testsProgram(run)
   const goals = {
     latencyMs: parseLatencyGoals(expectLatency ?? '') ?? {},
     messagesPerOp,

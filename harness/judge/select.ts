@@ -8,6 +8,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import { availabilityChecker } from '../../checkers/run/availability.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import {
@@ -62,7 +63,7 @@ export const selectCheckers = async (
   if (found !== undefined) {
     const { run } = found
     const { planCheckersWithNotes } = await import('./plan-workload.ts')
-    const kind = run.cluster === 'programs' ? 'programWorkloads' : 'workloads'
+    const kind = testsProgram(run) ? 'programWorkloads' : 'workloads'
     const builtIn = await loadPlugIn(kind, run.workload)
     const workload =
       builtIn !== undefined && (run.checkers ?? input.ownFiles) === undefined

@@ -69,6 +69,14 @@ export const backends: Readonly<Record<ClusterName, Backend>> = {
     defaults: { rate: 40, timeLimitS: 10 },
     maxRate: 50,
   },
+  lockstep: {
+    label: 'processes on virtual time',
+    isDeterministic: true,
+    isInMemory: false,
+    cost: { overheadMs: 1000, speed: 5 },
+    deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
+    hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
+  },
   programs,
   hosts: { ...docker, label: 'tests of hosts', cost: programs.cost },
 }

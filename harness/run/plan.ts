@@ -2,6 +2,7 @@
  * Turns a request into a run record (`run.json`): validates it, fills in defaults, and adds derived fields. A complete
  * specification is also a valid request, so planning a recorded run again gives the same run under a new id.
  */
+
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
 import { defined } from '../../results/defined.ts'
@@ -9,6 +10,7 @@ import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
 import { formatVersions, parsePerNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
@@ -48,7 +50,7 @@ const host = {
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const parsed = parameterValues.safeParse(asked)
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
-  if (parsed.data.rate < MIN_RATE && asked.cluster !== 'programs')
+  if (parsed.data.rate < MIN_RATE && !testsProgram(asked))
     throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${MIN_RATE}`)
   const system = requirePlugIn('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)

@@ -59,7 +59,7 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
   }
   const faults = createCommandFaults(given)
   const cluster: ContainerlessBackend = {
-    name: 'hosts',
+    names: ['hosts'],
     abilities: [],
     usualAbilities: [],
     defaults: () => ({ faults: [...faults.keys()] }),

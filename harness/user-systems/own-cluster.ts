@@ -1,12 +1,13 @@
 /** Shared code for the backends that use neither containers nor the simulator: `--program` and `--hosts`. */
 import type { RunRecord } from '../../results/run.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
+import type { ClusterName, RunParameters } from '../../results/run-parameters.ts'
 import type { Environment } from '../cluster/cluster.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { System } from '../plugin/system.ts'
 
 export interface ContainerlessBackend {
-  readonly name: 'programs' | 'hosts'
+  /** The backends that can run the system. The first that works on this host is the default. */
+  readonly names: readonly ClusterName[]
   /** The fault-injection abilities that a hunt uses by default, when the user names no faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
@@ -14,7 +15,7 @@ export interface ContainerlessBackend {
   requireFaults?(names: readonly string[]): void
   /** Defaults for the parameters of a run. */
   defaults?(given: Partial<RunParameters>): Partial<RunParameters>
-  createEnvironment(run: RunRecord): Environment
+  createEnvironment(run: RunRecord): Environment | Promise<Environment>
 }
 
 export const containerlessSystemFields: Pick<System, 'image' | 'spec' | 'version'> = {

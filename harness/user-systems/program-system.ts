@@ -6,9 +6,11 @@ import { splitCommand } from '../../results/command-line.ts'
 import { isClient } from '../../results/report/message-lines.ts'
 import { MAX_NODES } from '../../results/run-parameters.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
+import { lockstepProgramEnvironment } from '../cluster/lockstep/programs.ts'
 import { readInterpreter } from '../cluster/processes/interpreter.ts'
 import { programOptions } from '../cluster/processes/options.ts'
-import { processAbilities, processEnvironment } from '../cluster/processes/processes.ts'
+import { processAbilities } from '../cluster/processes/processes.ts'
+import { realTimeProgramEnvironment } from '../cluster/processes/real-time.ts'
 import { serviceNames } from '../cluster/processes/services.ts'
 import { catchMessages, EnvironmentError, UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
@@ -72,7 +74,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
   const requireFaults = (faults: readonly string[]): void =>
     refusePauses(faults, catalog, buildTopology(system, usualNodes))
   const cluster: ContainerlessBackend = {
-    name: 'programs',
+    names: ['lockstep', 'programs'],
     abilities: processAbilities,
     requireFaults,
     // By default, skip process faults and duplicates: most programs keep nothing on disk, and Maelstrom never duplicates.
@@ -83,14 +85,17 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
       concurrency: 2 * nodes,
       operationTimeoutMs: 5000,
     }),
-    createEnvironment: ({ seed, members, options, faults }) => {
+    createEnvironment: ({ cluster, seed, members, options, faults, timeLimitS }) => {
       requireFaults(faults)
       const setUp =
         workload.setUp?.(
           members.map(({ name }) => name),
           readOwnOptions(workload, options),
         ) ?? []
-      return processEnvironment({ argv, seed, setUp, answerFields: workload.answerFields })
+      const program = { argv, seed, setUp, answerFields: workload.answerFields }
+      return cluster === 'lockstep'
+        ? lockstepProgramEnvironment(program, timeLimitS)
+        : realTimeProgramEnvironment(program)
     },
   }
   const faults = new Map(

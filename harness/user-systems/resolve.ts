@@ -13,6 +13,7 @@ import {
   requirePlugIn,
 } from '../catalog.ts'
 import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
+import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { kindOfDefinition } from '../define.ts'
 import { UsageError } from '../errors.ts'
@@ -156,10 +157,10 @@ export const chooseCluster = async (
 ): Promise<ClusterName> => {
   const { spec, system, cluster, source } = found
   const canSimulate = system.program !== undefined
-  if (asked === undefined)
-    return cluster?.name ?? (canSimulate && (await prefersSimulation()) ? 'sim' : 'docker')
+  if (asked === undefined && cluster !== undefined) return chooseFirstWorking(cluster.names)
+  if (asked === undefined) return canSimulate && (await prefersSimulation()) ? 'sim' : 'docker'
   const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
-  if (cluster !== undefined ? asked !== cluster.name : asked === 'programs' || asked === 'hosts')
+  if (!(cluster?.names ?? ['docker', 'sim', 'vm']).includes(asked))
     throw refuse(`cannot be combined with ${findSystemArgument(found)}`)
   if (asked === 'sim' && !canSimulate)
     throw refuse(
@@ -171,6 +172,9 @@ export const chooseCluster = async (
     )
   return asked
 }
+
+const chooseFirstWorking = async ([first, second]: readonly ClusterName[]): Promise<ClusterName> =>
+  first === 'lockstep' && (await whyNoLockstep()) !== undefined ? second! : first!
 
 export interface EnvironmentOptions {
   /** Provides the containers. By default, new ones are started for this run. */

@@ -12,7 +12,7 @@ import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import type { SupportCheck } from '../cluster/cluster.ts'
 import { catchMessages, EnvironmentError, messageOf } from '../errors.ts'
-import { processGroupOptions, whyVmUnsupported } from '../platform.ts'
+import { processGroupOptions, whyNotLinuxOnX64 } from '../platform.ts'
 import type { Mailbox } from './mailbox.ts'
 import { mailboxLayout } from './protocol.ts'
 
@@ -95,7 +95,7 @@ export const hardwareArguments: readonly string[] = [
 
 /** Returns the version of QEMU. @throws EnvironmentError with what to install */
 export const requireQemu = async (): Promise<string> => {
-  const obstacle = whyVmUnsupported()
+  const obstacle = whyNotLinuxOnX64()
   if (obstacle !== undefined)
     throw new EnvironmentError(`--cluster vm ${obstacle}; --cluster docker works here`)
   const { stdout = '', stderr, exitCode } = await execa(PROGRAM, ['--version'], { reject: false })

@@ -65,6 +65,8 @@ const advice: AdviceTable = {
   'history-shortened': 'The stored verdict has not been changed; schism show RUN prints it.',
   'not-run': undefined,
   'not-reproduced': undefined,
+  // The reason names the backend to use.
+  unsupported: undefined,
   'too-few-verdicts': undefined,
   infrastructure: RUN_AGAIN,
   'build-failed':

@@ -1,47 +1,35 @@
 /** One node of a user's program: a process that reads messages on standard input and prints messages on standard output. */
-import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
-import { type Clock, milliseconds, sleep } from '../../clock.ts'
-import {
-  countMemoryKills,
-  isPaused,
-  killTree,
-  signalTree,
-  spawnProgram,
-  terminateGracefully,
-} from '../../platform.ts'
+import { milliseconds, sleep } from '../../clock.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
 import { quoteLoggedError } from '../logged-error.ts'
-import { explainMissingCommand } from './interpreter.ts'
+import type { ProgramExit, ProgramHost, ProgramProcess } from './host.ts'
 import { ErrorOutput, quoteOutput } from './output.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
 export interface ProgramNodeContext {
-  readonly argv: readonly string[]
-  readonly clock: Clock
+  readonly host: ProgramHost
   /** Sends a node's message. @returns undefined or, if the message is invalid, a description of what was expected */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
   /** The program violated the protocol or exited unexpectedly. @param message a description that includes its last output */
   failed(observation: Observation, message: string): void
-  /** Called whenever the node's process has started or ended. */
-  changed(): void
 }
 
 const LONGEST_LINE = 2 ** 24
 /** Messages to a node are dropped while it has more than this many unread bytes. */
 const MAX_UNREAD_BYTES = 2 ** 25
 const MAX_HELD_MESSAGES = 10_000
-/** How long to wait for remaining output after a process has exited. */
-const DRAIN_MS = 500
+/** A partial line counts as unfinished if the node has printed no whole line for this long. */
+const PRINTING_MS = 500
 
 export class ProgramNode {
   readonly errors = new ErrorOutput()
   /** Whether the current process has answered `init`. */
   isReady = false
-  private child: ChildProcessWithoutNullStreams | undefined
+  private child: ProgramProcess | undefined
   private ended = Promise.resolve()
   /** Whether schism is stopping the process. Its further messages are ignored. */
   private isEnding = false
@@ -57,10 +45,8 @@ export class ProgramNode {
   private held: Message[] | undefined
   private startedAt = 0
 
-  /** @param folder where the program may keep data across restarts */
   constructor(
     readonly name: string,
-    readonly folder: string,
     private readonly context: ProgramNodeContext,
   ) {}
 
@@ -68,51 +54,46 @@ export class ProgramNode {
     return this.child?.pid
   }
 
+  /** Where the program may keep data across restarts. */
+  get folder(): string {
+    return this.context.host.locateData(this.name)
+  }
+
   start(): void {
-    const { argv, clock, printed, changed } = this.context
+    const { host, printed } = this.context
     mkdirSync(this.folder, { recursive: true })
-    const child = spawnProgram(argv, { ...process.env, SCHISM_DATA: this.folder })
-    const memoryKills = countMemoryKills()
-    this.startedAt = clock.now()
-    this.child = child
+    this.startedAt = host.clock.now()
     this.isEnding = false
     this.unfinished = ''
     this.held = []
-    // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
-    child.stdin.on('error', () => {})
-    child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text))
-    child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      for (const line of this.errors.add(text, clock.now())) printed(this.name, line)
-    })
-    child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
-      this.fail(
-        `cannot be started: ${code === 'ENOENT' ? explainMissingCommand(argv[0]!) : message}`,
-      ),
-    )
-    child.on('exit', () => {
-      killTree(child)
-      // Close the pipes soon, because a child that has left the process group could hold them open forever.
-      setTimeout(() => [child.stdout.destroy(), child.stderr.destroy()], DRAIN_MS).unref()
-    })
     this.ended = new Promise((resolve) => {
-      child.on('close', (code, signal) => {
-        this.child = undefined
-        this.isReady = false
-        const isOutOfMemory = signal === 'SIGKILL' && countMemoryKills() > memoryKills
-        this.reportExit(code, signal, isOutOfMemory)
-        changed()
-        resolve()
+      this.child = host.start(this.name, {
+        onOutput: (text) => this.read(text),
+        onErrorOutput: (text) => {
+          for (const line of this.errors.add(text, host.clock.now())) printed(this.name, line)
+        },
+        onStartFailure: (reason) => this.fail(`cannot be started: ${reason}`),
+        onExit: (exit) => {
+          this.child = undefined
+          this.isReady = false
+          this.reportExit(exit)
+          resolve()
+        },
       })
     })
-    changed()
+  }
+
+  /** Ignores the further messages and the exit of the process, because the host is about to kill it. */
+  expectEnd(): void {
+    this.isEnding = true
   }
 
   /** Delivers a message to the process. @returns undefined, or the reason why the message was dropped */
   receive(message: Message): string | undefined {
     if (this.child === undefined) return 'node is down'
-    if (this.child.stdin.writableLength > MAX_UNREAD_BYTES) return 'node does not read its input'
+    if (this.child.countUnreadBytes() > MAX_UNREAD_BYTES) return 'node does not read its input'
     if (this.held === undefined || message.body.type === 'init')
-      this.child.stdin.write(encodeMessage(message, ++this.received))
+      this.child.write(encodeMessage(message, ++this.received))
     else if (this.held.length < MAX_HELD_MESSAGES) this.held.push(message)
     else return 'node has not started yet'
     return undefined
@@ -120,14 +101,14 @@ export class ProgramNode {
 
   /** Asks the process to exit, and kills it after the grace period. With no grace period, kills it at once. */
   async end(graceMs = 0): Promise<Ending> {
-    const { clock } = this.context
+    const { clock } = this.context.host
     const begun = clock.now()
     let by: Ending['by'] = this.child === undefined ? 'was gone' : 'itself'
     this.isEnding = true
-    if (graceMs > 0 && this.child !== undefined) terminateGracefully(this.child)
+    if (graceMs > 0) this.child?.terminate()
     const cancel = clock.after(milliseconds(graceMs), () => {
       by = 'killed'
-      if (this.child !== undefined) killTree(this.child)
+      this.child?.kill()
     })
     await this.ended
     cancel()
@@ -136,20 +117,19 @@ export class ProgramNode {
 
   /** Returns when the kernel has stopped the process, or after a few seconds. */
   async pause(): Promise<void> {
-    this.signal('SIGSTOP')
+    this.child?.pause()
     for (let left = 300; left > 0 && (await this.readState()).state === 'running'; left--)
-      await sleep(this.context.clock, milliseconds(10))
+      await sleep(this.context.host.clock, milliseconds(10))
   }
 
   resume(): void {
-    this.signal('SIGCONT')
+    this.child?.resume()
   }
 
-  /** Reads the state from the kernel. */
   async readState(): Promise<ProcessState> {
     const { pid } = this
     if (pid === undefined) return { state: 'gone', pid, cpuNs: undefined }
-    return { state: (await isPaused(pid)) ? 'paused' : 'running', pid, cpuNs: undefined }
+    return { state: (await this.child!.isPaused()) ? 'paused' : 'running', pid, cpuNs: undefined }
   }
 
   /** Formats a message about this node, followed by its last output. */
@@ -169,7 +149,7 @@ export class ProgramNode {
 
   /** Whether a partial line may still be completed: a busy node's output arrives in chunks that can end anywhere. */
   private get isPrinting(): boolean {
-    const isRecent = this.context.clock.now() - this.printedAt < milliseconds(DRAIN_MS)
+    const isRecent = this.context.host.clock.now() - this.printedAt < milliseconds(PRINTING_MS)
     return this.isReady && isRecent
   }
 
@@ -186,7 +166,7 @@ export class ProgramNode {
     void this.end()
   }
 
-  private reportExit(code: number | null, signal: string | null, isOutOfMemory: boolean): void {
+  private reportExit({ code, signal, isOutOfMemory }: ProgramExit): void {
     if (this.isEnding) return
     const exit: Exit = {
       kind: 'exit',
@@ -199,10 +179,6 @@ export class ProgramNode {
     this.context.failed(exit, this.describe(`ended with ${signal ?? `exit code ${code}`}`))
   }
 
-  private signal(signal: NodeJS.Signals): void {
-    if (this.child !== undefined) signalTree(this.child, signal)
-  }
-
   private release(): void {
     const { held = [] } = this
     this.held = undefined
@@ -212,7 +188,7 @@ export class ProgramNode {
   private read(text: string): void {
     if (this.isEnding) return
     const lines = text.split('\n')
-    if (lines.length > 1) this.printedAt = this.context.clock.now()
+    if (lines.length > 1) this.printedAt = this.context.host.clock.now()
     lines[0] = this.unfinished + lines[0]
     this.unfinished = ''
     const rest = lines.pop()!

@@ -31,11 +31,12 @@ test('the same seed drops the same messages, regardless of other message types o
       isReady: true,
       receive: ({ body }: Message) => void arrived.push(body),
     } as unknown as ProgramNode
+    const clock = realClock()
     const router = new Router(
       new Map(Object.entries({ n0: node, n1: node })),
       { latency: 0, 'latency-dist': 'constant', 'init-ms': 1000 },
       random(seed),
-      realClock(),
+      { clock, setAlarm: clock.after },
     )
     router.network.shape([{ from: 'n0', to: 'n1' }], { kind: 'loss', percent: 50 })
     for (let nth = 0; nth < 50; nth++)

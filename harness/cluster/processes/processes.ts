@@ -1,22 +1,22 @@
-/** A cluster of processes on this machine that speak Maelstrom's protocol. It needs no containers and no privileges. */
+/** A cluster of programs that speak Maelstrom's protocol, with schism as their network. */
 
-import { mkdtempSync } from 'node:fs'
-import { readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
-import { type Clock, milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
+import { defined } from '../../../results/defined.ts'
+import { milliseconds, sleep } from '../../clock.ts'
 import { EnvironmentError, NotReady } from '../../errors.ts'
-import { hasSignals, startWatchdog } from '../../platform.ts'
+import { hasSignals } from '../../platform.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { NodeConnection } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
-import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
-import { removeFolder } from '../docker/temp-folder.ts'
+import type { ClusterRequest, NodeWatch, RunningCluster } from '../cluster.ts'
 import { createSimLinks, createSimTraffic } from '../sim/capabilities.ts'
+import type { ProgramHost } from './host.ts'
 import { ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
 import { quoteOutput } from './output.ts'
@@ -46,21 +46,16 @@ export interface ProgramRun {
 /** How long a node may take to end after SIGTERM, ms. */
 const GRACE_MS = 2000
 
-export const processEnvironment = (program: ProgramRun): Environment => {
-  const clock = realClock()
-  return {
-    clock,
-    origin: wallTime(),
-    drive: (work) => work,
-    up: async (request) => new ProcessCluster(program, request, clock).describe(),
-  }
-}
+/** Starts the nodes of a program on a host. `down` closes the host. */
+export const createProgramCluster = (
+  program: ProgramRun,
+  request: ClusterRequest,
+  host: ProgramHost,
+): RunningCluster => new ProcessCluster(program, request, host).describe()
 
 class ProcessCluster {
   private readonly nodes: ReadonlyMap<string, ProgramNode>
   private readonly router: Router
-  private readonly folder = mkdtempSync(join(tmpdir(), 'schism-nodes-'))
-  private readonly watchdog = startWatchdog(this.folder)
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private readonly conversations = new Set<NodeConnection>()
   /** For each node, a promise that resolves when its latest start has succeeded or failed. */
@@ -77,11 +72,10 @@ class ProcessCluster {
   constructor(
     private readonly program: ProgramRun,
     private readonly request: ClusterRequest,
-    private readonly clock: Clock,
+    private readonly host: ProgramHost,
   ) {
     const context: ProgramNodeContext = {
-      argv: program.argv,
-      clock,
+      host,
       send: (message, from) => this.router.sendFromNode(message, from),
       printed: (node, text) => {
         for (const listener of this.listeners) listener({ node, text })
@@ -93,17 +87,14 @@ class ProcessCluster {
         // The run is ending, so clients need not wait for replies.
         for (const conversation of this.conversations) void conversation.close()
       },
-      changed: () => this.watchdog.watch(this.all.flatMap(({ pid }) => pid ?? [])),
     }
     const names = request.system.members(request.nodes).map(({ name }) => name)
-    this.nodes = new Map(
-      names.map((name) => [name, new ProgramNode(name, join(this.folder, name), context)]),
-    )
+    this.nodes = new Map(names.map((name) => [name, new ProgramNode(name, context)]))
     this.router = new Router(
       this.nodes,
       request.options as ProgramOptions,
       random(program.seed).fork('network'),
-      clock,
+      host,
     )
     for (const node of this.all) void this.start(node)
   }
@@ -113,7 +104,8 @@ class ProcessCluster {
   }
 
   describe(): RunningCluster {
-    const { router, clock, request, listeners } = this
+    const { router, host, request, listeners } = this
+    const { clock, facts, contact } = host
     const refuse = (): never => {
       throw new EnvironmentError('a program has no ports, and runs no commands')
     }
@@ -121,7 +113,8 @@ class ProcessCluster {
       nodes: request.system
         .members(request.nodes)
         .map((member) => ({ ...member, address: member.name, endpoint: refuse })),
-      facts: { cluster: 'made of processes, with schism as their network' },
+      facts,
+      ...defined({ contact }),
       network: createSimLinks(router.network, this.nodes),
       traffic: createSimTraffic(router.network),
       processes: this.describeProcesses(),
@@ -148,9 +141,8 @@ class ProcessCluster {
       },
       down: async () => {
         router.close()
-        await Promise.all(this.all.map((node) => node.end()))
-        this.watchdog.stop()
-        await removeFolder(this.folder)
+        for (const node of this.all) node.expectEnd()
+        await host.close()
       },
     }
   }
@@ -158,7 +150,7 @@ class ProcessCluster {
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
     await Promise.all(this.starts.values())
     if (this.failure !== undefined) throw this.failure
-    if (this.unready.size > 0) await sleep(this.clock, milliseconds(deadlineMs), signal)
+    if (this.unready.size > 0) await sleep(this.host.clock, milliseconds(deadlineMs), signal)
     if (this.unready.size > 0) throw new NotReady([...this.unready.values()].join('; '))
   }
 
@@ -189,9 +181,12 @@ class ProcessCluster {
       // Single processes cannot be listed or signalled here, because faults act on a node's whole process group.
       list: async () => [],
       signal: async () => {},
-      wipe: onEach(({ folder }) => rm(folder, { recursive: true, force: true, maxRetries: 5 })),
-      isWiped: async (name) =>
-        (await readdir(this.nodes.get(name)!.folder).catch(() => [])).length === 0,
+      // These calls are synchronous, because virtual time would pass while a thread pool works.
+      wipe: onEach(({ folder }) => rmSync(folder, { recursive: true, force: true, maxRetries: 5 })),
+      isWiped: async (name) => {
+        const { folder } = this.nodes.get(name)!
+        return !existsSync(folder) || readdirSync(folder).length === 0
+      },
     }
   }
 

@@ -1,17 +1,17 @@
 /**
  * Routes messages between the nodes of a user's program, its clients and the services. Faults use the simulated network,
- * driven by real time. As in Maelstrom, client messages have no latency, and no fault affects the services.
+ * driven by the host's clock. As in Maelstrom, client messages have no latency, and no fault affects the services.
  */
-import { availableParallelism, loadavg } from 'node:os'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'
 import { isClient } from '../../../results/report/message-lines.ts'
-import { type Clock, milliseconds } from '../../clock.ts'
+import { milliseconds } from '../../clock.ts'
 import type { Message } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 import { MessageLog } from '../message-log.ts'
 import { SimClients } from '../sim/clients.ts'
 import { SimNetwork } from '../sim/network.ts'
+import type { ProgramHost } from './host.ts'
 import { LatenessMeter } from './lateness.ts'
 import type { ProgramNode } from './node.ts'
 import type { ProgramOptions } from './options.ts'
@@ -56,10 +56,11 @@ export class Router {
     private readonly nodes: ReadonlyMap<string, ProgramNode>,
     private readonly options: ProgramOptions,
     private readonly random: Random,
-    clock: Clock,
+    private readonly host: Pick<ProgramHost, 'clock' | 'setAlarm' | 'readLoad'>,
   ) {
+    const { clock } = host
     this.lateness = new LatenessMeter(clock)
-    this.timers = new Timers(clock, (lateNs) => this.lateness.addMessage(lateNs))
+    this.timers = new Timers(host, (lateNs) => this.lateness.addMessage(lateNs))
     this.log = new MessageLog(clock)
     this.services = createServices(random.fork('services'), (description) => {
       this.staleRead = description
@@ -75,7 +76,7 @@ export class Router {
       mayDuplicate: ({ src, dest }) => !isClient(src) && !isClient(dest),
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
-    const scheduler = { after: clock.after, notifyPromiseSettled: () => {} }
+    const scheduler = { after: clock.after.bind(clock), notifyPromiseSettled: () => {} }
     let clients = 0
     const nameClient = (): string => `c${++clients}`
     this.clients = new SimClients({ scheduler, nameClient, send: (one) => this.sendRequest(one) })
@@ -120,8 +121,7 @@ export class Router {
       ...this.sent,
       refusals: { ...this.refusals },
       late,
-      loadPerCore: Math.round((10 * loadavg()[0]!) / availableParallelism()) / 10,
-      ...defined({ staleRead: this.staleRead }),
+      ...defined({ loadPerCore: this.host.readLoad?.(), staleRead: this.staleRead }),
     }
   }
 

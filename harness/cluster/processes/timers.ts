@@ -1,9 +1,6 @@
-/**
- * Runs callbacks in real time, strictly in deadline order. Node does not guarantee the order of timers with different
- * delays.
- */
-import type { Clock } from '../../clock.ts'
+/** Runs callbacks strictly in deadline order. Node does not guarantee the order of timers with different delays. */
 import { EventQueue, type QueueEntry } from '../sim/queue.ts'
+import type { ProgramHost } from './host.ts'
 
 export class Timers {
   /** The number of pending callbacks. */
@@ -15,12 +12,12 @@ export class Timers {
 
   /** @param onDue called with the lateness of each callback, in ns */
   constructor(
-    private readonly clock: Clock,
+    private readonly host: Pick<ProgramHost, 'clock' | 'setAlarm'>,
     private readonly onDue: (lateNs: number) => void,
   ) {}
 
   now(): number {
-    return this.clock.now()
+    return this.host.clock.now()
   }
 
   /** Schedules a callback for time `at`, in ns. It may run up to a millisecond late. */
@@ -40,9 +37,7 @@ export class Timers {
     if (at >= this.alarmAt) return
     this.disarm()
     this.alarmAt = at
-    const ms = Math.ceil((at - this.now()) / 1e6)
-    const timer = ms > 0 ? setTimeout(this.runDue, ms) : setImmediate(this.runDue)
-    this.disarm = () => ('refresh' in timer ? clearTimeout(timer) : clearImmediate(timer))
+    this.disarm = this.host.setAlarm(at - this.now(), this.runDue)
   }
 
   private readonly runDue = (): void => {

@@ -20,6 +20,10 @@ export class EventQueue<D extends QueueEntry> {
     this.siftUp(entry, this.heap.length - 1)
   }
 
+  peek(): D | undefined {
+    return this.heap[0]
+  }
+
   pop(): D | undefined {
     const first = this.heap[0]
     if (first !== undefined) this.remove(first)

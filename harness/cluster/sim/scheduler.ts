@@ -16,6 +16,15 @@ interface ScheduledEvent extends QueueEntry {
   readonly settlesPromises: boolean
 }
 
+/** A process outside schism that shares the scheduler's clock. */
+export interface Companion {
+  /**
+   * Runs until the time `ns`, or stops earlier after scheduling events.
+   * @returns undefined if it has nothing to do before that time
+   */
+  runUntil(ns: number): Promise<void> | undefined
+}
+
 const WINDOW_NS = 1e9
 
 /** A simulated second had more events than any correct system produces, typically because messages multiply without bound. */
@@ -36,8 +45,11 @@ export class Scheduler implements Clock {
   private readonly queue = new EventQueue<ScheduledEvent>()
   /** Whether promise continuations may be pending. They must run before time advances. */
   private hasPendingPromises = true
+  private realWork: Promise<unknown> | undefined
   /** How many events have happened. */
   steps = 0
+  /** Gets to run before time advances. */
+  companion: Companion | undefined
 
   /**
    * @param timeLimitNs how much virtual time one call of `run` may take
@@ -76,6 +88,12 @@ export class Scheduler implements Clock {
     this.hasPendingPromises = true
   }
 
+  /** Stops the clock until work in real time has settled. */
+  standStill<T>(work: Promise<T>): Promise<T> {
+    this.realWork = Promise.allSettled([this.realWork, work])
+    return work
+  }
+
   /**
    * Runs events until `work` settles.
    * @throws Error if no events are left or the time limit is reached
@@ -95,7 +113,16 @@ export class Scheduler implements Clock {
         await settlePromises()
         if (settled) return work
       }
+      if (this.realWork !== undefined) {
+        const { realWork } = this
+        this.realWork = undefined
+        await realWork
+        this.hasPendingPromises = true
+        continue
+      }
       if (this.steps % YIELD_STEPS === 0) await yieldToProcess()
+      const running = this.companion?.runUntil(this.queue.peek()?.at ?? deadline)
+      if (running !== undefined) await running
       const next = this.queue.pop()
       if (next === undefined) throw new Error('simulation deadlock: no events are scheduled')
       if (next.at > deadline)

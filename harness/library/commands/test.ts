@@ -1,5 +1,7 @@
 /** Plans the runs of a test. */
+
 import { type ClusterName, MAX_SEED } from '../../../results/run-parameters.ts'
+import { testsProgram } from '../../../results/user-system.ts'
 import { UsageError } from '../../errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
@@ -35,7 +37,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
   const run = planNth(0)
-  for (const fault of cluster === 'programs' ? (parameters.faults ?? []) : [])
+  for (const fault of testsProgram(run) ? (parameters.faults ?? []) : [])
     if (run.nodes === 1 && !run.faults.includes(fault))
       warn(`${fault} is left out: a single node has no links to other nodes`)
   const jobs = function* (): Generator<Job> {

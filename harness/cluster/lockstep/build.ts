@@ -1,0 +1,61 @@
+/** Builds the supervisor from its C sources on first use, and keeps it in the user's cache. */
+import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { EnvironmentError, messageOf } from '../../errors.ts'
+import { findOnPath, isFile } from '../../platform.ts'
+import { cacheFolder } from '../docker/saved-images.ts'
+
+const SOURCES = join(import.meta.dirname, 'supervisor')
+
+const builds = new Map<string, Promise<string>>()
+
+/**
+ * Returns the path of the supervisor, and builds it if the cache lacks it. That takes about two seconds.
+ * @param flags more flags for the compiler, such as sanitizers
+ * @throws EnvironmentError if there is no C compiler, or the build fails
+ */
+export const ensureSupervisor = (flags: readonly string[] = []): Promise<string> => {
+  const key = flags.join(' ')
+  if (!builds.has(key)) builds.set(key, findOrBuild(flags))
+  return builds.get(key)!
+}
+
+const digestSources = (flags: readonly string[]): string =>
+  readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
+    .map((name) => join(SOURCES, name))
+    .filter(isFile)
+    .toSorted()
+    .reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256'))
+    .update(flags.join(' '))
+    .digest('hex')
+    .slice(0, 16)
+
+const findOrBuild = async (flags: readonly string[]): Promise<string> => {
+  const folder = join(cacheFolder('lockstep'), digestSources(flags))
+  if (!existsSync(folder))
+    await build(folder, flags).catch((error: { readonly stderr?: string }) => {
+      const why = error.stderr?.split('\n').find((line) => line.includes('error'))
+      throw new EnvironmentError(`cannot build the supervisor: ${why ?? messageOf(error)}`)
+    })
+  return join(folder, 'supervisor')
+}
+
+/** Several processes may build at once. Each uses its own folder, and the first to finish wins. */
+const build = async (folder: string, flags: readonly string[]): Promise<void> => {
+  if (!process.env.CC && findOnPath('cc') === undefined)
+    throw new Error('there is no C compiler; install gcc, or set CC')
+  await mkdir(dirname(folder), { recursive: true })
+  const unfinished = await mkdtemp(`${folder}.`)
+  try {
+    await promisify(execFile)('/bin/sh', [join(SOURCES, 'build.sh'), unfinished, ...flags])
+    await rename(unfinished, folder)
+  } catch (error) {
+    if (!existsSync(folder)) throw error
+  } finally {
+    await rm(unfinished, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,104 @@
+/** `--cluster lockstep`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+import { seconds } from '../../clock.ts'
+import { EnvironmentError, messageOf } from '../../errors.ts'
+import { whyNotLinuxOnX64 } from '../../platform.ts'
+import type {
+  ClusterRequest,
+  ContactMonitor,
+  Environment,
+  RunningCluster,
+  SupportCheck,
+} from '../cluster.ts'
+import { EventStorm, Scheduler } from '../sim/scheduler.ts'
+import { ensureSupervisor } from './build.ts'
+import { Supervisor } from './supervisor.ts'
+
+/** The virtual time that a run may take beyond its time limit, to start and to recover. */
+const OVERTIME_S = 1800
+/** A virtual second with more events would take minutes. */
+const MAX_EVENTS_PER_SECOND = 2_000_000
+
+export interface LockstepRun {
+  readonly seed: number
+  readonly timeLimitS: number
+  /** The backend to recommend for what the supervisor cannot run. */
+  readonly fallback: 'programs' | 'vm'
+}
+
+/** What a cluster on virtual time gets from its environment. */
+export interface Lockstep {
+  readonly clock: Scheduler
+  readonly supervisor: Supervisor
+  /** Its `lost` aborts after `giveUp`. */
+  readonly contact: ContactMonitor
+  /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
+  giveUp(reason: string): void
+}
+
+/**
+ * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close the
+ * supervisor.
+ * @throws EnvironmentError if this host cannot run the supervisor
+ */
+export const lockstepEnvironment = async (
+  { seed, timeLimitS, fallback }: LockstepRun,
+  createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
+): Promise<Environment> => {
+  const obstacle = await whyNoLockstep()
+  if (obstacle !== undefined)
+    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster ${fallback}`)
+  const executable = await ensureSupervisor()
+  const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
+  const loss = new AbortController()
+  const contact = { lost: loss.signal, watch: () => () => {}, confirm: async () => {} }
+  const giveUp = (reason: string): void =>
+    loss.abort(new EnvironmentError(`${reason}; use --cluster ${fallback}`, 'unsupported'))
+  return {
+    clock,
+    drive: (work) =>
+      clock.run(work).catch((error: unknown) => {
+        // In real time the system would merely be slow, so a storm proves nothing here.
+        if (error instanceof EventStorm) giveUp(`the nodes caused ${error.message}`)
+        throw loss.signal.reason ?? error
+      }),
+    up: async (request) => {
+      const supervisor = await clock.standStill(Supervisor.start(clock, { executable, seed }))
+      return createCluster({ clock, supervisor, contact, giveUp }, request)
+    },
+  }
+}
+
+let obstacle: Promise<string | undefined> | undefined
+
+/** Runs a trial job, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
+export const whyNoLockstep = (): Promise<string | undefined> => {
+  obstacle ??= Promise.resolve(whyNotLinuxOnX64()).then(
+    (why) => why ?? runTrialJob().catch((error) => `does not work here (${messageOf(error)})`),
+  )
+  return obstacle
+}
+
+const runTrialJob = async (): Promise<undefined> => {
+  const clock = new Scheduler(seconds(1))
+  const supervisor = await Supervisor.start(clock, {
+    executable: await ensureSupervisor(),
+    seed: 0,
+  })
+  let errors = ''
+  const exit = new Promise((onExit) => {
+    const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
+    const job = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
+    supervisor.startJob(job, { onOutput, onStuck: onExit, onExit })
+  })
+  // The sandbox is empty. So a job that gets as far as `execve` exits with the code of a missing command.
+  const code = await clock.run(exit).finally(() => supervisor.close())
+  if (code !== 127) throw new Error(errors.trim() || 'a job cannot be traced')
+}
+
+/** The line of `schism doctor`. */
+export const checkLockstep = async (): Promise<SupportCheck> => {
+  const why = await whyNoLockstep()
+  return why === undefined
+    ? { name: 'lockstep', state: 'ok', says: 'programs run on virtual time' }
+    : { name: 'lockstep', state: 'limited', says: `${why}; programs run in real time` }
+}

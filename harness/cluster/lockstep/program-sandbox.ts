@@ -1,0 +1,144 @@
+/**
+ * Decides what a Maelstrom program sees on virtual time. Paths and variables are inputs like any other: they move the stack and
+ * change what a runtime allocates. So the program's project is always at the same path, and it gets only the variables that it
+ * may need. The same seed then gives the same bytes in another folder, for another user and in another shell.
+ */
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { delimiter, dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
+import { isFile } from '../../platform.ts'
+
+const PROJECT_FOLDER = '/schism/project'
+export const DATA_FOLDER = '/schism/data'
+
+/** The sandbox has its own versions of these folders. */
+const PRIVATE_FOLDERS = ['dev', 'proc', 'sys', 'tmp', 'run', 'schism']
+const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin']
+/** Commands that a wrapper script or a shebang is likely to look up in the PATH. */
+const RUNTIMES = 'node bun deno python python3 ruby java bb dotnet erl elixir perl php lua'.split(
+  ' ',
+)
+/** Variables that tell a runtime where its libraries are, or how to run. */
+const RUNTIME_VARIABLES =
+  /^(LD_LIBRARY_PATH|CLASSPATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS|ENV)|JAVA_(HOME|TOOL_OPTIONS)|PYTHON(PATH|HOME)|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE)|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
+/** Variables of the user's session, which runtimes mention without needing them. */
+const SESSION_VARIABLES =
+  /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/
+const MAX_SEARCHED_FILES = 200
+
+const FIXED_VARIABLES = {
+  LANG: 'C.UTF-8',
+  TZ: 'UTC',
+  LD_PRELOAD: '/dev/.preload.so',
+  // The supervisor cannot trap RDRAND and RDSEED, so OpenSSL must not use them.
+  OPENSSL_ia32cap: '~0x4000000000000000:~0x40000',
+  // Otherwise the first run would write .pyc files, and the second would differ from it.
+  PYTHONDONTWRITEBYTECODE: '1',
+}
+
+export interface ProgramSandbox {
+  readonly argv: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly folder: string
+  /** Pairs of a path on the host and its path in the sandbox. */
+  readonly mounts: readonly (readonly [string, string])[]
+  /** The names of the variables that come from the user's environment. */
+  readonly passedVariables: readonly string[]
+}
+
+const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
+
+export const planProgramSandbox = (
+  argv: readonly string[],
+  cwd = process.cwd(),
+  shell: NodeJS.ProcessEnv = process.env,
+): ProgramSandbox => {
+  const program = argv.map((word) => resolve(cwd, word)).findLast(isFile)
+  const project = findProject(program, cwd)
+  const move = (path: string): string =>
+    isAbsolute(path) && isInside(path, project)
+      ? join(PROJECT_FOLDER, relative(project, path))
+      : path
+  // A relative path must stay valid, so the working folder moves only with the project.
+  const hasRelativePath = argv.some((word) => !isAbsolute(word) && existsSync(resolve(cwd, word)))
+  const folder = isInside(cwd, project) || hasRelativePath ? cwd : project
+  const passedVariables = listNeededVariables(program, shell)
+  const passed = passedVariables.map((name) => [name, shell[name]!])
+  const path = reducePath(shell.PATH ?? '', argv)
+  const mentioned = [
+    ...argv,
+    folder,
+    ...path,
+    ...passed.flatMap(([, value]) => value!.split(delimiter)),
+  ]
+  return {
+    argv: argv.map(move),
+    env: {
+      ...Object.fromEntries(passed),
+      ...FIXED_VARIABLES,
+      HOME: homedir(),
+      PATH: path.map(move).join(delimiter),
+    },
+    folder: move(folder),
+    mounts: [
+      ...listHostFolders(mentioned).map((one) => [one, one] as const),
+      [project, PROJECT_FOLDER],
+    ],
+    passedVariables,
+  }
+}
+
+/** Returns the folder that holds everything that the program may load by a relative path. */
+const findProject = (program: string | undefined, cwd: string): string => {
+  let project = program === undefined || isInside(program, cwd) ? cwd : dirname(program)
+  for (let folder = project; folder !== dirname(folder); folder = dirname(folder))
+    if (['.git', 'node_modules'].some((name) => existsSync(join(folder, name)))) project = folder
+  return project
+}
+
+/** Lists the host's top-level folders. Of /tmp, it lists only the entries that the command or its variables mention. */
+const listHostFolders = (mentioned: readonly string[]): readonly string[] => {
+  const topLevel = readdirSync('/').filter((name) => !PRIVATE_FOLDERS.includes(name))
+  const temporary = mentioned.flatMap(
+    (word) => /(?:^|=)(\/(?:tmp|run)\/[^/]+)/.exec(word)?.[1] ?? [],
+  )
+  return [...new Set([...topLevel.map((name) => `/${name}`), ...temporary])].filter(existsSync)
+}
+
+/** Keeps the folders of a PATH that provide a runtime or a word of the command, and adds the system's. */
+const reducePath = (path: string, argv: readonly string[]): readonly string[] => {
+  const folders = path.split(delimiter).filter(isAbsolute)
+  const providers = [...RUNTIMES, ...argv].map((name) =>
+    folders.find((folder) => isFile(join(folder, name))),
+  )
+  return [...new Set([...folders.filter((folder) => providers.includes(folder)), ...SYSTEM_PATH])]
+}
+
+/**
+ * Lists the variables of runtimes, and those whose names occur in the program. Dropping `BUG=1` from
+ * `BUG=1 schism test --program …` would test something else than the user thinks.
+ */
+const listNeededVariables = (program: string | undefined, shell: NodeJS.ProcessEnv) => {
+  const contents = listSourceFiles(program).map((file) => readFileSync(file))
+  const isMentioned = (name: string): boolean => contents.some((bytes) => bytes.includes(name))
+  const isFixed = (name: string): boolean =>
+    ['HOME', 'PATH', ...Object.keys(FIXED_VARIABLES)].includes(name)
+  return Object.keys(shell)
+    .filter((name) => !isFixed(name) && !SESSION_VARIABLES.test(name))
+    .filter((name) => RUNTIME_VARIABLES.test(name) || isMentioned(name))
+    .toSorted()
+}
+
+/** The program's file, and the files of the same language beside it. */
+const listSourceFiles = (program: string | undefined): readonly string[] => {
+  if (program === undefined) return []
+  const file = realpathSync(program)
+  if (extname(file) === '') return [file]
+  const siblings = readdirSync(dirname(file))
+    .map((name) => join(dirname(file), name))
+    .filter(
+      (other) =>
+        extname(other) === extname(file) && statSync(other, { throwIfNoEntry: false })?.isFile(),
+    )
+  return [file, ...siblings.slice(0, MAX_SEARCHED_FILES)]
+}

@@ -1,0 +1,90 @@
+/** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
+import { StringDecoder } from 'node:string_decoder'
+import type { Clock } from '../../clock.ts'
+import type { ContactMonitor, Environment } from '../cluster.ts'
+import type { ProgramHost, ProgramListener, ProgramProcess } from '../processes/host.ts'
+import { createProgramCluster, type ProgramRun } from '../processes/processes.ts'
+import { type Lockstep, lockstepEnvironment } from './environment.ts'
+import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
+
+/**
+ * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer each
+ * other for ever would exchange a hundred thousand messages per virtual second.
+ */
+const INPUT_DELAY_NS = 100_000
+
+/** @throws EnvironmentError if this host cannot run the supervisor */
+export const lockstepProgramEnvironment = (
+  program: ProgramRun,
+  timeLimitS: number,
+): Promise<Environment> =>
+  lockstepEnvironment(
+    { seed: program.seed, timeLimitS, fallback: 'programs' },
+    (lockstep, request) =>
+      createProgramCluster(
+        program,
+        request,
+        new LockstepHost(lockstep, planProgramSandbox(program.argv)),
+      ),
+  )
+
+class LockstepHost implements ProgramHost {
+  readonly clock: Clock
+  readonly contact: ContactMonitor
+  readonly facts: ProgramHost['facts']
+
+  constructor(
+    private readonly lockstep: Lockstep,
+    private readonly sandbox: ProgramSandbox,
+  ) {
+    this.clock = lockstep.clock
+    this.contact = lockstep.contact
+    this.facts = {
+      cluster: 'made of processes on virtual time',
+      'variables passed to the program': sandbox.passedVariables.join(', ') || 'none',
+    }
+    for (const [source, target] of sandbox.mounts) lockstep.supervisor.bind(source, target)
+  }
+
+  setAlarm(ns: number, callback: () => void): () => void {
+    return this.clock.after(ns, callback)
+  }
+
+  locateData(node: string): string {
+    return this.lockstep.supervisor.toHostPath(`${DATA_FOLDER}/${node}`)
+  }
+
+  start(node: string, listener: ProgramListener): ProgramProcess {
+    const { argv, env, folder } = this.sandbox
+    const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
+    const job = this.lockstep.supervisor.startJob(
+      { node: 0, argv, env: { ...env, SCHISM_DATA: `${DATA_FOLDER}/${node}` }, folder },
+      {
+        onOutput: (fd, bytes) =>
+          (fd === 1 ? listener.onOutput : listener.onErrorOutput)(decoders[fd].write(bytes)),
+        onStuck: (reason) => this.lockstep.giveUp(`${node} ${reason}`),
+        onExit: (code, signal) => listener.onExit({ code, signal, isOutOfMemory: false }),
+      },
+    )
+    let isPaused = false
+    const setPaused = (value: boolean): void => {
+      isPaused = value
+      job.setPaused(value)
+    }
+    return {
+      // The real IDs are those of a namespace. Evidence only needs a number that changes with each start.
+      pid: job.id,
+      countUnreadBytes: () => job.backlogBytes,
+      write: (text) => this.clock.after(INPUT_DELAY_NS, () => job.write(Buffer.from(text))),
+      terminate: () => job.signal('SIGTERM'),
+      kill: () => job.signal('SIGKILL'),
+      pause: () => setPaused(true),
+      resume: () => setPaused(false),
+      isPaused: async () => isPaused,
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.lockstep.supervisor.close()
+  }
+}
