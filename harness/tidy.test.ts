@@ -23,13 +23,13 @@ interface Source {
 const importPattern =
   /^(?:import|export)\s+(type\s+)?(?:[^'";]*?\sfrom\s+)?'([^']+)'|(?:import|require\.resolve)\('([^']+)'\)/gm
 
-const sources: readonly Source[] = [...folders, 'bench', 'scripts']
+const allSources: readonly Source[] = [...folders, 'bench', 'scripts']
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) =>
       join(folder, withForwardSlashes(path)),
     ),
   )
-  .filter((path) => /\.m?tsx?$/.test(path) && !path.startsWith('results/runs/'))
+  .filter((path) => /\.(m?tsx?|[ch]|cc)$/.test(path) && !path.startsWith('results/runs/'))
   .map((path) => {
     const text = readFileSync(join(root, path), 'utf8')
     // Strip doc comments, so that the imports in their examples are not counted.
@@ -43,6 +43,8 @@ const sources: readonly Source[] = [...folders, 'bench', 'scripts']
     })
     return { path, text, folder: path.split('/')[0]!, imports }
   })
+/** The rules on size and TODOs also apply to C. All others apply only to TypeScript. */
+const sources = allSources.filter(({ path }) => /\.m?tsx?$/.test(path))
 const product = sources.filter(({ path }) => !/\.test\.ts$|\/testing\//.test(path))
 
 const isNode = (from: string): boolean => from.startsWith('node:') || builtinModules.includes(from)
@@ -352,7 +354,7 @@ test('code that also runs in containers works on Node 18, the version in Debian 
 
 describe('size', () => {
   test('no file is longer than 400 lines', () => {
-    const long = sources
+    const long = allSources
       .map(({ path, text }) => ({ path, lines: text.split('\n').length }))
       .filter(({ path, lines }) => lines > 400 && !path.endsWith('.test.ts'))
     expect(long).toEqual([])
@@ -360,7 +362,7 @@ describe('size', () => {
 
   test('no line is longer than 140 columns, unless it is one regular expression', () => {
     const isLong = (line: string) => line.length > 140 && !/^\s*\/[^*/].*\/[a-z]*,?$/.test(line)
-    const long = sources.flatMap(({ path, text }) =>
+    const long = allSources.flatMap(({ path, text }) =>
       text.split('\n').flatMap((line, at) => (isLong(line) ? [`${path}:${at + 1}`] : [])),
     )
     expect(long).toEqual([])
@@ -374,7 +376,7 @@ describe('size', () => {
   })
 
   test('no code contains a TODO', () => {
-    const left = sources.filter(
+    const left = allSources.filter(
       ({ path, text }) => path !== 'harness/tidy.test.ts' && /\b(TODO|FIXME|XXX)\b/.test(text),
     )
     expect(left.map(({ path }) => path)).toEqual([])

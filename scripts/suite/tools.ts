@@ -1,6 +1,7 @@
 /** The programs that some tests need besides Node, and whether this machine has them. */
 import { existsSync } from 'node:fs'
 import { whyNoEngine } from '../../harness/cluster/docker/engine.ts'
+import { whyNoLockstep } from '../../harness/cluster/lockstep/environment.ts'
 import { findOnPath } from '../../harness/platform.ts'
 
 export const INSTALL_COMMAND = 'sudo bash scripts/install-test-tools.sh'
@@ -14,6 +15,7 @@ export interface MissingTool {
 
 export const findMissingTools = async (): Promise<readonly MissingTool[]> => {
   const checkFile = (path: string) => (existsSync(path) ? undefined : `${path} does not exist`)
+  const noLockstep = await whyNoLockstep()
   const tools = [
     { name: 'Docker', reason: await whyNoEngine(), files: /\.docker\.test\.ts$/ },
     {
@@ -22,6 +24,11 @@ export const findMissingTools = async (): Promise<readonly MissingTool[]> => {
       files: /\/harness\/vm\/.*\.docker\.test\.ts$/,
     },
     { name: 'Chromium', reason: checkFile('/usr/bin/chromium'), files: /\.browser\.test\.ts$/ },
+    {
+      name: 'lockstep',
+      reason: noLockstep && `--cluster lockstep ${noLockstep}`,
+      files: /\.lockstep(\.docker)?\.test\.ts$/,
+    },
     {
       name: 'Redis',
       reason: findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
