@@ -11,8 +11,8 @@ export interface ContainerlessBackend {
   /** The fault-injection abilities that a hunt uses by default, when the user names no faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
-  /** @throws EnvironmentError if this host cannot inject one of these faults */
-  requireFaults?(names: readonly string[]): void
+  /** @throws EnvironmentError if this host or this backend cannot inject one of these faults */
+  requireFaults?(names: readonly string[], backend: ClusterName): void
   /** Defaults for the parameters of a run. */
   defaults?(given: Partial<RunParameters>): Partial<RunParameters>
   createEnvironment(run: RunRecord): Environment | Promise<Environment>

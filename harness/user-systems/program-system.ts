@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs'
 import { basename, extname, resolve } from 'node:path'
 import { splitCommand } from '../../results/command-line.ts'
 import { isClient } from '../../results/report/message-lines.ts'
-import { MAX_NODES } from '../../results/run-parameters.ts'
+import { type ClusterName, MAX_NODES } from '../../results/run-parameters.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
-import { lockstepProgramEnvironment } from '../cluster/lockstep/programs.ts'
+import { lockstepProgramEnvironment, supervisedAbilities } from '../cluster/lockstep/programs.ts'
 import { readInterpreter } from '../cluster/processes/interpreter.ts'
 import { programOptions } from '../cluster/processes/options.ts'
 import { processAbilities } from '../cluster/processes/processes.ts'
@@ -41,6 +41,8 @@ export interface ProgramSystem {
 
 const DEFAULT_NODES = 5
 
+const ABILITIES = [...processAbilities, ...supervisedAbilities]
+
 /** How long a program may take to recover after the last fault. This is three times as long as Maelstrom waits. */
 const RECOVERY_MS = 30_000
 
@@ -71,11 +73,13 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     clients: { program: workload.open },
     claims: () => ({ program: workload.claim }),
   }
-  const requireFaults = (faults: readonly string[]): void =>
+  const requireFaults = (faults: readonly string[], backend: ClusterName): void => {
     refusePauses(faults, catalog, buildTopology(system, usualNodes))
+    if (backend !== 'lockstep') refuseSupervisedFaults(faults, catalog)
+  }
   const cluster: ContainerlessBackend = {
     names: ['lockstep', 'programs'],
-    abilities: processAbilities,
+    abilities: ABILITIES,
     requireFaults,
     // By default, skip process faults and duplicates: most programs keep nothing on disk, and Maelstrom never duplicates.
     usualAbilities: processAbilities.filter((one) => one !== 'processes' && one !== 'duplicate'),
@@ -86,7 +90,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
       operationTimeoutMs: 5000,
     }),
     createEnvironment: ({ cluster, seed, members, options, faults, timeLimitS }) => {
-      requireFaults(faults)
+      requireFaults(faults, cluster)
       const setUp =
         workload.setUp?.(
           members.map(({ name }) => name),
@@ -99,9 +103,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     },
   }
   const faults = new Map(
-    [...catalog.faults].filter(([, { needs }]) =>
-      needs.every((one) => processAbilities.includes(one)),
-    ),
+    [...catalog.faults].filter(([, { needs }]) => needs.every((one) => ABILITIES.includes(one))),
   )
   const file = basename(argv.findLast(isFile) ?? argv[0]!)
   return {
@@ -110,6 +112,15 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     cluster,
     catalog: { ...catalog, faults, workloads: new Map([[given.workload, workload]]) },
   }
+}
+
+/** @throws EnvironmentError if one of the faults works only on virtual time */
+const refuseSupervisedFaults = (names: readonly string[], { faults }: Catalog): void => {
+  for (const name of names)
+    if (faults.get(name)?.needs.some((need) => supervisedAbilities.includes(need)))
+      throw new EnvironmentError(
+        `fault ${name} is not available for a program in real time; it needs --cluster lockstep`,
+      )
 }
 
 /** @throws EnvironmentError on Windows, if one of the faults would freeze a node */

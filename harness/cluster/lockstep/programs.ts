@@ -1,9 +1,11 @@
 /** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../clock.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ContactMonitor, Environment } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../processes/host.ts'
 import { createProgramCluster, type ProgramRun } from '../processes/processes.ts'
+import { createLockstepClocks } from './clocks.ts'
 import { type Lockstep, lockstepEnvironment } from './environment.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 
@@ -13,6 +15,9 @@ import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-
  */
 const INPUT_DELAY_NS = 100_000
 
+/** The abilities that a program has on virtual time, and lacks in real time. */
+export const supervisedAbilities: readonly Ability[] = ['clock']
+
 /** @throws EnvironmentError if this host cannot run the supervisor */
 export const lockstepProgramEnvironment = (
   program: ProgramRun,
@@ -20,12 +25,13 @@ export const lockstepProgramEnvironment = (
 ): Promise<Environment> =>
   lockstepEnvironment(
     { seed: program.seed, timeLimitS, fallback: 'programs' },
-    (lockstep, request) =>
-      createProgramCluster(
-        program,
-        request,
-        new LockstepHost(lockstep, planProgramSandbox(program.argv)),
-      ),
+    (lockstep, request) => {
+      const names = request.system.members(request.nodes).map(({ name }) => name)
+      const host = new LockstepHost(lockstep, planProgramSandbox(program.argv), names)
+      const cluster = createProgramCluster(program, request, host)
+      const nodes = { ...lockstep, names, processes: cluster.processes! }
+      return { ...cluster, clocks: createLockstepClocks(nodes) }
+    },
   )
 
 class LockstepHost implements ProgramHost {
@@ -36,6 +42,7 @@ class LockstepHost implements ProgramHost {
   constructor(
     private readonly lockstep: Lockstep,
     private readonly sandbox: ProgramSandbox,
+    private readonly names: readonly string[],
   ) {
     this.clock = lockstep.clock
     this.contact = lockstep.contact
@@ -58,7 +65,12 @@ class LockstepHost implements ProgramHost {
     const { argv, env, folder } = this.sandbox
     const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
     const job = this.lockstep.supervisor.startJob(
-      { node: 0, argv, env: { ...env, SCHISM_DATA: `${DATA_FOLDER}/${node}` }, folder },
+      {
+        node: this.names.indexOf(node),
+        argv,
+        env: { ...env, SCHISM_DATA: `${DATA_FOLDER}/${node}` },
+        folder,
+      },
       {
         onOutput: (fd, bytes) =>
           (fd === 1 ? listener.onOutput : listener.onErrorOutput)(decoders[fd].write(bytes)),

@@ -47,6 +47,8 @@ export interface SupervisedJob {
 /** The numbers of a message; missing ones are 0. */
 type Numbers = readonly [number?, number?, number?]
 
+type Answer = readonly [number, number]
+
 const SPIN_LIMIT_MS = 10_000
 /** Where the supervisor mounts the root folder of the jobs. */
 const SANDBOX = '/sys'
@@ -68,6 +70,7 @@ export class Supervisor implements Companion {
   private readonly child: ChildProcessWithoutNullStreams
   private readonly closed: Promise<void>
   private readonly jobs = new Map<number, { listener: JobListener; backlogBytes: number }>()
+  private readonly questions: ((answer: Answer) => void)[] = []
   private startedJobs = 0
   private commands: Buffer[] = []
   private received: Buffer = NO_BYTES
@@ -149,7 +152,14 @@ export class Supervisor implements Companion {
     }
   }
 
+  /** Sends a command that has an answer. No thread runs meanwhile. */
+  ask(name: string, numbers: Numbers): Promise<Answer> {
+    this.send(name, numbers)
+    return new Promise((resolve) => this.questions.push(resolve))
+  }
+
   runUntil(ns: number): Promise<void> | undefined {
+    if (this.questions.length > 0) return this.run(this.time)
     const hasWork = this.commands.length > 0 || this.nextWake < ns
     return ns > this.time && hasWork ? this.run(ns) : undefined
   }
@@ -165,7 +175,7 @@ export class Supervisor implements Companion {
   }
 
   /** Queues a command. It goes out with the next `run`. */
-  private send(name: string, [a = 0, b = 0, c = 0]: Numbers, bytes: Buffer = NO_BYTES): void {
+  send(name: string, [a = 0, b = 0, c = 0]: Numbers, bytes: Buffer = NO_BYTES): void {
     if (this.time < this.scheduler.now()) {
       this.time = this.scheduler.now()
       this.send('advance', [this.time])
@@ -208,6 +218,11 @@ export class Supervisor implements Companion {
       this.digest = bytes.toString()
       this.waiter!.resolve()
       this.waiter = undefined
+      return
+    }
+    if (name === 'answer') {
+      const resolve = this.questions.shift()!
+      this.scheduler.after(time - this.scheduler.now(), () => resolve([a, b]))
       return
     }
     const job = this.jobs.get(a)!

@@ -9,6 +9,7 @@ import type { Random } from '../../plugin/random.ts'
 import type { MessageLog } from '../message-log.ts'
 import { SimDisk } from './disk.ts'
 import type { Scheduler } from './scheduler.ts'
+import { sumSkewsMs } from './skews.ts'
 
 export interface NodeContext {
   readonly scheduler: Scheduler
@@ -137,15 +138,7 @@ export class SimNode {
 
   /** How far the wall clock is ahead. */
   offsetMs(): number {
-    const now = this.context.scheduler.now()
-    let offset = 0
-    for (const { skew, since } of this.skews.values()) {
-      const passedMs = (now - since) / 1e6
-      if (skew.kind === 'jump') offset += skew.ms
-      else if (skew.kind === 'drift') offset += (passedMs * skew.ppm) / 1e6
-      else if (Math.floor(passedMs / skew.periodMs) % 2 === 0) offset += skew.ms
-    }
-    return offset
+    return sumSkewsMs(this.skews.values(), this.context.scheduler.now())
   }
 
   private world(): World {

@@ -94,7 +94,7 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
   const { planFile, options } = request
   findScheduleSource(planFile, parameters)
   const cluster = await chooseCluster(found, asked, () => true)
-  found.cluster?.requireFaults?.(parameters.faults ?? [])
+  found.cluster?.requireFaults?.(parameters.faults ?? [], cluster)
   const name = workload && resolveWorkloadName(workload, found.catalog)
   return {
     ...found.spec,

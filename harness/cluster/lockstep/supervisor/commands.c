@@ -9,6 +9,9 @@
  *   signal JOB SIGNAL       to all its processes
  *   pause JOB IS_PAUSED
  *   clock NODE OFFSET
+ *   drift NODE RATE         the wall clock gains RATE ns in 2^32 ns
+ *   strobe NODE OFFSET PERIOD
+ *   read-clock NODE         a question: how far is the wall clock ahead?
  *   seed SEED               the scheduler draws from this seed from now on
  *   advance TIME            sets the clock forward, to a time before which no thread can run
  *   run LIMIT               runs until that time, or until a job has printed to its standard output or ended
@@ -18,6 +21,7 @@
  *   backlog JOB SIZE        how much input waits for room in the pipe
  *   stuck JOB               a sentence that says why the job cannot go on; an `exit` follows
  *   exit JOB CODE           a negative code is the signal that killed the job
+ *   answer A B              to the oldest open question
  *   done NEXT STEPS         the answer to `run`, with the digest so far; no thread runs before NEXT unless a command wakes it
  */
 #include "supervisor.h"
@@ -40,6 +44,8 @@ void send_event(const char *name, long a, long b, const void *data, size_t size)
   /* A job that floods its log must not fill the supervisor's memory. */
   if (events.size > MAX_WAITING_EVENTS) pause_after_turn();
 }
+
+void send_answer(long a, long b) { send_event("answer", a, b, NULL, 0); }
 
 static void flush_events(void) {
   for (size_t sent = 0; sent < events.size;) {
@@ -122,7 +128,10 @@ static void execute(const Command *command) {
     if (job) job->is_paused = command->b;
   } else if (is(command, "start")) start(command);
   else if (is(command, "bind")) bind_path(command);
-  else if (is(command, "clock")) find_node(command->a)->clock_offset = command->b;
+  else if (is(command, "clock")) set_clock_offset(find_node(command->a), command->b);
+  else if (is(command, "drift")) set_clock_drift(find_node(command->a), command->b);
+  else if (is(command, "strobe")) set_clock_strobe(find_node(command->a), command->b, command->c);
+  else if (is(command, "read-clock")) send_answer(measure_clock_offset(find_node(command->a)), 0);
   else if (is(command, "seed")) schedule_random = command->a;
   else fail("unknown command: %s", command->name);
 }

@@ -51,9 +51,16 @@ typedef struct {
   size_t size;
 } Bytes;
 
+/* The error of a wall clock. */
+typedef struct {
+  long offset;                       /* how far it is ahead */
+  long drift_rate, drift_start;      /* as in `ClockPage` */
+  long strobe_offset, strobe_period; /* it is that much further ahead in every other period */
+} Skew;
+
 /* A machine of the cluster. */
 typedef struct {
-  long clock_offset; /* how far its wall clock is ahead */
+  Skew skew;
 } Node;
 
 /* A command that schism has started, with all its descendants. It ends when its first process ends, as a container does. */
@@ -146,6 +153,7 @@ static inline long now(void) { return clock_page->now; }
 
 /* commands.c */
 void serve_commands(void);
+void send_answer(long a, long b);
 void send_event(const char *name, long a, long b, const void *data, size_t size);
 
 /* jobs.c */
@@ -235,8 +243,14 @@ long read_duration(const Thread *thread, long address, long fraction_unit);
 void write_duration(const Thread *thread, long address, long ns, long fraction_unit);
 long deadline_after(const Thread *thread, long duration);
 long deadline_at(clockid_t clock, long time);
-void select_node_clock(const Node *node);
 bool emulate_rdtsc(Thread *thread);
+
+/* skew.c */
+void select_node_clock(const Node *node);
+void set_clock_offset(Node *node, long offset);
+void set_clock_drift(Node *node, long rate);
+void set_clock_strobe(Node *node, long offset, long period);
+long measure_clock_offset(const Node *node);
 
 /* timers.c */
 Handler handle_alarm, handle_itimer, handle_timer_create, handle_timer_delete, handle_timer_time,

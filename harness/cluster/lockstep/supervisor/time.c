@@ -1,16 +1,9 @@
 /* Reading the clock and sleeping. Most readings go through guest/vdso.c, and never reach this file. */
 #include "supervisor.h"
 
-/* 2030-01-01T00:00:00Z. It is in the future, so that the files of the host look older than the run. */
-#define WALL_AT_START (1893456000 * SECOND)
-
 /* Sleeps end late, as they do on a real machine. Without that, the monitor thread of Go would cause half of all steps. */
 #define MIN_OVERSLEEP (50 * MICROSECOND)
 #define MAX_OVERSLEEP (2 * MILLISECOND)
-
-void select_node_clock(const Node *node) {
-  clock_page->wall_base = WALL_AT_START + node->clock_offset;
-}
 
 /* Reads a `timespec` (with unit 1) or a `timeval` (with unit 1000). */
 long read_duration(const Thread *thread, long address, long fraction_unit) {
