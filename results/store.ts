@@ -60,6 +60,9 @@ export const files = {
 /** The file that records the executed fault schedule. */
 export const EXECUTED_FILE = 'executed.json'
 
+/** The system calls of a traced run on virtual time, one per line. */
+export const TRACE_FILE = 'trace.txt'
+
 /** The plan file of a finding. A folder counts as a finding if it contains this file. */
 export const FINDING_PLAN_FILE = 'plan.json'
 

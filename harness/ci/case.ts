@@ -8,7 +8,7 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import type { RunRequest } from '../run/request.ts'
-import { chooseCluster, type ResolvedSystem } from '../user-systems/resolve.ts'
+import { chooseCluster, listClusters, type ResolvedSystem } from '../user-systems/resolve.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {
@@ -48,7 +48,8 @@ export const chooseCaseCluster = (
   prefersSimulation: boolean,
   { config, hasEngine }: CaseContext,
 ): Promise<ClusterName> => {
-  const general = config.cluster === 'auto' || system.cluster ? undefined : config.cluster
+  // One configuration may list programs and servers, so its setting applies only to the systems of its kind.
+  const general = listClusters(system).find((name) => name === config.cluster)
   return chooseCluster(system, own ?? general, () => prefersSimulation || !hasEngine)
 }
 

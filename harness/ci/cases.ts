@@ -5,9 +5,11 @@ import { basename, join } from 'node:path'
 import { type FindingPlan, findingFiles, listFindings } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { tally } from '../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Catalog } from '../catalog.ts'
+import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
 import { UsageError } from '../errors.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
@@ -124,6 +126,16 @@ const findEntrySystem = (
   return named.findLast(hasAll) ?? named.at(-1)
 }
 
+/** The backend that a finding needs in order to reproduce. Returns undefined if the configuration may choose. */
+const findOwnCluster = async ({
+  machine,
+  cluster,
+}: FindingPlan): Promise<ClusterName | undefined> => {
+  if (machine !== undefined) return 'vm'
+  if (cluster === 'lockstep') return (await whyNoLockstep()) === undefined ? cluster : undefined
+  return cluster === 'programs' ? cluster : undefined
+}
+
 /** Creates the case that replays a finding. A user-defined system is looked up by name in the configuration. */
 const makeFindingCase = async (
   folder: string,
@@ -146,7 +158,7 @@ const makeFindingCase = async (
     ...findingToRequest(plan, catalog),
     ...spec,
     planFile,
-    cluster: await chooseCaseCluster(system, plan.machine && 'vm', isSimulated, context),
+    cluster: await chooseCaseCluster(system, await findOwnCluster(plan), isSimulated, context),
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
   const run = planRun(request, catalog)

@@ -11,7 +11,7 @@ import type { Case } from './case.ts'
 import { concludeCase } from './case-record.ts'
 
 /** Number of seeds to try for a finding, including its own. In the virtual machine each run takes 15 s or more. */
-const SEEDS = { inMemory: 48, machine: 8 }
+const SEEDS = { inMemory: 48, machine: 8, lockstep: 8 }
 
 export const runCase = async (
   one: Case,
@@ -45,6 +45,8 @@ export const runCase = async (
  */
 const countSeeds = ({ run, finding }: Case, own: RunResult): number => {
   if (backends[run.cluster].isInMemory) return SEEDS.inMemory
+  // Any change to the program moves its schedule, and a run is cheap.
+  if (run.cluster === 'lockstep') return SEEDS.lockstep
   const changed = listChangedInputs(finding?.machine?.inputs, own.run?.machine?.inputs)
   return changed.length > 0 ? SEEDS.machine : 1
 }

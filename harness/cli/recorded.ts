@@ -2,6 +2,9 @@
 
 import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { testsProgram } from '../../results/user-system.ts'
+import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
 import { whyNotLinuxOnX64 } from '../platform.ts'
 import { findRunArgument } from '../replay/find-run.ts'
 import {
@@ -46,6 +49,14 @@ export const recordedRunOptions = {
   ...storeOption,
 } as const
 
+/** Says why this host cannot execute the run on its exact backend. Returns undefined if it can. */
+const findObstacle = async ({ cluster }: RunRecord): Promise<string | undefined> => {
+  const why = cluster === 'lockstep' ? await whyNoLockstep() : whyNotLinuxOnX64()
+  if (why === undefined) return undefined
+  if (cluster === 'lockstep') return `virtual time ${why}`
+  return cluster === 'vm' ? `the deterministic machine ${why}` : undefined
+}
+
 /** Loads the run that the command names, and its system. @throws UsageError, StoreError */
 export const openRecordedRun = async (
   command: string,
@@ -65,14 +76,14 @@ export const openRecordedRun = async (
   const load = (cluster: ReplayOverrides['cluster']) =>
     loadRecordedRun(found, { ...changes, cluster, options: parsePlugInOptions(args) }, named)
   let recorded = await load(changes.cluster)
-  // A queue worker may be able to run the virtual machine even if this host cannot.
+  // A queue worker may be able to run the recorded backend even if this host cannot.
   const isChosen = changes.cluster !== undefined || args.queue !== undefined
-  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? whyNotLinuxOnX64() : undefined
+  const obstacle = isChosen ? undefined : await findObstacle(recorded.run)
   if (obstacle !== undefined) {
-    warn(
-      `${args.run}: the deterministic machine ${obstacle}; using containers, which do not repeat a run exactly`,
-    )
-    recorded = await load('docker')
+    const isProgram = testsProgram(recorded.run)
+    const other = isProgram ? 'real time, which does' : 'containers, which do'
+    warn(`${args.run}: ${obstacle}; using ${other} not repeat a run exactly`)
+    recorded = await load(isProgram ? 'programs' : 'docker')
   }
   for (const line of recorded.differences) warn(`${args.run}: ${line}`)
   return recorded

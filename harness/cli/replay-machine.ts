@@ -1,4 +1,4 @@
-/** Modes of `schism replay` that need the deterministic virtual machine: pausing a run to inspect it, and branching from it. */
+/** Modes of `schism replay` that need exact runs: pausing the virtual machine to inspect it, and branching from a run. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BRANCHES_FILE, type BranchesRecord, describeBranches } from '../../results/machine.ts'
@@ -25,26 +25,27 @@ export const machineOptions = {
   'stop-at': {
     type: 'text',
     summary:
-      'in the vm: stop and open a shell at a time (8.06s), an event (event:12) or a log line (log:PATTERN)',
+      'in the vm or lockstep: stop and open a shell at a time (8.06s), an event (event:12) or a log line (log:PATTERN)',
   },
   exec: { type: 'text', summary: 'with --stop-at: run this command instead of a shell' },
   gdb: {
     type: 'integer',
     min: 1,
     max: 65_535,
-    summary: "with --stop-at: open QEMU's gdb stub on this port of 127.0.0.1",
+    summary: "with --stop-at in the vm: open QEMU's gdb stub on this port of 127.0.0.1",
   },
   branch: {
     type: 'flag',
-    summary: 'in the vm: find when the violation became inevitable, and plot it in the report',
+    summary:
+      'in the vm or lockstep: find when the violation became inevitable, and plot it in the report',
   },
 } as const satisfies CommandOptions
 
-type MachineArguments = Arguments<
+export type MachineArguments = Arguments<
   typeof machineOptions & typeof checkOptions & typeof repetitionOptions
 >
 
-interface Replay {
+export interface Replay {
   readonly recorded: RecordedRun
   readonly execution: Executors
   readonly progress: Progress
@@ -55,7 +56,7 @@ export const parseStop = (args: MachineArguments): StopAt | undefined =>
   args['stop-at'] === undefined ? undefined : parseStopAt(args['stop-at'])
 
 /** Executes the whole run. @throws EnvironmentError if that fails; the signal's reason */
-const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {
+export const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {
   const result = await executor.run({ spec: recorded.run, keep: 'always' }, signal)
   signal.throwIfAborted()
   if (result.verdict.outcome === 'error') throw new EnvironmentError(describeResult(result))
@@ -99,7 +100,7 @@ interface Visit extends Replay {
  */
 const stopRun = async (visit: Visit, known: string): Promise<Conclusion | undefined> => {
   const { recorded, executor, stop, command, gdbPort, progress, signal } = visit
-  const { says, ...requests } = findStop(stop, known)
+  const { says, atNs: _, ...requests } = findStop(stop, known)
   const ended = new AbortController()
   let isOutdated = false
   const onChangedInputs = (): void => {

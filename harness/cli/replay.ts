@@ -1,6 +1,6 @@
 /**
- * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine it can also stop the run, or
- * branch from it.
+ * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine and under the supervisor, it
+ * can also stop the run, or branch from it.
  */
 import { UsageError } from '../errors.ts'
 import { withExecutors } from '../library/commands/execution.ts'
@@ -8,6 +8,7 @@ import { planReplay } from '../library/commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
+import { openLockstepShell } from './replay-lockstep.ts'
 import { machineOptions, openVmShell, parseStop, replayWithBranches } from './replay-machine.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { resolveStore, seedsOption } from './shared-options.ts'
@@ -66,19 +67,20 @@ export const replayCommand = defineCommand({
       return [await runAndReport(args, planReplay(recorded, request), context)]
     }
     const { run } = recorded
-    if (run.cluster !== 'vm') {
+    if (run.cluster !== 'vm' && run.cluster !== 'lockstep') {
       const advice = `; "schism shrink ${args.run} --cluster vm" finds the violation there`
       throw new UsageError(
-        `--${mode}: only works in the deterministic machine${run.cluster === 'docker' ? advice : ''}`,
+        `--${mode}: only works in the deterministic machine and with --cluster lockstep${run.cluster === 'docker' ? advice : ''}`,
       )
     }
+    const openShell = run.cluster === 'vm' ? openVmShell : openLockstepShell
     const session = { title: `schism replay ${run.system}`, runs: [run] }
     return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
       return [
         await (stop === undefined
           ? replayWithBranches(args, replay)
-          : openVmShell(args, replay, stop)),
+          : openShell(args, replay, stop)),
       ]
     })
   },

@@ -10,6 +10,7 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../cluster/cluster.ts'
+import type { LockstepControls } from '../cluster/lockstep/controls.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
@@ -30,6 +31,8 @@ export interface RunWatcher {
   readonly progress?: RunProgress
   /** Pauses the virtual machine for inspection, or shows the progress of its snapshot. */
   readonly machine?: MachineOptions
+  /** Stops a run on virtual time for inspection. */
+  readonly lockstep?: Pick<LockstepControls, 'stop'>
 }
 
 /** Receives the start, events and end of every run of an executor. */
@@ -56,8 +59,10 @@ export interface Job {
   readonly limits?: Partial<CheckLimits>
   /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
   readonly commit?: Commit
-  /** In the virtual machine: switches to a different timing perturbation from this moment on. */
+  /** In the virtual machine and under the supervisor: switches to a different timing perturbation from this moment on. */
   readonly branch?: NonNullable<RunControlRequests['branch']>
+  /** Under the supervisor: lists the system calls in the run's folder. */
+  readonly isTraced?: boolean
   /** What to do when a violation is found during the run. Only the local executor supports this. */
   readonly onViolation?: ViolationPolicy
 }

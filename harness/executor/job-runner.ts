@@ -6,7 +6,7 @@ import { defined } from '../../results/defined.ts'
 import { INTERRUPTION, listErrorReasons } from '../../results/outcome.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, RunSpec } from '../../results/run.ts'
-import { files, runFolder, writeAtomically } from '../../results/store.ts'
+import { files, runFolder, TRACE_FILE, writeAtomically } from '../../results/store.ts'
 import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
@@ -80,14 +80,17 @@ export class JobRunner {
     job: Job,
     planned: RunRecord,
     found: ResolvedSystem,
-    { store, limits, signal, machine, onExecuted, progress = new Progress('quiet') }: JobContext,
+    context: JobContext,
   ): Promise<Untimed> {
+    const { store, limits, signal, machine, onExecuted, progress = new Progress('quiet') } = context
     const { keep, isSearch = false, branch } = job
     const command = job.command ?? formatReplayCommand(runFolder(store, planned.id))
     const run = { ...planned, command }
+    const traceFile = job.isTraced ? join(runFolder(store, planned.id), TRACE_FILE) : undefined
     const environment = await createEnvironment(found, run, {
       containers: isSearch && run.cluster === 'docker' ? await this.reuseClusters() : undefined,
       machine: { ...machine, ...defined({ branch }) },
+      lockstep: { ...context.lockstep, ...defined({ branch, traceFile }) },
     })
     const { executed, ...result } = await runInStore({
       run,

@@ -87,7 +87,7 @@ export const renderPage = async (
   if (run === undefined) return htmlReport({ run, verdict, history })
   const logs = await readLogs(folder, run, verdict, history)
   const messages = readMessagePieces(join(folder, files.logs))
-  const exact = run.cluster === 'vm' && (await readReplays(folder))
+  const exact = ['vm', 'lockstep'].includes(run.cluster) && (await readReplays(folder))
   return htmlReport({ run, verdict, history, logs, messages, ...exact })
 }
 

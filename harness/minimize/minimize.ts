@@ -20,6 +20,7 @@ import { measureReproduction, repeatJob, reproduces } from '../executor/reproduc
 import { backends } from '../run/backends.ts'
 import { checkSchedule } from '../schedule/check.ts'
 import { buildTopology } from '../schedule/topology.ts'
+import { checkExactness, type Exactness } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
 import { machineStrategy } from './machine-passes.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
@@ -50,6 +51,8 @@ export interface MinimizedFinding extends Finding {
   readonly candidates: number
   /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
   readonly repeated?: ViolationShare
+  /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
+  readonly exactness?: Exactness
 }
 
 /** Time limit for checking a simulated candidate, ms. A candidate that takes longer to check is not simpler. */
@@ -101,6 +104,8 @@ export const minimize = async (
         isEnough: () => now() >= begun + limitMs,
         signal,
       })
+  const exactness =
+    found.run.cluster === 'lockstep' ? await checkExactness(smallest, executor, signal) : undefined
   candidates.removeFoldersExcept(smallest.result.folder)
   const shrinkMs = monotonicMs() - begun
   const finding = await storeFinding({ first, smallest, shrinkMs }, options)
@@ -109,6 +114,7 @@ export const minimize = async (
   return {
     ...finding,
     candidates: candidates.count,
+    ...(exactness && { exactness }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
 }

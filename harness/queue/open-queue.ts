@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
+import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import { backends, defaultConcurrency } from '../run/backends.ts'
@@ -24,7 +25,9 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
   const support = needsEngine ? await dockerCluster.support() : []
   const noEngine = support.find(({ state }) => state === 'missing')?.says
   const qemu = wanted.includes('vm') ? await checkQemu() : undefined
+  const noLockstep = wanted.includes('lockstep') ? await whyNoLockstep() : undefined
   const reasons = {
+    lockstep: noLockstep && `the supervisor ${noLockstep}`,
     docker: noEngine,
     vm: noEngine ?? (qemu?.state === 'ok' ? undefined : qemu?.says),
   }

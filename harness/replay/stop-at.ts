@@ -51,7 +51,7 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
 export const findStop = (
   stop: StopAt,
   folder: string,
-): RunControlRequests & { readonly says: string } => {
+): RunControlRequests & { readonly says: string; readonly atNs: number } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>
     withFileError(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
@@ -64,6 +64,8 @@ export const findStop = (
     const { time, process, type, f } = parse(line)
     return {
       stopEvent: stop.event,
+      // Just after the event.
+      atNs: time + 1,
       says: `${inSeconds(time)}, event ${stop.event} (process ${process}: ${type} ${f})`,
     }
   }
@@ -71,7 +73,7 @@ export const findStop = (
     const { time: endNs = 0 } = parse(lines.at(-1) ?? '{}')
     if (stop.ns > endNs)
       throw new UsageError(`--stop-at ${stop.ns / 1e9}s: the run ends at ${inSeconds(endNs)}`)
-    return { stopNs: stop.ns, says: inSeconds(stop.ns) }
+    return { stopNs: stop.ns, atNs: stop.ns, says: inSeconds(stop.ns) }
   }
   const logs = join(folder, files.logs)
   const all = {
@@ -88,5 +90,9 @@ export const findStop = (
       `--stop-at log:${stop.log.source}: no line of the nodes' logs matches after the cluster was ready`,
     )
   const stopNs = first.at! + LOG_MARGIN_NS
-  return { stopNs, says: `${inSeconds(stopNs)}, after ${first.node} printed: ${first.text}` }
+  return {
+    stopNs,
+    atNs: stopNs,
+    says: `${inSeconds(stopNs)}, after ${first.node} printed: ${first.text}`,
+  }
 }

@@ -143,7 +143,8 @@ const formatSizes = (sizes: readonly number[]): string =>
 /** Drops `cluster` from a request if the system would use that cluster anyway, so that the printed command omits `--cluster`. */
 const withoutObviousCluster = (request: RunRequest, { program }: System): RunRequest => {
   const { cluster, ...rest } = request
-  return cluster === 'vm' || program !== undefined ? request : rest
+  const usual = testsProgram(request) ? 'lockstep' : 'docker'
+  return program === undefined && (cluster === usual || cluster === 'hosts') ? rest : request
 }
 
 /** The name of a workload that is given by its name or by its file. */

@@ -2,6 +2,7 @@
 import type { RunRecord } from '../../results/run.ts'
 import type { ClusterName, RunParameters } from '../../results/run-parameters.ts'
 import type { Environment } from '../cluster/cluster.ts'
+import type { LockstepControls } from '../cluster/lockstep/controls.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { System } from '../plugin/system.ts'
 
@@ -15,7 +16,7 @@ export interface ContainerlessBackend {
   requireFaults?(names: readonly string[], backend: ClusterName): void
   /** Defaults for the parameters of a run. */
   defaults?(given: Partial<RunParameters>): Partial<RunParameters>
-  createEnvironment(run: RunRecord): Environment | Promise<Environment>
+  createEnvironment(run: RunRecord, controls: LockstepControls): Environment | Promise<Environment>
 }
 
 export const containerlessSystemFields: Pick<System, 'image' | 'spec' | 'version'> = {

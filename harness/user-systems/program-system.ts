@@ -89,7 +89,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
       concurrency: 2 * nodes,
       operationTimeoutMs: 5000,
     }),
-    createEnvironment: ({ cluster, seed, members, options, faults, timeLimitS }) => {
+    createEnvironment: ({ cluster, seed, members, options, faults, timeLimitS }, controls) => {
       requireFaults(faults, cluster)
       const setUp =
         workload.setUp?.(
@@ -98,7 +98,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
         ) ?? []
       const program = { argv, seed, setUp, answerFields: workload.answerFields }
       return cluster === 'lockstep'
-        ? lockstepProgramEnvironment(program, timeLimitS)
+        ? lockstepProgramEnvironment(program, timeLimitS, controls)
         : realTimeProgramEnvironment(program)
     },
   }

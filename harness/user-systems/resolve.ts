@@ -13,6 +13,7 @@ import {
   requirePlugIn,
 } from '../catalog.ts'
 import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
+import type { LockstepControls } from '../cluster/lockstep/controls.ts'
 import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { kindOfDefinition } from '../define.ts'
@@ -144,6 +145,20 @@ const addToCatalog = (
 export const findSystemArgument = ({ spec }: ResolvedSystem): string =>
   formatSystem(spec.userSystem ?? spec.system)[0]!
 
+/** The backends that accept this kind of system. */
+export const listClusters = ({ cluster }: ResolvedSystem): readonly ClusterName[] =>
+  cluster?.names ?? ['docker', 'sim', 'vm']
+
+/** Returns the system's remarks, and says why it runs in real time if the user has not asked for that. */
+export const listRemarks = async (
+  { cluster, remarks }: ResolvedSystem,
+  asked: ClusterName | undefined,
+): Promise<readonly string[]> => {
+  const isDefault = asked === undefined && cluster?.names[0] === 'lockstep'
+  const why = isDefault ? await whyNoLockstep() : undefined
+  return why === undefined ? remarks : [...remarks, `running in real time: virtual time ${why}`]
+}
+
 /**
  * Chooses the backend of a run.
  * @param asked the value of `--cluster`, if given
@@ -160,8 +175,12 @@ export const chooseCluster = async (
   if (asked === undefined && cluster !== undefined) return chooseFirstWorking(cluster.names)
   if (asked === undefined) return canSimulate && (await prefersSimulation()) ? 'sim' : 'docker'
   const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
-  if (!(cluster?.names ?? ['docker', 'sim', 'vm']).includes(asked))
-    throw refuse(`cannot be combined with ${findSystemArgument(found)}`)
+  if (!listClusters(found).includes(asked))
+    throw refuse(
+      cluster === undefined
+        ? `only runs Maelstrom programs (--program); for ${spec.system}, use --cluster docker or vm`
+        : `cannot be combined with ${findSystemArgument(found)}`,
+    )
   if (asked === 'sim' && !canSimulate)
     throw refuse(
       `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,
@@ -180,6 +199,7 @@ export interface EnvironmentOptions {
   /** Provides the containers. By default, new ones are started for this run. */
   readonly containers?: Pick<ClusterKind, 'up'> | undefined
   readonly machine?: MachineOptions
+  readonly lockstep?: LockstepControls
 }
 
 /**
@@ -189,10 +209,10 @@ export interface EnvironmentOptions {
 export const createEnvironment = async (
   found: ResolvedSystem,
   run: RunRecord,
-  { containers, machine }: EnvironmentOptions = {},
+  { containers, machine, lockstep = {} }: EnvironmentOptions = {},
 ): Promise<Environment | RemoteEnvironment> => {
   await chooseCluster(found, run.cluster, () => false)
-  if (found.cluster !== undefined) return found.cluster.createEnvironment(run)
+  if (found.cluster !== undefined) return found.cluster.createEnvironment(run, lockstep)
   if (run.cluster === 'sim') return simulatedEnvironment(run)
   const { requireEngine, requireAnsweringEngine } = await import(
     '../cluster/docker/require-engine.ts'

@@ -79,6 +79,10 @@ const minimized = {
   repeated: violationShare
     .exactOptional()
     .describe('in real time: how often the minimized run showed the anomaly again'),
+  exact: z
+    .boolean()
+    .exactOptional()
+    .describe('with lockstep: whether two replays gave the same history'),
 }
 
 /** The schema of the `--json` output, by command. */

@@ -11,6 +11,7 @@ import type {
 } from '../cluster.ts'
 import { EventStorm, Scheduler } from '../sim/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
+import type { LockstepControls } from './controls.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
@@ -23,6 +24,7 @@ export interface LockstepRun {
   readonly timeLimitS: number
   /** The backend to recommend for what the supervisor cannot run. */
   readonly fallback: 'programs' | 'vm'
+  readonly controls: LockstepControls
 }
 
 /** What a cluster on virtual time gets from its environment. */
@@ -33,6 +35,8 @@ export interface Lockstep {
   readonly contact: ContactMonitor
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
   giveUp(reason: string): void
+  /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
+  onBranch(listener: (seed: number) => void): void
 }
 
 /**
@@ -41,7 +45,7 @@ export interface Lockstep {
  * @throws EnvironmentError if this host cannot run the supervisor
  */
 export const lockstepEnvironment = async (
-  { seed, timeLimitS, fallback }: LockstepRun,
+  { seed, timeLimitS, fallback, controls }: LockstepRun,
   createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
 ): Promise<Environment> => {
   const obstacle = await whyNoLockstep()
@@ -51,8 +55,11 @@ export const lockstepEnvironment = async (
   const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
   const loss = new AbortController()
   const contact = { lost: loss.signal, watch: () => () => {}, confirm: async () => {} }
-  const giveUp = (reason: string): void =>
+  const giveUp = (reason: string): void => {
+    // The other nodes would probably get stuck, too, and each would use up the watchdog's limit.
+    clock.companion = undefined
     loss.abort(new EnvironmentError(`${reason}; use --cluster ${fallback}`, 'unsupported'))
+  }
   return {
     clock,
     drive: (work) =>
@@ -62,8 +69,23 @@ export const lockstepEnvironment = async (
         throw loss.signal.reason ?? error
       }),
     up: async (request) => {
-      const supervisor = await clock.standStill(Supervisor.start(clock, { executable, seed }))
-      return createCluster({ clock, supervisor, contact, giveUp }, request)
+      const { traceFile, branch, stop } = controls
+      const options = { executable, seed, traceFile }
+      const supervisor = await clock.standStill(Supervisor.start(clock, options))
+      const { signal } = request
+      if (signal.aborted) supervisor.limitTurns(signal.reason)
+      else signal.addEventListener('abort', () => supervisor.limitTurns(signal.reason))
+      const onBranch = (listener: (seed: number) => void): void =>
+        void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
+      onBranch((other) => supervisor.reseed(other))
+      const cluster = createCluster({ clock, supervisor, contact, giveUp, onBranch }, request)
+      const visit = async (): Promise<void> => {
+        const nodes = await supervisor.release()
+        await stop?.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })
+        signal.throwIfAborted()
+      }
+      if (stop) clock.at(stop.atNs, () => clock.standStill(visit().catch((why) => loss.abort(why))))
+      return cluster
     },
   }
 }

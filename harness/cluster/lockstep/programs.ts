@@ -4,8 +4,10 @@ import type { Clock } from '../../clock.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ContactMonitor, Environment } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../processes/host.ts'
+import { explainMissingCommand } from '../processes/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../processes/processes.ts'
 import { createLockstepClocks } from './clocks.ts'
+import type { LockstepControls } from './controls.ts'
 import { type Lockstep, lockstepEnvironment } from './environment.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 
@@ -22,12 +24,18 @@ export const supervisedAbilities: readonly Ability[] = ['clock']
 export const lockstepProgramEnvironment = (
   program: ProgramRun,
   timeLimitS: number,
+  controls: LockstepControls,
 ): Promise<Environment> =>
   lockstepEnvironment(
-    { seed: program.seed, timeLimitS, fallback: 'programs' },
+    { seed: program.seed, timeLimitS, fallback: 'programs', controls },
     (lockstep, request) => {
       const names = request.system.members(request.nodes).map(({ name }) => name)
-      const host = new LockstepHost(lockstep, planProgramSandbox(program.argv), names)
+      const host = new LockstepHost(
+        lockstep,
+        planProgramSandbox(program.argv),
+        program.argv[0]!,
+        names,
+      )
       const cluster = createProgramCluster(program, request, host)
       const nodes = { ...lockstep, names, processes: cluster.processes! }
       return { ...cluster, clocks: createLockstepClocks(nodes) }
@@ -38,10 +46,14 @@ class LockstepHost implements ProgramHost {
   readonly clock: Clock
   readonly contact: ContactMonitor
   readonly facts: ProgramHost['facts']
+  readonly startHint =
+    'on virtual time, a program has no network, a private /tmp and few environment variables; if it needs more, use --cluster programs'
 
   constructor(
     private readonly lockstep: Lockstep,
     private readonly sandbox: ProgramSandbox,
+    /** The first word of the command, as the user has written it. */
+    private readonly command: string,
     private readonly names: readonly string[],
   ) {
     this.clock = lockstep.clock
@@ -57,6 +69,10 @@ class LockstepHost implements ProgramHost {
     return this.clock.after(ns, callback)
   }
 
+  onBranch(listener: (seed: number) => void): void {
+    this.lockstep.onBranch(listener)
+  }
+
   locateData(node: string): string {
     return this.lockstep.supervisor.toHostPath(`${DATA_FOLDER}/${node}`)
   }
@@ -64,16 +80,23 @@ class LockstepHost implements ProgramHost {
   start(node: string, listener: ProgramListener): ProgramProcess {
     const { argv, env, folder } = this.sandbox
     const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
+    const owner = { name: node, folder: `${DATA_FOLDER}/${node}` }
+    const onErrorOutput = (text: string): void =>
+      // The supervisor prints this line in place of the program.
+      text === `cannot run ${argv[0]}: No such file or directory\n`
+        ? listener.onStartFailure(explainMissingCommand(this.command))
+        : listener.onErrorOutput(text)
     const job = this.lockstep.supervisor.startJob(
       {
         node: this.names.indexOf(node),
         argv,
-        env: { ...env, SCHISM_DATA: `${DATA_FOLDER}/${node}` },
+        env: { ...env, SCHISM_DATA: owner.folder },
         folder,
+        owner,
       },
       {
         onOutput: (fd, bytes) =>
-          (fd === 1 ? listener.onOutput : listener.onErrorOutput)(decoders[fd].write(bytes)),
+          (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
         onStuck: (reason) => this.lockstep.giveUp(`${node} ${reason}`),
         onExit: (code, signal) => listener.onExit({ code, signal, isOutOfMemory: false }),
       },

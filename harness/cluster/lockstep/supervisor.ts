@@ -6,6 +6,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { EnvironmentError } from '../../errors.ts'
 import type { Companion, Scheduler } from '../sim/scheduler.ts'
+import type { StoppedNode } from './controls.ts'
+import { mapHostPids } from './host-pids.ts'
 
 export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
@@ -24,6 +26,8 @@ export interface JobSpec {
   readonly env: Readonly<Record<string, string>>
   /** The working folder, as a path in the sandbox. */
   readonly folder: string
+  /** The node that `replay --stop-at` lists the job under, and the folder in the sandbox with that node's files. */
+  readonly owner?: { readonly name: string; readonly folder: string }
 }
 
 /** Each method is called at the virtual time of its event. */
@@ -52,6 +56,8 @@ type Answer = readonly [number, number]
 const SPIN_LIMIT_MS = 10_000
 /** Where the supervisor mounts the root folder of the jobs. */
 const SANDBOX = '/sys'
+/** After an interrupt, a turn of the supervisor may take this long. */
+const PATIENCE_MS = 1000
 const NO_BYTES = Buffer.alloc(0)
 
 const encodeStrings = (strings: readonly string[]): Buffer =>
@@ -72,15 +78,19 @@ export class Supervisor implements Companion {
   private readonly jobs = new Map<number, { listener: JobListener; backlogBytes: number }>()
   private readonly questions: ((answer: Answer) => void)[] = []
   private startedJobs = 0
+  private readonly owners = new Map<number, NonNullable<JobSpec['owner']>>()
+  private readonly released: { readonly job: number; readonly pid: number }[] = []
   private commands: Buffer[] = []
-  private received: Buffer = NO_BYTES
+  /** The pieces of an unfinished event, and how many of its bytes have yet to come. */
+  private received: Buffer[] = []
+  private missing = 0
   private errors = ''
   /** The supervisor's clock. It lags behind while all threads sleep, and may be a few µs ahead after a turn. */
   private time = 0
   /** No thread runs before this time, unless a command wakes it. */
   private nextWake = 0
   private waiter: { resolve(): void; reject(error: Error): void } | undefined
-  private failure: EnvironmentError | undefined
+  private failure: Error | undefined
 
   private constructor(
     private readonly scheduler: Scheduler,
@@ -97,7 +107,7 @@ export class Supervisor implements Companion {
     this.closed = new Promise((resolve) => {
       this.child.on('close', (code, signal) => {
         const why = this.errors.trim() || `it ended with ${signal ?? `exit code ${code}`}`
-        this.failure = new EnvironmentError(`the supervisor failed: ${why}`)
+        this.failure ??= new EnvironmentError(`the supervisor failed: ${why}`)
         this.waiter?.reject(this.failure)
         resolve()
       })
@@ -135,10 +145,11 @@ export class Supervisor implements Companion {
     this.send('seed', [seed])
   }
 
-  startJob({ node, argv, env, folder }: JobSpec, listener: JobListener): SupervisedJob {
+  startJob({ node, argv, env, folder, owner }: JobSpec, listener: JobListener): SupervisedJob {
     const id = ++this.startedJobs
     const state = { listener, backlogBytes: 0 }
     this.jobs.set(id, state)
+    if (owner !== undefined) this.owners.set(id, owner)
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
     this.send('start', [id, node, argv.length], encodeStrings([folder, ...argv, ...variables]))
     return {
@@ -162,6 +173,36 @@ export class Supervisor implements Companion {
     if (this.questions.length > 0) return this.run(this.time)
     const hasWork = this.commands.length > 0 || this.nextWake < ns
     return ns > this.time && hasWork ? this.run(ns) : undefined
+  }
+
+  /** Stops all jobs for good, so that a debugger can attach to them. Returns the nodes that have had a job. */
+  async release(): Promise<readonly StoppedNode[]> {
+    this.scheduler.companion = undefined
+    this.send('release', [])
+    await this.run(0)
+    const hostPids = mapHostPids(this.child.pid!)
+    const folders = new Map([...this.owners.values()].map(({ name, folder }) => [name, folder]))
+    return [...folders].map(([name, folder]) => ({
+      name,
+      folder: this.toHostPath(folder),
+      pids: this.released
+        .filter(({ job }) => this.owners.get(job)?.name === name)
+        .toSorted((a, b) => a.pid - b.pid)
+        .flatMap(({ pid }) => hostPids.get(pid) ?? []),
+    }))
+  }
+
+  /** From now on, a turn that takes long fails with `reason`. Otherwise an interrupt would wait for a thread that spins. */
+  limitTurns(reason: Error): void {
+    let last = this.waiter
+    const timer = setInterval(() => {
+      if (last !== undefined && last === this.waiter) {
+        this.failure ??= reason
+        this.child.kill('SIGKILL')
+      }
+      last = this.waiter
+    }, PATIENCE_MS).unref()
+    void this.closed.then(() => clearInterval(timer))
   }
 
   /** Kills all jobs and removes the sandbox. Returns what the supervisor has printed, which is nothing if all is well. */
@@ -194,16 +235,21 @@ export class Supervisor implements Companion {
   }
 
   private receive(bytes: Buffer): void {
-    let rest = this.received.length > 0 ? Buffer.concat([this.received, bytes]) : bytes
+    this.received.push(bytes)
+    this.missing -= bytes.length
+    // Joining the pieces of a long event each time would take quadratic time.
+    if (this.missing > 0) return
+    let rest = this.received.length > 1 ? Buffer.concat(this.received) : bytes
     for (let lineEnd = rest.indexOf('\n'); lineEnd !== -1; lineEnd = rest.indexOf('\n')) {
       const [name, ...words] = rest.toString('latin1', 0, lineEnd).split(' ')
       const [a, b, c, size] = words.map(Number) as [number, number, number, number]
       const end = lineEnd + 1 + size
-      if (end > rest.length) break
+      this.missing = end - rest.length
+      if (this.missing > 0) break
       this.handleEvent(name!, [a, b, c], rest.subarray(lineEnd + 1, end))
       rest = rest.subarray(end)
     }
-    this.received = rest
+    this.received = rest.length > 0 ? [rest] : []
   }
 
   private handleEvent(
@@ -230,6 +276,7 @@ export class Supervisor implements Companion {
     const later = (callback: () => void) =>
       this.scheduler.after(time - this.scheduler.now(), callback)
     if (name === 'backlog') job.backlogBytes = b
+    else if (name === 'process') this.released.push({ job: a, pid: b })
     else if (name === 'output') later(() => listener.onOutput(b as 1 | 2, bytes))
     else if (name === 'stuck') later(() => listener.onStuck(bytes.toString()))
     else {

@@ -82,7 +82,10 @@ class ProcessCluster {
       },
       failed: (observation, message) => {
         this.hasFailed = true
-        if (this.observe === undefined) this.failure ??= new EnvironmentError(message, 'not-ready')
+        const hinted = [message, ...(host.startHint === undefined ? [] : [host.startHint])].join(
+          '; ',
+        )
+        if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
         else this.observe(observation)
         // The run is ending, so clients need not wait for replies.
         for (const conversation of this.conversations) void conversation.close()
@@ -96,6 +99,7 @@ class ProcessCluster {
       random(program.seed).fork('network'),
       host,
     )
+    host.onBranch?.((seed) => this.router.reseed(random(seed).fork('branch')))
     for (const node of this.all) void this.start(node)
   }
 

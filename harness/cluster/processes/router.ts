@@ -55,7 +55,7 @@ export class Router {
   constructor(
     private readonly nodes: ReadonlyMap<string, ProgramNode>,
     private readonly options: ProgramOptions,
-    private readonly random: Random,
+    private random: Random,
     private readonly host: Pick<ProgramHost, 'clock' | 'setAlarm' | 'readLoad'>,
   ) {
     const { clock } = host
@@ -85,6 +85,11 @@ export class Router {
       nameClient,
       send: (one) => this.deliver(one, clock.now()),
     })
+  }
+
+  /** Draws the delay and the loss of all later messages from another generator. */
+  reseed(random: Random): void {
+    this.random = random
   }
 
   /** Routes a message that a node has printed. @returns undefined or, if it is invalid, a description of what was expected */

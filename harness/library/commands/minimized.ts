@@ -7,6 +7,7 @@ export const describeMinimizedRun = ({
   report,
   record,
   repeated,
+  exactness,
   savedTo,
 }: MinimizedFinding): string =>
   [
@@ -14,11 +15,13 @@ export const describeMinimizedRun = ({
     '',
     `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
     ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
+    ...(exactness ? [exactness.message] : []),
     ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
   ].join('\n')
 
 /** Returns the fields that describe a minimized run in the `--json` output. */
 export const minimizedRunToJson = (minimized: MinimizedFinding): object => {
-  const { folder, record, verdict, candidates, savedTo, repeated } = minimized
-  return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated }
+  const { folder, record, verdict, candidates, savedTo, repeated, exactness } = minimized
+  const exact = exactness?.isExact
+  return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated, exact }
 }

@@ -15,7 +15,7 @@ import { resolveFileNames } from '../../run/own-files.ts'
 import { resolveWorkloadName } from '../../run/plan.ts'
 import { findScheduleSource } from '../../run/request.ts'
 import { hideOptions } from '../../run/secret-options.ts'
-import { chooseCluster, type ResolvedSystem } from '../../user-systems/resolve.ts'
+import { chooseCluster, listRemarks, type ResolvedSystem } from '../../user-systems/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 
@@ -62,7 +62,7 @@ export const withHunt = async <T>(
     const hunt = { ...open, ...defined({ abilities }) }
     // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
-    for (const remark of found.remarks) printLine(remark)
+    for (const remark of await listRemarks(found, request.parameters.cluster)) printLine(remark)
     return use({
       ...execution,
       hunt,

@@ -9,6 +9,7 @@ import type { Job, RunResult } from '../../executor/executor.ts'
 import { withSeeds } from '../../executor/reproduction.ts'
 import { describeDivergence } from '../../replay/divergence.ts'
 import type { RecordedRun } from '../../replay/recorded.ts'
+import { compareTraces } from '../../replay/traces.ts'
 import { backends } from '../../run/backends.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { parseSeeds } from './ranges.ts'
@@ -29,9 +30,10 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
   if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
   const run = { ...recorded.run, ...defined({ expect }) }
-  const job: Job = { spec: run, keep: 'always' }
   const count = seeds?.count ?? runs ?? 1
   const isExact = backends[run.cluster].isDeterministic && seeds === undefined
+  const isTraced = isExact && count > 1 && run.cluster === 'lockstep'
+  const job: Job = { spec: run, keep: 'always', ...(isTraced && { isTraced }) }
   return {
     command: 'replay',
     run,
@@ -62,7 +64,9 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
   const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
   const identical = ended.length - differences.length
   const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
-  const inexact: Reason = { code: 'infrastructure', message: 'the replays differ from each other' }
+  const call = compareTraces(ended.map((one) => one.folder!))
+  const message = `the replays differ from each other${call === undefined ? '' : `: ${call}`}`
+  const inexact: Reason = { code: 'infrastructure', message }
   // If the anomaly is gone, the history is bound to differ. Omit the count of identical histories, which would look like a failure.
   const isGone =
     hasHistory &&
@@ -73,6 +77,6 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
   return {
     lines: [...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []), ...differences.slice(0, 1)],
     json: { identical },
-    reasons: findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
+    reasons: call !== undefined || findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
   }
 }

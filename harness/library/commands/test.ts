@@ -7,7 +7,7 @@ import type { Job, RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
 import { makeRequest, readFinding } from '../../run/request.ts'
 import type { ViolationPolicy } from '../../run/run.ts'
-import { chooseCluster } from '../../user-systems/resolve.ts'
+import { chooseCluster, listRemarks } from '../../user-systems/resolve.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
@@ -46,7 +46,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
       yield { spec, keep: 'always', command: spec.command, ...(onViolation && { onViolation }) }
     }
   }
-  for (const remark of system.remarks) printLine(remark)
+  for (const remark of await listRemarks(system, wanted)) printLine(remark)
   return { command: 'test', run, jobs: jobs(), count, budgetMs, review: describeKept }
 }
 

@@ -13,6 +13,7 @@
  *   strobe NODE OFFSET PERIOD
  *   read-clock NODE         a question: how far is the wall clock ahead?
  *   seed SEED               the scheduler draws from this seed from now on
+ *   release                 stops all jobs for good, so that a debugger can attach
  *   advance TIME            sets the clock forward, to a time before which no thread can run
  *   run LIMIT               runs until that time, or until a job has printed to its standard output or ended
  *
@@ -22,6 +23,7 @@
  *   stuck JOB               a sentence that says why the job cannot go on; an `exit` follows
  *   exit JOB CODE           a negative code is the signal that killed the job
  *   answer A B              to the oldest open question
+ *   process JOB PID         the answer to `release`, for each process
  *   done NEXT STEPS         the answer to `run`, with the digest so far; no thread runs before NEXT unless a command wakes it
  */
 #include "supervisor.h"
@@ -133,6 +135,7 @@ static void execute(const Command *command) {
   else if (is(command, "strobe")) set_clock_strobe(find_node(command->a), command->b, command->c);
   else if (is(command, "read-clock")) send_answer(measure_clock_offset(find_node(command->a)), 0);
   else if (is(command, "seed")) schedule_random = command->a;
+  else if (is(command, "release")) release_jobs();
   else fail("unknown command: %s", command->name);
 }
 

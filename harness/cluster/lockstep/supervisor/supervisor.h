@@ -165,6 +165,9 @@ void feed_jobs(void);
 bool report_ended_jobs(void);
 void give_up(Thread *thread, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* release.c */
+void release_jobs(void);
+
 /* threads.c */
 extern Thread *threads;
 extern Process *processes;

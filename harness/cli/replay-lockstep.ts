@@ -1,0 +1,97 @@
+/** `schism replay --stop-at` on virtual time: a shell on this host, beside the files, logs and processes of the stopped nodes. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Conclusion, concludeWith, listErrorReasons, VALID } from '../../results/outcome.ts'
+import { files } from '../../results/store.ts'
+import { withTempFolder } from '../cluster/docker/temp-folder.ts'
+import type { StoppedRun } from '../cluster/lockstep/controls.ts'
+import { EnvironmentError, UsageError } from '../errors.ts'
+import { withLocalExecutor } from '../executor/local.ts'
+import { describeDivergence } from '../replay/divergence.ts'
+import { readCommand } from '../replay/shell.ts'
+import { findStop, type StopAt } from '../replay/stop-at.ts'
+import { warn } from './command.ts'
+import { type MachineArguments, type Replay, runToEnd } from './replay-machine.ts'
+import { parseCheckLimits } from './shared-options.ts'
+
+const HELP =
+  'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb"; "exit" ends the run.'
+
+/** Replays a run up to the stop point, and opens a shell there. The replay is not stored. */
+export const openLockstepShell = async (
+  args: MachineArguments,
+  replay: Replay,
+  stop: StopAt,
+): Promise<Conclusion> => {
+  if (args.gdb !== undefined)
+    throw new UsageError('--gdb: only works in the vm; here, run "gdb -x NODE/gdb" in the shell')
+  const { recorded, progress, signal } = replay
+  const command = await readCommand(args.exec)
+  return withTempFolder((store) =>
+    withLocalExecutor({ store, limits: parseCheckLimits(args) }, async (executor) => {
+      // The program may have changed since the recording, so look up the instant in a new run.
+      const whole = await runToEnd(executor, replay)
+      const { folder = '', isChanged, run } = recorded
+      const isKnown = folder !== '' && !isChanged && existsSync(join(folder, files.history))
+      const difference = isKnown ? describeDivergence(run, folder, whole) : undefined
+      if (difference !== undefined) warn(difference)
+      const { says, atNs } = findStop(stop, whole.folder)
+      const ended = new AbortController()
+      let exitCode: number | undefined
+      const visit = async (stopped: StoppedRun): Promise<void> => {
+        await fillFolder(join(store, 'stopped'), stopped)
+        progress.printLine(`stopped at ${says}`)
+        if (command === undefined) progress.printLine(HELP)
+        exitCode = await runShell(command, join(store, 'stopped'))
+        ended.abort()
+      }
+      const { verdict } = await executor.run(
+        { spec: run, keep: 'never' },
+        AbortSignal.any([signal, ended.signal]),
+        { lockstep: { stop: { atNs, visit } } },
+      )
+      signal.throwIfAborted()
+      if (exitCode === undefined)
+        throw new EnvironmentError(
+          listErrorReasons(verdict)[0]?.message ?? `the run ended before ${says}`,
+        )
+      if (command === undefined || exitCode === 0) return VALID
+      const message = `the command ended with ${exitCode}`
+      warn(message)
+      return concludeWith('undecided', message)
+    }),
+  )
+}
+
+const fillFolder = async (folder: string, { nodes, saveLogs }: StoppedRun): Promise<void> => {
+  mkdirSync(join(folder, files.logs), { recursive: true })
+  await saveLogs(join(folder, files.logs))
+  for (const { name, folder: own, pids } of nodes) {
+    mkdirSync(join(folder, name))
+    symlinkSync(own, join(folder, name, 'files'))
+    // A wrapper script starts before the program that it wraps.
+    const pid = pids.at(-1)
+    if (pid === undefined) continue
+    const script = [`set sysroot /proc/${pid}/root`, `file /proc/${pid}/exe`, `attach ${pid}`]
+    writeFileSync(join(folder, name, 'gdb'), `${script.join('\n')}\n`)
+  }
+  const readArgv = (pid: number): string =>
+    readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim()
+  const rows = nodes.flatMap(({ name, pids }) =>
+    pids.map((pid) => `${name} ${pid} ${readArgv(pid)}\n`),
+  )
+  writeFileSync(join(folder, 'processes'), rows.join(''))
+}
+
+/** Runs the command, or else an interactive shell, and returns its exit code. */
+const runShell = async (command: string | undefined, cwd: string): Promise<number> => {
+  const options = { cwd, env: { ...process.env, SCHISM_CWD: process.cwd() } }
+  const shell =
+    command === undefined
+      ? spawn(process.env.SHELL ?? '/bin/sh', ['-i'], { ...options, stdio: 'inherit' })
+      : spawn('/bin/sh', ['-c', command], { ...options, stdio: ['ignore', 'inherit', 'inherit'] })
+  const [code] = await once(shell, 'close')
+  return code ?? 1
+}

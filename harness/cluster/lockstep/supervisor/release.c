@@ -1,0 +1,16 @@
+/* Hands the jobs over to a debugger, for `schism replay --stop-at`. A thread can have only one tracer. */
+#include "supervisor.h"
+
+/* Leaves every thread stopped and untraced, and lists the processes. No job can run again. */
+void release_jobs(void) {
+  FOR_EACH(Job, job, jobs) job->is_paused = true;
+  FOR_EACH(Thread, thread, threads) {
+    if (thread->state == DEAD || thread->state == EXITED) continue;
+    /* Otherwise the kernel would run the call before it delivers the signal. */
+    if (thread->is_in_call) answer(thread, -EINTR);
+    syscall(SYS_tgkill, thread->process->pid, thread->tid, SIGSTOP);
+    ptrace(PTRACE_DETACH, thread->tid, 0, 0);
+  }
+  FOR_EACH(Process, process, processes)
+    if (!process->has_ended) send_event("process", process->job->id, process->pid, NULL, 0);
+}

@@ -1,0 +1,49 @@
+/**
+ * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any of them
+ * may read something that it does not control.
+ */
+import { rmSync } from 'node:fs'
+import { listErrorReasons } from '../../results/outcome.ts'
+import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
+import { describeDivergence } from '../replay/divergence.ts'
+import { compareTraces } from '../replay/traces.ts'
+import type { Violation } from './violation.ts'
+
+export interface Exactness {
+  readonly isExact: boolean
+  /** The line for the report. */
+  readonly message: string
+}
+
+/** Replays a violation twice, with traces, and removes the replays. Returns undefined after an interrupt. */
+export const checkExactness = async (
+  violation: Violation,
+  executor: Pick<Executor, 'run'>,
+  signal: AbortSignal,
+): Promise<Exactness | undefined> => {
+  const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
+  const replays = await Promise.all([replay(), replay()])
+  const folders = replays.flatMap(({ folder }) => folder ?? [])
+  try {
+    if (signal.aborted) return undefined
+    const difference = findDifference(violation, replays, folders)
+    return difference === undefined
+      ? { isExact: true, message: 'exact: 2 of 2 replays gave the same history, byte for byte' }
+      : { isExact: false, message: `not exact: ${difference}` }
+  } finally {
+    for (const folder of folders) rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+const findDifference = (
+  { run, result }: Violation,
+  replays: readonly RunResult[],
+  folders: readonly string[],
+): string | undefined => {
+  const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
+  if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
+  return (
+    compareTraces(folders) ??
+    replays.flatMap((one) => describeDivergence(run, result.folder!, one) ?? [])[0]
+  )
+}
