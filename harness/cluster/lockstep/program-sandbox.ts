@@ -48,6 +48,9 @@ export interface ProgramSandbox {
 
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
 
+const isLinkOutOf = (folder: string, path: string): boolean =>
+  isInside(path, folder) && isFile(path) && !isInside(realpathSync(path), realpathSync(folder))
+
 export const planProgramSandbox = (
   argv: readonly string[],
   cwd = process.cwd(),
@@ -65,14 +68,17 @@ export const planProgramSandbox = (
   const passedVariables = listNeededVariables(program, shell)
   const passed = passedVariables.map((name) => [name, shell[name]!])
   const path = reducePath(shell.PATH ?? '', argv)
+  // A relative link out of the project, as from `npm install FOLDER`, would break if it moved with the project.
+  const linked = argv.filter((word) => isLinkOutOf(project, resolve(cwd, word)))
   const mentioned = [
     ...argv,
+    ...linked.flatMap((word) => [resolve(cwd, word), realpathSync(resolve(cwd, word))]),
     folder,
     ...path,
     ...passed.flatMap(([, value]) => value!.split(delimiter)),
   ]
   return {
-    argv: argv.map(move),
+    argv: argv.map((word) => (linked.includes(word) ? resolve(cwd, word) : move(word))),
     env: {
       ...Object.fromEntries(passed),
       ...FIXED_VARIABLES,
