@@ -51,7 +51,8 @@ void enter_namespaces(void) {
     _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
   }
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL)) fail("cannot make the mounts private");
+  /* Unmounts of the host must reach this namespace. Private copies would keep the disks of containers in use. */
+  if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL)) fail("cannot detach the mounts from the host");
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
     fail("cannot mount /proc");
 }
