@@ -8,12 +8,13 @@ import { EnvironmentError, NotReady, UsageError } from '../../errors.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
+import { quoteLogs } from '../ready.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
 import { callEngine, type Engine } from './engine.ts'
 import type { RunImages } from './images.ts'
 import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
-import { quoteLogs } from './ready.ts'
+import { toStartingNode } from './ready.ts'
 import { Uploads } from './uploads.ts'
 
 /** A host of the cluster whose agent may still be starting. */
@@ -149,7 +150,7 @@ const awaitNode = async (
         ? `is not ${until} after ${DEPENDENCY_TIMEOUT_MS / 1000} s`
         : `ended with ${State.ExitCode}`
       const reason = `${name} ${what}`
-      throw new NotReady(reason, reason, await quoteLogs([node]))
+      throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }
     if (until === 'healthy' && (await isHealthy(node, spec, State.Health?.Status))) return
     await sleep(realClock(), milliseconds(pollMs), signal)
