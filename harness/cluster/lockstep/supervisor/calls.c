@@ -1,5 +1,5 @@
 /* The table of trapped system calls, and the seccomp filter that follows from it. The kernel runs all other calls unseen. */
-#include "supervisor.h"
+#include "machines.h"
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -88,6 +88,29 @@ static const Call calls[] = {
     CALL(fdatasync, handle_sync),
     CALL(syncfs, handle_sync),
     CALL(sync, handle_sync),
+
+    CALL(bind, handle_bind, always),
+    CALL(connect, handle_connect),
+    CALL(getpeername, handle_getpeername, always),
+
+    CALL(getuid, handle_get_id, always),
+    CALL(geteuid, handle_get_id, always),
+    CALL(getresuid, handle_get_id, always),
+    CALL(getgid, handle_get_id, always),
+    CALL(getegid, handle_get_id, always),
+    CALL(getresgid, handle_get_id, always),
+    CALL(getgroups, handle_get_id, always),
+    CALL(setuid, handle_set_id, always),
+    CALL(setreuid, handle_set_id, always),
+    CALL(setresuid, handle_set_id, always),
+    CALL(setgid, handle_set_id, always),
+    CALL(setregid, handle_set_id, always),
+    CALL(setresgid, handle_set_id, always),
+    CALL(setgroups, handle_set_id, always),
+    CALL(chown, handle_chown, always),
+    CALL(lchown, handle_chown, always),
+    CALL(fchown, handle_chown, always),
+    CALL(fchownat, handle_chown, always),
 
     CALL(getrandom, handle_getrandom),
     CALL(getrusage, handle_host_query),

@@ -16,6 +16,7 @@
  *   release                 stops all jobs for good, so that a debugger can attach
  *   advance TIME            sets the clock forward, to a time before which no thread can run
  *   run LIMIT               runs until that time, or until a job has printed to its standard output or ended
+ *   and those of machine-commands.c
  *
  * Events, in which C is the time:
  *   output JOB FD           the bytes that the job wrote
@@ -26,7 +27,7 @@
  *   process JOB PID         the answer to `release`, for each process
  *   done NEXT STEPS         the answer to `run`, with the digest so far; no thread runs before NEXT unless a command wakes it
  */
-#include "supervisor.h"
+#include "machines.h"
 
 #define MAX_WAITING_EVENTS (1 << 20) /* bytes */
 
@@ -85,7 +86,7 @@ static char **split_strings(Bytes bytes) {
   return strings;
 }
 
-static Node *find_node(long index) {
+Node *find_node(long index) {
   if (index < 0 || index >= MAX_NODES) fail("there is no node %ld", index);
   return &nodes[index];
 }
@@ -136,7 +137,8 @@ static void execute(const Command *command) {
   else if (is(command, "read-clock")) send_answer(measure_clock_offset(find_node(command->a)), 0);
   else if (is(command, "seed")) schedule_random = command->a;
   else if (is(command, "release")) release_jobs();
-  else fail("unknown command: %s", command->name);
+  else if (!execute_machine_command(command->name, command->a, command->b, command->c, command->bytes))
+    fail("unknown command: %s", command->name);
 }
 
 /* Returns when the standard input closes. */

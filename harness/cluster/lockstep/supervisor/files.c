@@ -4,7 +4,7 @@
  * A file that is older than the run is an input, and keeps its modification time, on which caches such as Python's depend. A
  * file that the run has changed shows the virtual time of its last write. Inodes are numbered in the order of first sight.
  */
-#include "supervisor.h"
+#include "machines.h"
 #include <search.h>
 #include <sys/sysmacros.h>
 
@@ -63,6 +63,7 @@ static void edit_stat(const Thread *thread, long address) {
   if (!peek(thread, address, &result, sizeof result)) return;
   File *file = find_file(result.st_dev, result.st_ino);
   result.st_dev = makedev(0, 1);
+  show_owner(thread, &result.st_uid, &result.st_gid);
   result.st_ino = file->shown_inode;
   result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
   poke(thread, address, &result, sizeof result);
@@ -76,6 +77,7 @@ static void edit_statx(const Thread *thread, long address) {
   struct timespec shown = find_shown_time(file, real);
   result.stx_dev_major = 0;
   result.stx_dev_minor = 1;
+  show_owner(thread, &result.stx_uid, &result.stx_gid);
   result.stx_ino = file->shown_inode;
   result.stx_mtime = (struct statx_timestamp){.tv_sec = shown.tv_sec, .tv_nsec = shown.tv_nsec};
   result.stx_atime = result.stx_btime = result.stx_ctime = result.stx_mtime;

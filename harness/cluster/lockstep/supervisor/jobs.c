@@ -1,5 +1,5 @@
 /* Starts jobs, feeds their input, and reports their end. */
-#include "supervisor.h"
+#include "machines.h"
 #include <stdarg.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
@@ -33,10 +33,10 @@ static void reset_process(void) {
   if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
 }
 
-static _Noreturn void become_job(char *const argv[], char *const env[], const char *folder) {
+static _Noreturn void become_job(Node *node, char *const argv[], char *const env[], const char *folder) {
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
   raise(SIGSTOP);
-  if (chroot(SANDBOX) || chdir(folder)) fail("cannot enter %s", folder);
+  if (chroot(enter_machine(node)) || chdir(folder)) fail("cannot enter %s", folder);
   reset_process();
   install_filter();
   /* `execvp` searches the PATH of `environ`. */
@@ -74,7 +74,7 @@ void start_job(int id, Node *node, char *const argv[], char *const env[], const 
   if (job->first_pid < 0) fail("cannot fork");
   if (job->first_pid == 0) {
     for (int fd = 0; fd < 3; fd++) dup2(standard[fd], fd);
-    become_job(argv, env, folder);
+    become_job(node, argv, env, folder);
   }
   for (int fd = 0; fd < 3; fd++) close(standard[fd]);
 

@@ -16,14 +16,14 @@
 volatile ClockPage *clock_page;
 Node nodes[MAX_NODES];
 
-static void write_text(const char *path, const char *text) {
+void write_text(const char *path, const char *text) {
   int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
   if (fd < 0 || write(fd, text, strlen(text)) < 0) fail("cannot write %s", path);
   close(fd);
 }
 
 /* Every user is root inside, so that jobs behave the same for all. */
-static void become_root(void) {
+void become_root(void) {
   char users[32], groups[32];
   snprintf(users, sizeof users, "0 %d 1", geteuid());
   snprintf(groups, sizeof groups, "0 %d 1", getegid());
@@ -57,7 +57,7 @@ void enter_namespaces(void) {
     fail("cannot mount /proc");
 }
 
-static void create_parents(const char *path) {
+void create_parents(const char *path) {
   char parent[PATH_MAX];
   for (const char *slash = path; (slash = strchr(slash + 1, '/'));) {
     snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
@@ -106,7 +106,7 @@ static void create_clock(void) {
   clock_page = (ClockPage *)(memory + VDSO_SIZE);
 }
 
-static void start_loopback(void) {
+void start_loopback(void) {
   int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
   if (ioctl(any, SIOCSIFFLAGS, &loopback)) fail("cannot start the loopback interface");

@@ -1,5 +1,5 @@
 /* Holds and wakes threads, draws the next one to run, and advances the clock when none can run. */
-#include "supervisor.h"
+#include "machines.h"
 
 uint64_t schedule_random;
 
@@ -68,6 +68,7 @@ static void wake_threads_with_ready_files(void) {
 static long wake_due_threads(void) {
   feed_jobs();
   long next = fire_timers();
+  next = earlier(next, move_packets());
   wake_threads_with_ready_files();
   FOR_EACH(Thread, thread, threads) {
     if (thread->deadline <= now()) wake(thread);

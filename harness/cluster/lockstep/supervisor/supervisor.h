@@ -61,6 +61,7 @@ typedef struct {
 /* A machine of the cluster. */
 typedef struct {
   Skew skew;
+  struct Machine *machine; /* NULL for programs, which share the sandbox (machines.h) */
 } Node;
 
 /* A command that schism has started, with all its descendants. It ends when its first process ends, as a container does. */
@@ -88,6 +89,8 @@ typedef struct Process {
   bool is_stopped; /* by SIGSTOP */
   bool has_signalfd;
   bool is_signalled; /* by the `kill` that is running */
+  uid_t user;        /* as the process believes (users.c) */
+  gid_t group;
 } Process;
 
 typedef enum {
@@ -146,12 +149,17 @@ static inline long earlier(long a, long b) { return a < b ? a : b; }
 /* sandbox.c */
 extern volatile ClockPage *clock_page;
 extern Node nodes[MAX_NODES];
+void write_text(const char *path, const char *text);
+void become_root(void);
+void create_parents(const char *path);
+void start_loopback(void);
 void enter_namespaces(void);
 void create_sandbox(void);
 void bind_into_sandbox(const char *source, const char *target);
 static inline long now(void) { return clock_page->now; }
 
 /* commands.c */
+Node *find_node(long index);
 void serve_commands(void);
 void send_answer(long a, long b);
 void send_event(const char *name, long a, long b, const void *data, size_t size);

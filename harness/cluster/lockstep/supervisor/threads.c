@@ -1,5 +1,5 @@
 /* The lists of threads and processes, and what happens when they end. All threads but the running one are stopped by ptrace. */
-#include "supervisor.h"
+#include "machines.h"
 #include <sched.h>
 
 Thread *threads;
@@ -17,6 +17,11 @@ static Process *add_process(pid_t pid, const Process *parent, Job *job) {
   Process *process = resize(NULL, sizeof *process);
   *process = (Process){.next = processes, .pid = pid, .job = job};
   process->has_signalfd = parent && parent->has_signalfd;
+  const Machine *machine = job->node->machine;
+  if (machine) {
+    process->user = parent ? parent->user : machine->user;
+    process->group = parent ? parent->group : machine->group;
+  }
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
   if (process->pidfd < 0) fail("cannot open a pidfd, which needs Linux 5.6");
   return processes = process;

@@ -1,0 +1,106 @@
+/*
+ * Machines: each is like a container, with the files of an image, a host name and a network namespace. Changes to the image's
+ * files go into the sandbox's memory, and survive restarts of the node.
+ */
+#include "machines.h"
+#include <limits.h>
+#include <sched.h>
+#include <sys/mount.h>
+
+#define MACHINES SANDBOX "/schism/machines"
+
+/* Makes absolute paths, and the image's symbolic links, refer to the machine. Relative paths still start at the host's root. */
+static void look_into(const Machine *machine) {
+  if (chdir("/") || chroot(machine->root)) fail("cannot enter %s", machine->root);
+}
+
+static void look_back(void) {
+  if (chroot(".")) fail("cannot leave a machine");
+}
+
+void mount_into_machine(const Node *node, const char *source, const char *target) {
+  struct stat file;
+  if (stat(source, &file)) fail("cannot find %s", source);
+  char *resolved = realpath(source, NULL);
+  look_into(node->machine);
+  create_parents(target);
+  if (S_ISDIR(file.st_mode)) mkdir(target, 0755);
+  else mknod(target, S_IFREG | 0644, 0);
+  if (mount(resolved + 1, target, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", target);
+  look_back();
+  free(resolved);
+}
+
+void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content) {
+  look_into(node->machine);
+  create_parents(path);
+  int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+  if (fd < 0 || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
+    fail("cannot write %s", path);
+  close(fd);
+  look_back();
+}
+
+static void mount_root(Node *node, const char *image) {
+  char folder[48], options[64];
+  snprintf(folder, sizeof folder, MACHINES "/%d/", (int)(node - nodes));
+  snprintf(node->machine->root, sizeof node->machine->root, "%sroot", folder);
+  create_parents(folder);
+  /* The image is named by a descriptor, because its path may contain the separators of mount options. */
+  int lower = open(image, O_PATH | O_CLOEXEC);
+  snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work", lower);
+  if (lower < 0 || chdir(folder) || mkdir("up", 0755) || mkdir("work", 0755) ||
+      mkdir("root", 0755) || mount("image", "root", "overlay", 0, options))
+    fail("cannot mount an overlay file system, which needs Linux 5.11");
+  close(lower);
+
+  mount_into_machine(node, SANDBOX "/dev", "/dev");
+  mount_into_machine(node, SANDBOX "/proc", "/proc");
+  mount_into_machine(node, SANDBOX "/sys", "/sys");
+  look_into(node->machine);
+  if (mount("shm", "/dev/shm", "tmpfs", 0, "size=1g")) fail("cannot mount /dev/shm");
+  look_back();
+}
+
+/* With an empty `image`, the machine has the sandbox's own files. */
+void create_machine(Node *node, const char *hostname, const char *image, uid_t user, gid_t group) {
+  Machine *machine = node->machine = resize(NULL, sizeof *machine);
+  *machine = (Machine){.root = SANDBOX, .user = user, .group = group};
+  snprintf(machine->hostname, sizeof machine->hostname, "%s", hostname);
+  if (*image) mount_root(node, image);
+  create_network(node);
+}
+
+/* Called in a new job. Returns the folder that must become its root. */
+const char *enter_machine(const Node *node) {
+  const Machine *machine = node->machine;
+  if (!machine) return SANDBOX;
+  if (setns(machine->network, CLONE_NEWNET)) fail("cannot enter a network namespace");
+  /* In a user namespace of its own, a server has no privileges over the host even if schism has. */
+  become_root();
+  if (unshare(CLONE_NEWUTS) || sethostname(machine->hostname, strlen(machine->hostname)))
+    fail("cannot set the host name");
+  return machine->root;
+}
+
+/* Answers with the ID of the first process, and with one line "PID IS_STOPPED COMMAND" for each process. */
+void list_processes(const Job *job) {
+  Bytes text = {0};
+  FOR_EACH(Process, process, processes) {
+    if (process->job != job || process->has_ended) continue;
+    char line[4096];
+    size_t size = sprintf(line, "%d %d ", process->pid, process->is_stopped);
+    size += read_text(line + size, sizeof line - size, "/proc/%d/cmdline", process->pid);
+    for (size_t i = 0; i < size; i++)
+      if (line[i] == 0 || line[i] == '\n') line[i] = ' ';
+    line[size] = '\n';
+    append(&text, line, size + 1);
+  }
+  send_event("answer", job ? job->first_pid : 0, job && job->is_paused, text.data, text.size);
+  free(text.data);
+}
+
+void signal_process(pid_t pid, int signal) {
+  FOR_EACH(Process, process, processes)
+    if (process->pid == pid && !process->has_ended) send_signal(process, signal);
+}
