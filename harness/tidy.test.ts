@@ -143,6 +143,7 @@ const floors = [
   'judge',
   'run',
   'vm',
+  'servers',
   'compose',
   'user-systems',
   'executor',

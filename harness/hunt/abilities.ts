@@ -8,6 +8,7 @@ import { EnvironmentError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import type { Member } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
+import { requireAbilities, serverAbilities } from '../servers/support.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 
 /**
@@ -26,6 +27,11 @@ export const findAbilities = async (
   ofWorkers?: readonly string[],
 ): Promise<readonly string[]> => {
   if (own !== undefined) return faults !== undefined ? own.abilities : own.usualAbilities
+  if (cluster === 'lockstep') {
+    const needsOf = (name: string) => catalog.faults.get(name)?.needs ?? []
+    requireAbilities(Object.fromEntries((faults ?? []).map((name) => [name, needsOf(name)])))
+    return serverAbilities
+  }
   const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support(context)
   for (const line of describeSkippedFaults(support, catalog, faults)) context.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))

@@ -111,10 +111,10 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
  * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because these
  * often cause the other anomalies, and reports headline the first anomaly.
  */
-export const withRunCheckers = (
-  { schedule, lenientFaults, cluster }: RunRecord,
-  own: Checkers,
-): Checkers => {
+export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
+  const { schedule, lenientFaults, cluster } = run
+  const hasServers =
+    cluster === 'lockstep' ? !testsProgram(run) : cluster === 'docker' || cluster === 'vm'
   const first = {
     'run-processes': excuseOutages('exits', excuseForcedDataLoss(crashChecker)),
     'run-answers': answersChecker,
@@ -125,7 +125,7 @@ export const withRunCheckers = (
     'run-faults': createFaultEffectChecker({
       planned: schedule.episodes.length,
       isLenient: lenientFaults,
-      mustBeNoticed: cluster === 'docker' || cluster === 'vm',
+      mustBeNoticed: hasServers,
     }),
   }
   return { ...first, ...own, ...last }

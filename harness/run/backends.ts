@@ -24,6 +24,8 @@ export interface Backend {
   }
   /** Defaults that differ from those in `results/run-parameters.ts`. */
   readonly defaults?: Partial<RunParameters>
+  /** Further defaults for real systems, as opposed to programs. */
+  readonly serverDefaults?: Partial<RunParameters>
   /** The highest request rate that a hunt may choose, in operations per second. */
   readonly maxRate?: number
 }
@@ -76,6 +78,8 @@ export const backends: Readonly<Record<ClusterName, Backend>> = {
     cost: { overheadMs: 1000, speed: 5 },
     deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
     hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
+    // Each operation stops a server about a hundred times, so a busy cluster is slower than real time.
+    serverDefaults: { rate: 50 },
   },
   programs,
   hosts: { ...docker, label: 'tests of hosts', cost: programs.cost },

@@ -73,6 +73,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     seed: seed ?? randomInt(MAX_SEED),
     ...system.cluster?.defaults?.(parameters),
     ...backends[cluster].defaults,
+    ...(system.cluster === undefined && backends[cluster].serverDefaults),
     ...(schedule !== undefined && { faults: [] }),
     ...replayed,
     ...resolveFileNames(parameters, catalog),

@@ -330,7 +330,7 @@ export class TestRun {
     const serving = listServingNodes(cluster)
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
     // The cast is safe because the client is looked up by the workload's data type.
-    const open = this.system.clients[workload.client] as OpenClient
+    const open = (cluster.clients ?? this.system.clients)[workload.client] as OpenClient
     const options = readOwnOptions(this.system, run.options)
     const timeoutMs = run.operationTimeoutMs
     const fresh = Math.max(0, ...this.interpreters.map(({ freshProcess }) => freshProcess))

@@ -26,6 +26,7 @@ import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
 import { hideVariables, revealVariables } from '../secret-references.ts'
+import { runsInLockstep } from '../servers/support.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 import { createHostsSystem } from './hosts-system.ts'
@@ -146,8 +147,13 @@ export const findSystemArgument = ({ spec }: ResolvedSystem): string =>
   formatSystem(spec.userSystem ?? spec.system)[0]!
 
 /** The backends that accept this kind of system. */
-export const listClusters = ({ cluster }: ResolvedSystem): readonly ClusterName[] =>
-  cluster?.names ?? ['docker', 'sim', 'vm']
+export const listClusters = ({ cluster, spec }: ResolvedSystem): readonly ClusterName[] =>
+  cluster?.names ?? [
+    'docker',
+    'sim',
+    'vm',
+    ...(runsInLockstep(spec) ? (['lockstep'] as const) : []),
+  ]
 
 /** Returns the system's remarks, and says why it runs in real time if the user has not asked for that. */
 export const listRemarks = async (
@@ -178,14 +184,14 @@ export const chooseCluster = async (
   if (!listClusters(found).includes(asked))
     throw refuse(
       cluster === undefined
-        ? `only runs Maelstrom programs (--program); for ${spec.system}, use --cluster docker or vm`
+        ? `cannot run ${spec.system}; use --cluster docker or vm`
         : `cannot be combined with ${findSystemArgument(found)}`,
     )
   if (asked === 'sim' && !canSimulate)
     throw refuse(
       `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,
     )
-  if (asked === 'vm' && source?.protocol === 'stdio')
+  if ((asked === 'vm' || asked === 'lockstep') && source?.protocol === 'stdio')
     throw refuse(
       'cannot be combined with --client stdio, because the machine cannot reach the host',
     )
@@ -217,6 +223,14 @@ export const createEnvironment = async (
   const { requireEngine, requireAnsweringEngine } = await import(
     '../cluster/docker/require-engine.ts'
   )
+  if (run.cluster === 'lockstep') {
+    const { lockstepServerEnvironment } = await import('../servers/environment.ts')
+    const work = [
+      lockstepServerEnvironment(found.source!, found.catalog, run, lockstep),
+      requireAnsweringEngine(),
+    ] as const
+    return (await settleAll(work))[0]
+  }
   if (run.cluster === 'vm') {
     const { machineEnvironment } = await import('../vm/machine.ts')
     const work = [machineEnvironment(found.source!, machine), requireAnsweringEngine()] as const

@@ -163,6 +163,13 @@ const requireSpace = (minBytes = NEEDED_BYTES): void => {
     )
 }
 
+/** Does not follow symbolic links, which in the files of an image may point anywhere. */
+const measureSize = (path: string): number => {
+  const found = lstatSync(path)
+  if (!found.isDirectory()) return found.blocks * 512
+  return readdirSync(path).reduce((sum, name) => sum + measureSize(join(path, name)), 0)
+}
+
 const removeLeastUsed = (): void => {
   const text = process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
   let left = bytes.parse(text)
@@ -174,7 +181,7 @@ const removeLeastUsed = (): void => {
     .map((folder) => ({ folder, usedMs: statSync(folder).mtimeMs }))
     .toSorted((a, b) => b.usedMs - a.usedMs)
   for (const { folder, usedMs } of entries) {
-    for (const file of readdirSync(folder)) left -= statSync(join(folder, file)).blocks * 512
+    left -= measureSize(folder)
     if (left < 0 && wallTime().getTime() - usedMs > IN_USE_MS)
       rmSync(folder, { recursive: true, force: true })
   }

@@ -41,13 +41,29 @@ export const listGuestFiles = async (
     )
     .filter((file) => /\.(pl|sh)$/.test(file))
     .toSorted()
+  const main = join(import.meta.dirname, `guest/main${extname(import.meta.filename)}`)
   return [
-    { name: 'schism/guest.mjs', content: await ensureBundle(writeEntry(source, catalog), waiting) },
+    { name: 'schism/guest.mjs', content: await bundleSystem(main, source, catalog, waiting) },
     ...scripts.map((file) => ({ name: `schism/${file}`, content: readFileSync(join(root, file)) })),
   ]
 }
 
-const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): string => {
+/**
+ * Returns a program that calls `runGuest` of the module `main` with the system and the catalog.
+ * @throws UsageError if a user's file cannot be bundled
+ */
+export const bundleSystem = (
+  main: string,
+  source: SystemSource,
+  catalog: Catalog,
+  waiting: WaitOptions,
+): Promise<string> => ensureBundle(writeEntry(main, source, catalog), waiting)
+
+const writeEntry = (
+  main: string,
+  { file, data, protocol }: SystemSource,
+  catalog: Catalog,
+): string => {
   const imports: string[] = []
   const load = (path: string, exportName = 'default'): string => {
     const part = `part${imports.length + 1}`
@@ -71,7 +87,6 @@ const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): s
     return `${kind}: new Map([${pairs.join()}])`
   })
   const system = load(file) + (data === undefined ? '' : `(${JSON.stringify(data)}, catalog)`)
-  const main = join(import.meta.dirname, `guest/main${extname(import.meta.filename)}`)
   return [
     `import { runGuest } from ${JSON.stringify(main)}`,
     ...imports,
@@ -170,7 +185,7 @@ const bundleGuest = async (text: string) => {
     return (await built.generate({ format: 'esm', codeSplitting: false, minify })).output[0]
   } catch (error) {
     throw new UsageError(
-      `--cluster vm: cannot bundle the system for the machine: ` +
+      `cannot bundle the system for a deterministic run: ` +
         `${stripVTControlCharacters(messageOf(error)).split('; ').slice(0, 2).join(' ')}`,
     )
   }

@@ -84,7 +84,7 @@ export const ensureSnapshot = async (request: SnapshotRequest): Promise<Snapshot
 const preparedImages = new WeakMap<System, Map<string, RunImages>>()
 
 /** Caches `prepareImages`, so that all runs of one command test the same images, even if their sources change meanwhile. */
-const prepareOnce: typeof prepareImages = async (engine, request, members) => {
+export const prepareImagesOnce: typeof prepareImages = async (engine, request, members) => {
   const { system, version, image, needs } = request
   const known = preparedImages.get(system) ?? new Map<string, RunImages>()
   preparedImages.set(system, known)
@@ -97,7 +97,7 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   const { system, systemName, nodes, version, needs = {} } = request
   const { helpers = [] } = system
   const all = [...listMembersWithSpare(request), ...helpers]
-  const prepared = await prepareOnce(engine, request, all)
+  const prepared = await prepareImagesOnce(engine, request, all)
   const images = [prepared.agent]
   const numberOf = (image: PreparedImage): number => {
     if (!images.some(({ id }) => id === image.id)) images.push(image)
@@ -121,13 +121,16 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
     imageOfVersion: Object.fromEntries(
       steps.map((one) => [one, numberOf(prepared.ofVersion(one))]),
     ),
-    images: await Promise.all(images.map((image) => readSettings(engine, image))),
+    images: await Promise.all(images.map((image) => readImageSettings(engine, image))),
   }
   return { setup, files, images }
 }
 
 /** Reads the settings of an image that affect its containers. Empty ones are dropped, because engines write them differently. */
-const readSettings = async (engine: Engine, { id, name }: PreparedImage): Promise<object> => {
+export const readImageSettings = async (
+  engine: Engine,
+  { id, name }: PreparedImage,
+): Promise<object> => {
   const { Config } = await callEngine(`inspect ${name}`, () => engine.getImage(id).inspect())
   const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
   return Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))

@@ -26,7 +26,7 @@ const SESSION_VARIABLES =
   /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/
 const MAX_SEARCHED_FILES = 200
 
-const FIXED_VARIABLES = {
+export const FIXED_VARIABLES = {
   LANG: 'C.UTF-8',
   TZ: 'UTC',
   LD_PRELOAD: '/dev/.preload.so',
@@ -103,7 +103,7 @@ const findProject = (program: string | undefined, cwd: string): string => {
 }
 
 /** Lists the host's top-level folders. Of /tmp, it lists only the entries that the command or its variables mention. */
-const listHostFolders = (mentioned: readonly string[]): readonly string[] => {
+export const listHostFolders = (mentioned: readonly string[]): readonly string[] => {
   const topLevel = readdirSync('/').filter((name) => !PRIVATE_FOLDERS.includes(name))
   const temporary = mentioned.flatMap(
     (word) => /(?:^|=)(\/(?:tmp|run)\/[^/]+)/.exec(word)?.[1] ?? [],

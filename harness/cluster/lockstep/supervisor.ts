@@ -51,17 +51,19 @@ export interface SupervisedJob {
 /** The numbers of a message; missing ones are 0. */
 type Numbers = readonly [number?, number?, number?]
 
-type Answer = readonly [number, number]
+type Answer = readonly [number, number, text: string]
 
 const SPIN_LIMIT_MS = 10_000
 /** Where the supervisor mounts the root folder of the jobs. */
-const SANDBOX = '/sys'
+export const SANDBOX = '/sys'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000
 const NO_BYTES = Buffer.alloc(0)
 
-const encodeStrings = (strings: readonly string[]): Buffer =>
+export const encodeStrings = (strings: readonly string[]): Buffer =>
   Buffer.from(strings.map((text) => `${text}\0`).join(''))
+
+export const findSignalNumber = (name: NodeJS.Signals): number => constants.signals[name]
 
 const nameSignal = (number: number): NodeJS.Signals | null =>
   (Object.entries(constants.signals).find(
@@ -158,7 +160,7 @@ export class Supervisor implements Companion {
         return state.backlogBytes
       },
       write: (bytes) => this.send('input', [id], bytes),
-      signal: (name) => this.send('signal', [id, constants.signals[name]]),
+      signal: (name) => this.send('signal', [id, findSignalNumber(name)]),
       setPaused: (isPaused) => this.send('pause', [id, Number(isPaused)]),
     }
   }
@@ -268,7 +270,7 @@ export class Supervisor implements Companion {
     }
     if (name === 'answer') {
       const resolve = this.questions.shift()!
-      this.scheduler.after(time - this.scheduler.now(), () => resolve([a, b]))
+      this.scheduler.after(time - this.scheduler.now(), () => resolve([a, b, bytes.toString()]))
       return
     }
     const job = this.jobs.get(a)!

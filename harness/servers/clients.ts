@@ -1,0 +1,83 @@
+/** Starts the job that runs a system's clients (`guest.ts`), and stands in for them outside. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import type { Lockstep } from '../cluster/lockstep/environment.ts'
+import { FIXED_VARIABLES, listHostFolders } from '../cluster/lockstep/program-sandbox.ts'
+import { encodeStrings } from '../cluster/lockstep/supervisor.ts'
+import { BrokenClient } from '../errors.ts'
+import type { Clients, OpenClient, Session } from '../plugin/client.ts'
+import type { DataType } from '../plugin/data-types.ts'
+import type { GuestMethods, HostMethods, Layout } from './guest.ts'
+import { NodeLog } from './log.ts'
+import { Rpc } from './rpc.ts'
+
+const PROGRAM = '/schism/clients.mjs'
+const QUOTED_LINES = 12
+
+export class GuestClients {
+  readonly rpc: Rpc<GuestMethods>
+  readonly log: NodeLog
+  private opened = 0
+  private readonly sessions = new WeakMap<Session, number>()
+  private readonly servedBy = new Map<number, string | undefined>()
+
+  /** @param program the bundle of the system's clients */
+  constructor(
+    { supervisor, clock, giveUp }: Lockstep,
+    program: string,
+    layout: Layout,
+    methods: Omit<HostMethods, 'servedBy'>,
+  ) {
+    const node = layout.nodes.length + layout.helpers.length
+    mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
+    writeFileSync(supervisor.toHostPath(PROGRAM), program)
+    for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
+    supervisor.send('machine', [node], encodeStrings(['clients', '']))
+    this.log = new NodeLog(clock)
+    // Without helper threads, Node makes fewer system calls, each of which costs a stop.
+    const argv = [process.execPath, '--single-threaded', PROGRAM, JSON.stringify(layout)]
+    const job = supervisor.startJob(
+      { node, argv, env: FIXED_VARIABLES, folder: '/' },
+      {
+        onOutput: (fd, bytes) =>
+          fd === 1 ? this.rpc.receive(bytes.toString('latin1')) : this.log.add(fd, bytes),
+        onStuck: (reason) => giveUp(`a client ${reason}`),
+        onExit: (code, signal) => {
+          const output = this.log.readLast(QUOTED_LINES).join('; ')
+          this.rpc.fail(new BrokenClient(`the clients ended with ${signal ?? code}: ${output}`))
+        },
+      },
+    )
+    const servedBy: HostMethods['servedBy'] = (news) =>
+      void this.servedBy.set(news.client, news.node)
+    this.rpc = new Rpc({ ...methods, servedBy }, (line) => job.write(Buffer.from(line)))
+  }
+
+  /** Returns stand-ins for the clients of a system. */
+  replace(clients: Clients): Clients {
+    const types = Object.keys(clients) as DataType[]
+    return Object.fromEntries(types.map((type) => [type, this.createOpener(type)]))
+  }
+
+  private createOpener(type: DataType): OpenClient {
+    return async ({ node, options, timeoutMs, session }) => {
+      const client = ++this.opened
+      if (session !== undefined && !this.sessions.has(session)) this.sessions.set(session, client)
+      const { safe, hasServedBy } = await this.rpc.call('open', {
+        client,
+        type,
+        node: node.name,
+        options,
+        timeoutMs,
+        session: session && this.sessions.get(session),
+      })
+      return {
+        invoke: (call, signal) => this.rpc.call('invoke', [client, call], signal),
+        close: () => this.rpc.call('close', client),
+        ...defined({ safe }),
+        ...(hasServedBy && { servedBy: () => this.servedBy.get(client) }),
+      }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * `--cluster lockstep` for real systems. Their servers run from the files of their images, and their clients in one Node
+ * process, all under the supervisor. The container engine only builds the images.
+ */
+import { extname, join } from 'node:path'
+import type { RunRecord } from '../../results/run.ts'
+import type { Catalog } from '../catalog.ts'
+import type { ClusterRequest, Environment } from '../cluster/cluster.ts'
+import { openEngine } from '../cluster/docker/engine.ts'
+import type { LockstepControls } from '../cluster/lockstep/controls.ts'
+import { lockstepEnvironment } from '../cluster/lockstep/environment.ts'
+import type { Scheduler } from '../cluster/sim/scheduler.ts'
+import { readVersions } from '../cluster/versions.ts'
+import { EnvironmentError } from '../errors.ts'
+import { bundleSystem, type SystemSource } from '../vm/guest-program.ts'
+import { prepareImagesOnce } from '../vm/snapshot.ts'
+import { type ClusterPlan, createServerCluster } from './cluster.ts'
+import { ensureImageFiles } from './image-files.ts'
+import { START } from './log.ts'
+import { addressOf, type MachinePlan } from './machine.ts'
+import { requireFaults } from './support.ts'
+
+/** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
+export const lockstepServerEnvironment = async (
+  source: SystemSource,
+  catalog: Catalog,
+  { seed, timeLimitS, schedule }: RunRecord,
+  controls: LockstepControls,
+): Promise<Environment> => {
+  requireFaults(schedule, catalog)
+  let plan: ClusterPlan
+  const environment = await lockstepEnvironment(
+    { seed, timeLimitS, fallback: 'vm', controls },
+    (lockstep, request) => createServerCluster(lockstep, request, plan),
+  )
+  const prepare = async (request: ClusterRequest): Promise<void> => {
+    const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
+    // Workloads and faults run outside, so the bundle needs none.
+    const needed = { ...catalog, workloads: new Map(), faults: new Map() }
+    const program = await bundleSystem(main, source, needed, request)
+    plan = { program, machines: await planMachines(request) }
+  }
+  return {
+    ...environment,
+    origin: START,
+    up: async (request) => {
+      await (environment.clock as Scheduler).standStill(prepare(request))
+      return environment.up(request)
+    },
+  }
+}
+
+const planMachines = async (request: ClusterRequest): Promise<readonly MachinePlan[]> => {
+  const { system, options } = request
+  const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
+  if (Object.keys(system.network?.(members).fixed ?? {}).length > 0)
+    throw new EnvironmentError(
+      '--cluster lockstep cannot give nodes fixed addresses; use --cluster vm',
+      'unsupported',
+    )
+  const engine = openEngine()
+  const images = await prepareImagesOnce(engine, request, members)
+  const versionOf = readVersions(system, members, request.version)
+  const peers = members.map((member, index) => ({
+    ...member,
+    address: addressOf(index),
+    version: versionOf(member.name),
+  }))
+  const machines: MachinePlan[] = []
+  for (const peer of peers) {
+    const spec = system.spec(peer, peers, options)
+    const files = Object.entries(spec.files ?? {}).map(
+      async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
+    )
+    const image = await ensureImageFiles(engine, images.of(peer), request)
+    machines.push({ peer, spec, image, files: await Promise.all(files) })
+  }
+  return machines
+}

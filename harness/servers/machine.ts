@@ -1,0 +1,148 @@
+/** Turns a node's specification into a machine of the supervisor (`supervisor/machines.c`), as an engine turns it into a container. */
+import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
+import { join } from 'node:path'
+import { isInside } from '../../results/platform.ts'
+import { DATA_FOLDER, FIXED_VARIABLES } from '../cluster/lockstep/program-sandbox.ts'
+import {
+  encodeStrings,
+  type JobSpec,
+  SANDBOX,
+  type Supervisor,
+} from '../cluster/lockstep/supervisor.ts'
+import { EnvironmentError } from '../errors.ts'
+import type { NodeSpec } from '../plugin/container.ts'
+import type { Peer } from '../plugin/members.ts'
+import { readTree } from '../vm/archive.ts'
+import type { ImageFiles } from './image-files.ts'
+
+export interface MachinePlan {
+  readonly peer: Peer
+  readonly spec: NodeSpec
+  /** The texts of `spec.files`. */
+  readonly files: readonly (readonly [path: string, text: string])[]
+  readonly image: ImageFiles
+}
+
+export interface Machine {
+  /** Starts the node. With another `argv`, it runs a command beside the node. */
+  readonly job: JobSpec
+  /** The node's data folder, as a path for this process. */
+  readonly dataFolder: string | undefined
+  /** The folders that must be empty at each start, as paths for this process. */
+  readonly memoryFolders: readonly string[]
+}
+
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+
+/** The address of the machine with this index, as in `supervisor/machines.h`. */
+export const addressOf = (index: number): string => `10.0.0.${index + 1}`
+
+/** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
+const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
+  const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
+  return real !== undefined && isInside(realpathSync(folder), real) ? real : undefined
+}
+
+/** Finds a row of /etc/passwd or /etc/group by its name or its number. */
+const findAccount = (
+  image: ImageFiles,
+  table: string,
+  key: string,
+): readonly string[] | undefined => {
+  const file = findInImage(image, table)
+  const rows = (file ? readFileSync(file, 'utf8') : '').split('\n').map((line) => line.split(':'))
+  const row = rows.find(([name, , id]) => name === key || id === key)
+  if (row === undefined && !/^\d+$/.test(key))
+    throw new EnvironmentError(`image ${image.name} has no ${key} in ${table}`)
+  return row
+}
+
+const findUser = ({ spec, image }: MachinePlan) => {
+  const [name, group] = (spec.user ?? image.settings.User ?? '0').split(':') as [string, string?]
+  const [, , uid = name, ownGroup = '0', , home = '/'] =
+    findAccount(image, '/etc/passwd', name) ?? []
+  const gid =
+    group === undefined ? ownGroup : (findAccount(image, '/etc/group', group)?.[2] ?? group)
+  return { uid: Number(uid), gid: Number(gid), home }
+}
+
+const formatHosts = (own: MachinePlan, all: readonly MachinePlan[]): string => {
+  const extra = (own.spec.settings?.hosts ?? []).map((line) =>
+    line.replace(/^([^:]*):(.*)/, '$2 $1'),
+  )
+  const nodes = [own, ...all.filter((other) => other !== own)].map(({ peer, spec }) => {
+    const { hostname = peer.name, aliases = [] } = spec.settings ?? {}
+    return [peer.address, ...new Set([hostname, peer.name, ...aliases])].join(' ')
+  })
+  return ['127.0.0.1 localhost', ...extra, ...nodes, ''].join('\n')
+}
+
+const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly string[] => {
+  const { Entrypoint = [], Cmd = [] } = image.settings
+  return settings?.entryPoint === 'image'
+    ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
+    : argv
+}
+
+/** @param all the machines of the cluster, in the order of their indexes */
+export const createMachine = (
+  supervisor: Supervisor,
+  plan: MachinePlan,
+  all: readonly MachinePlan[],
+): Machine => {
+  const { peer, spec, image } = plan
+  const { hostname = peer.name, volumes = [], binds = [], memoryFolders = {} } = spec.settings ?? {}
+  const node = all.indexOf(plan)
+  const { uid, gid, home } = findUser(plan)
+  supervisor.send('machine', [node, uid, gid], encodeStrings([hostname, image.folder]))
+
+  /** Shows a path of the sandbox on the machine. A new one starts as a copy of `source`. */
+  const mount = (path: string, target: string, source?: string): string => {
+    const own = supervisor.toHostPath(path)
+    if (source === undefined) mkdirSync(own, { recursive: true })
+    else if (!existsSync(own)) cpSync(source, own, { recursive: true, verbatimSymlinks: true })
+    supervisor.send('mount', [node], encodeStrings([SANDBOX + path, target]))
+    return own
+  }
+  const data = spec.dataFolder ?? Object.keys(image.settings.Volumes ?? {})[0]
+  const dataFolder = data && mount(`${DATA_FOLDER}/${peer.name}`, data, findInImage(image, data))
+  for (const { name, to } of volumes) mount(`/schism/volumes/${name}`, to, findInImage(image, to))
+  for (const [nth, { from, to }] of binds.entries())
+    mount(`/schism/binds/${node}-${nth}`, to, realpathSync(from))
+  const emptied = Object.keys(memoryFolders).map((to, nth) =>
+    mount(`/schism/memory/${node}-${nth}`, to),
+  )
+  writeFiles(supervisor, plan, all)
+
+  const imageVariables = (image.settings.Env ?? []).map((pair) => pair.split(/=(.*)/s, 2))
+  const { LANG: _, ...fixed } = FIXED_VARIABLES
+  const env = {
+    ...fixed,
+    PATH: DEFAULT_PATH,
+    HOME: home,
+    HOSTNAME: hostname,
+    ...Object.fromEntries(imageVariables),
+    ...spec.env,
+  }
+  const folder = spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/'
+  return { job: { node, argv: chooseArgv(plan), env, folder }, dataFolder, memoryFolders: emptied }
+}
+
+const writeFiles = (
+  supervisor: Supervisor,
+  plan: MachinePlan,
+  all: readonly MachinePlan[],
+): void => {
+  const write = (path: string, content: string | Buffer, mode = 0o644): void => {
+    const bytes = Buffer.concat([encodeStrings([path]), Buffer.from(content)])
+    supervisor.send('file', [all.indexOf(plan), mode], bytes)
+  }
+  const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}
+  write('/etc/hosts', formatHosts(plan, all))
+  write('/etc/hostname', `${hostname}\n`)
+  write('/etc/resolv.conf', '')
+  for (const [path, text] of plan.files) write(path, text)
+  for (const { to, text, mode } of texts) write(to, text, mode)
+  for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync(from), to)))
+    if (file.type === undefined) write(file.name, file.content, file.mode)
+}
