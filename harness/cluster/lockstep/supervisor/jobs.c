@@ -37,6 +37,8 @@ static _Noreturn void become_job(Node *node, char *const argv[], char *const env
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
   raise(SIGSTOP);
   if (chroot(enter_machine(node)) || chdir(folder)) fail("cannot enter %s", folder);
+  /* The supervisor's copies would keep the pipes and sockets of other jobs open. */
+  if (syscall(SYS_close_range, 3, ~0U, 0)) fail("cannot close descriptors, which needs Linux 5.9");
   reset_process();
   install_filter();
   /* `execvp` searches the PATH of `environ`. */

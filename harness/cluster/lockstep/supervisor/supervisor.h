@@ -31,6 +31,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* The headers of Debian 11 and Ubuntu 20.04 lack these calls. */
+#ifndef SYS_futex_waitv
+#undef SYS_close_range
+#undef SYS_pidfd_getfd
+#undef SYS_epoll_pwait2
+#define SYS_close_range 436
+#define SYS_pidfd_getfd 438
+#define SYS_epoll_pwait2 441
+#define SYS_futex_waitv 449
+#endif
+
 #define MICROSECOND 1000L
 #define MILLISECOND 1000000L
 #define NEVER (1L << 62)
