@@ -120,8 +120,7 @@ static const Call calls[] = {
     CALL(sched_getaffinity, handle_host_query),
     CALL(sched_setaffinity, handle_host_query),
 
-    /* The scheduler must know that only this thread ends, and not the process. */
-    CALL(exit, let_pass),
+    CALL(exit, handle_exit),
 };
 
 /*
@@ -132,6 +131,7 @@ static const int missing_calls[] = {
     SYS_io_uring_setup, SYS_io_setup, SYS_rseq,     SYS_epoll_pwait2, SYS_futex_waitv,
     SYS_pidfd_open,     SYS_sendmmsg, SYS_sendfile, SYS_splice,       SYS_vmsplice,
     SYS_tee,            SYS_preadv2,  SYS_pwritev2, SYS_copy_file_range, SYS_perf_event_open,
+    SYS_pidfd_send_signal,
 };
 
 /* The supervisor's child is root on the host if schism is, and these calls would set the host's clock. */

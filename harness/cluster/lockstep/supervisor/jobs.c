@@ -88,6 +88,8 @@ void start_job(int id, Node *node, char *const argv[], char *const env[], const 
 }
 
 void signal_job(Job *job, int signal) {
+  /* A process may have asked the kernel to kill it when its parent dies. */
+  FOR_EACH(Process, process, processes) process->is_killed |= process->job == job && signal == SIGKILL;
   FOR_EACH(Process, process, processes)
     if (process->job == job && !process->has_ended) send_signal(process, signal);
 }

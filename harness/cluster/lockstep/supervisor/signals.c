@@ -9,7 +9,10 @@
 
 /* Call this after a signal was sent to a process or to one of its threads. */
 void notice_signal(Process *process, int signal) {
-  if (signal == SIGKILL) return await_end(process);
+  if (signal == SIGKILL) {
+    process->is_killed = true;
+    return await_end(process);
+  }
   if (signal == SIGSTOP || signal == SIGCONT) process->is_stopped = signal == SIGSTOP;
   FOR_EACH(Thread, thread, threads) {
     if (thread->process != process) continue;
@@ -68,8 +71,19 @@ static bool is_target(const Thread *sender, const Process *process) {
     return thread && thread->process == process;
   }
   if (target > 0) return process->pid == target;
-  if (target == -1) return process != sender->process;
+  if (target == -1) return process != sender->process && process->job == sender->process->job;
   return getpgid(process->pid) == (target ? -target : getpgid(sender->tid));
+}
+
+/* In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's job, as in a container. */
+static void signal_all_others(Thread *sender, int signal) {
+  long result = -ESRCH;
+  FOR_EACH(Process, process, processes) {
+    if (!process->is_signalled) continue;
+    send_signal(process, signal);
+    result = 0;
+  }
+  answer(sender, result);
 }
 
 void handle_kill(Thread *thread) {
@@ -77,8 +91,11 @@ void handle_kill(Thread *thread) {
   int signal = argument(thread, call == SYS_tgkill || call == SYS_rt_tgsigqueueinfo ? 2 : 1);
   if (signal == 0) return;
   /* The targets are found first, because a killed process has no group. */
-  FOR_EACH(Process, process, processes)
+  FOR_EACH(Process, process, processes) {
     process->is_signalled = !process->has_ended && is_target(thread, process);
+    process->is_killed |= process->is_signalled && signal == SIGKILL;
+  }
+  if (call == SYS_kill && (pid_t)argument(thread, 0) == -1) return signal_all_others(thread, signal);
   bool was_sent = run_call(thread, thread->registers) == 0 || thread->state == DEAD;
   FOR_EACH(Process, process, processes)
     if (was_sent && process->is_signalled) notice_signal(process, signal);

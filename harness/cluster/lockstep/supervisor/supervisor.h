@@ -99,6 +99,7 @@ typedef struct Process {
   bool has_ended;
   bool is_stopped; /* by SIGSTOP */
   bool has_signalfd;
+  bool is_killed;    /* by SIGKILL from the supervisor or a job, and not from outside */
   bool is_signalled; /* by the `kill` that is running */
   uid_t user;        /* as the process believes (users.c) */
   gid_t group;
@@ -111,7 +112,7 @@ typedef enum {
   WAITS_FOR_CHILD,
   WAITS_FOR_VFORK,
   WAITS_FOR_TIME, /* or for a signal, which ends every wait but that for a vfork */
-  EXITED,         /* a main thread that has left its other threads behind */
+  EXITED,         /* a main thread that has called `exit` before the other threads */
   DEAD,
 } ThreadState;
 
@@ -194,7 +195,8 @@ Thread *add_thread(pid_t tid, Process *parent, Job *job);
 Thread *find_thread(pid_t tid);
 int await_stop(Thread *thread);
 void await_end(Process *process);
-void await_main_thread_exit(Thread *thread);
+bool has_other_threads(const Thread *thread);
+void enforce_thread_limits(Thread *thread);
 void end_vfork(pid_t child);
 void forget_dead_threads(void);
 
@@ -247,6 +249,9 @@ typedef struct {
 } Call;
 const Call *find_call(long number);
 void install_filter(void);
+
+/* threads.c */
+Handler handle_exit;
 
 /* transfer.c */
 Handler handle_read, handle_write;

@@ -1,6 +1,10 @@
 /* The lists of threads and processes, and what happens when they end. All threads but the running one are stopped by ptrace. */
 #include "machines.h"
-#include <sched.h>
+#include <sys/prctl.h>
+
+/* For each job. They protect the host from a fork bomb. */
+#define MAX_PROCESSES 500
+#define MAX_THREADS 10000
 
 Thread *threads;
 Process *processes;
@@ -32,8 +36,27 @@ Thread *add_thread(pid_t tid, Process *parent, Job *job) {
   bool is_sibling = parent && syscall(SYS_tgkill, parent->pid, tid, 0) == 0;
   Thread *thread = resize(NULL, sizeof *thread);
   *thread = (Thread){.next = threads, .tid = tid, .deadline = NEVER};
+  thread->may_have_signal = true;
   thread->process = is_sibling ? parent : add_process(tid, parent, job);
   return threads = thread;
+}
+
+/* Gives up the thread's job if it has too many threads or processes. */
+void enforce_thread_limits(Thread *thread) {
+  int thread_count = 0, process_count = 0;
+  FOR_EACH(Thread, other, threads) {
+    if (other->process->job != thread->process->job || other->state == DEAD) continue;
+    thread_count++;
+    process_count += other->tid == other->process->pid;
+  }
+  if (process_count > MAX_PROCESSES) give_up(thread, "has more than %d processes", MAX_PROCESSES);
+  else if (thread_count > MAX_THREADS) give_up(thread, "has more than %d threads", MAX_THREADS);
+}
+
+bool has_other_threads(const Thread *thread) {
+  FOR_EACH(Thread, other, threads)
+    if (other != thread && other->process == thread->process && other->state < EXITED) return true;
+  return false;
 }
 
 /* Lets the parent of a vfork go on. */
@@ -42,8 +65,17 @@ void end_vfork(pid_t child) {
     if (thread->state == WAITS_FOR_VFORK && thread->vfork_child == child) wake(thread);
 }
 
+static void mark_dead(Thread *thread) {
+  wake(thread);
+  thread->state = DEAD;
+}
+
 static void end_process(Process *process, int status) {
   process->has_ended = true;
+  /* A thread that dies inside `execve` gets no report of its own. */
+  FOR_EACH(Thread, thread, threads) if (thread->process == process) mark_dead(thread);
+  /* The kernel has released the robust mutexes of the process. */
+  wake_changed_futexes(process);
   close(process->pidfd);
   remove_timers(process, false);
   end_vfork(process->pid);
@@ -53,15 +85,20 @@ static void end_process(Process *process, int status) {
     if (other->job == process->job && !other->has_ended) notice_signal(other, SIGCHLD);
 }
 
-static void mark_dead(Thread *thread) {
-  wake(thread);
-  thread->state = DEAD;
-}
-
 /* The kernel reports the end of a main thread last, so that is the end of the process. */
 static void record_death(Thread *thread, int status) {
   mark_dead(thread);
-  if (thread->tid == thread->process->pid) end_process(thread->process, status);
+  Process *process = thread->process;
+  if (thread->tid != process->pid) return;
+  bool is_unexplained = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL && !process->is_killed &&
+                        process->job->status < 0;
+  end_process(process, status);
+  /* No replay would repeat this death, so it must not look like a crash of the program. */
+  if (!is_unexplained) return;
+  const char *reason = "was killed from outside the run, perhaps because the host ran out of memory";
+  send_event("stuck", process->job->id, 0, reason, strlen(reason));
+  /* `give_up` would wait here, and could swallow the stop of the running thread. So the job ends after this turn. */
+  process->job->status = status;
 }
 
 /* Waits until a thread stops or dies, and returns its status as from `waitpid`. Records other deaths on the way. */
@@ -97,22 +134,44 @@ void await_end(Process *process) {
   while (!process->has_ended) await_stop(find_thread(process->pid));
 }
 
-/* Waits for a main thread that exits before the other threads. `waitpid` reports nothing until they have ended, too. */
-void await_main_thread_exit(Thread *thread) {
-  char status[256];
-  while (read_text(status, sizeof status, "/proc/%d/status", thread->tid) &&
-         !strstr(status, "State:\tZ"))
-    sched_yield();
+/*
+ * A main thread that exits before the other threads stays at its call, because `pidfd_getfd` needs it alive. The supervisor
+ * clears the word on which `pthread_join` waits, as the kernel would.
+ */
+static void park_main_thread(Thread *thread) {
+  long address = 0, scratch = push_scratch(thread, &address, sizeof address);
+  Registers registers = thread->registers;
+  registers.orig_rax = SYS_prctl;
+  set_argument(&registers, 0, PR_GET_TID_ADDRESS);
+  set_argument(&registers, 1, scratch);
+  if (run_call(thread, registers) != 0 || !peek(thread, scratch, &address, sizeof address))
+    return give_up(thread, "ends its main thread first, which this kernel cannot emulate");
+  poke_zeros(thread, address, sizeof(pid_t));
   thread->state = EXITED;
+  wake_changed_futexes(thread->process);
+}
+
+void handle_exit(Thread *thread) {
+  if (!has_other_threads(thread)) {
+    /* The last thread takes a parked main thread along. */
+    Registers registers = thread->registers;
+    registers.orig_rax = SYS_exit_group;
+    ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  } else if (thread->tid == thread->process->pid) park_main_thread(thread);
+  else {
+    ptrace(PTRACE_CONT, thread->tid, 0, 0);
+    await_stop(thread);
+    /* The kernel has cleared the word on which `pthread_join` waits. */
+    wake_changed_futexes(thread->process);
+  }
 }
 
 /* Frees dead threads and ended processes. Call it only between turns, when nobody points to them. */
 void forget_dead_threads(void) {
   for (Thread **link = &threads, *thread; (thread = *link);) {
-    if (thread->state != DEAD && !thread->process->has_ended) link = &thread->next;
+    if (thread->state != DEAD) link = &thread->next;
     else {
       *link = thread->next;
-      mark_dead(thread);
       free(thread->watched);
       free(thread);
     }

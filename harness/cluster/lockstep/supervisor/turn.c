@@ -56,9 +56,10 @@ static bool enter_call(Thread *thread) {
 
 static void adopt_child(Thread *parent, bool is_vfork) {
   unsigned long tid;
-  ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid);
+  if (ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid)) return;
   await_stop(add_thread(tid, parent->process, parent->process->job));
-  if (!is_vfork) return;
+  enforce_thread_limits(parent);
+  if (!is_vfork || parent->state == DEAD) return;
   parent->state = WAITS_FOR_VFORK;
   parent->vfork_child = tid;
 }
@@ -70,25 +71,10 @@ static void receive_signal(Thread *thread, int signal) {
   else thread->signal = signal;
 }
 
-static bool has_other_threads(const Thread *thread) {
-  FOR_EACH(Thread, other, threads)
-    if (other != thread && other->process == thread->process && other->state < EXITED) return true;
-  return false;
-}
-
 /* Lets the thread run to its next stop. Returns whether it has taken a step. */
 static bool resume(Thread *thread) {
-  bool exits_alone = thread->registers.orig_rax == SYS_exit && has_other_threads(thread);
   ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
   thread->signal = 0;
-  if (exits_alone) {
-    if (thread->tid == thread->process->pid) await_main_thread_exit(thread);
-    else await_stop(thread);
-    /* The kernel has cleared the word on which `pthread_join` waits. */
-    wake_changed_futexes(thread->process);
-    return false;
-  }
-
   int status = await_stop(thread);
   if (thread->state == DEAD) return false;
   ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
