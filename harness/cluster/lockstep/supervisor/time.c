@@ -82,8 +82,8 @@ bool emulate_rdtsc(Thread *thread) {
     registers->rcx = 0;
   } else return false;
 
-  /* The counter runs at 1 GHz. A thread may be waiting for it, so time must pass. */
-  clock_page->now += MICROSECOND;
+  /* The counter runs at 1 GHz. */
+  thread->vain_polls++;
   uint64_t cycles = read_clock(CLOCK_MONOTONIC);
   registers->rax = (uint32_t)cycles;
   registers->rdx = cycles >> 32;

@@ -11,6 +11,7 @@
 #define STEP_COST MICROSECOND
 /* A thread that only reads files, such as one that polls for a file, takes a step after this many calls. */
 #define MAX_FILE_CALLS_PER_STEP 20000
+#define MAX_GAIN_BETWEEN_STOPS (2 * READINGS_PER_STEP * READING_COST)
 
 uint64_t digest = 0xcbf29ce484222325;
 long steps;
@@ -64,25 +65,43 @@ static void adopt_child(Thread *parent, bool is_vfork) {
   parent->vfork_child = tid;
 }
 
-static void receive_signal(Thread *thread, int signal) {
-  if (signal == SIGSEGV && emulate_rdtsc(thread)) return;
+/* Returns whether the signal counts as a step. */
+static bool receive_signal(Thread *thread, int signal) {
+  if (signal == SIGSEGV && emulate_rdtsc(thread)) {
+    count_step(thread, "rdtsc");
+    return true;
+  }
   /* A real stop would confuse ptrace. `notice_signal` has already taken the process out of the schedule. */
   if (signal == SIGSTOP) thread->yields = true;
   else thread->signal = signal;
+  return false;
+}
+
+/* The clock is writable, because each reading advances it. A wild pointer in one job must not change the time of all. */
+static void guard_clock(Thread *thread, ClockPage before) {
+  ClockPage after = *clock_page;
+  bool is_plausible = after.now >= before.now && after.now <= before.now + MAX_GAIN_BETWEEN_STOPS;
+  after.now = before.now;
+  after.readings = before.readings;
+  if (is_plausible && !memcmp(&after, &before, sizeof before)) return;
+  *clock_page = before;
+  give_up(thread, "has overwritten the memory that holds the virtual clock");
 }
 
 /* Lets the thread run to its next stop. Returns whether it has taken a step. */
 static bool resume(Thread *thread) {
+  ClockPage before = *clock_page;
   ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
   thread->signal = 0;
   int status = await_stop(thread);
+  guard_clock(thread, before);
   if (thread->state == DEAD) return false;
   ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
   int event = status >> 16;
   if (event == PTRACE_EVENT_SECCOMP) return enter_call(thread);
   if (event == PTRACE_EVENT_EXEC) prepare_program(thread);
   else if (event) adopt_child(thread, event == PTRACE_EVENT_VFORK);
-  else receive_signal(thread, WSTOPSIG(status));
+  else return receive_signal(thread, WSTOPSIG(status));
   return false;
 }
 

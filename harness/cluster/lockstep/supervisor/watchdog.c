@@ -6,8 +6,6 @@
 #include <sys/time.h>
 
 #define TICK_US 250000
-/* No handled call sleeps in the kernel, but a slow network file system looks the same for a while. */
-#define MAX_SLEEPING_TICKS 40
 
 long spin_limit;
 
@@ -42,7 +40,8 @@ void check_progress(Thread *thread) {
     since.step = -1;
     give_up(thread, "computed for %g s without a system call, so no other thread could run",
             (double)spin_limit / SECOND);
-  } else if (since.sleeping_ticks >= MAX_SLEEPING_TICKS) {
+  } else if (since.sleeping_ticks * TICK_US * MICROSECOND > spin_limit) {
+    /* No handled call sleeps in the kernel, but a slow network file system looks the same for a while. */
     since.step = -1;
     read_text(text, sizeof text, "/proc/%d/syscall", thread->tid);
     give_up(thread, "sleeps in system call %ld, which the supervisor does not emulate", atol(text));

@@ -8,6 +8,9 @@
 #define VDSO_SIZE 0x4000
 #define SHARED_SIZE (VDSO_SIZE + 0x1000)
 
+#define READING_COST 50 /* ns; two readings never give the same time */
+#define READINGS_PER_STEP 32
+
 /* The argument of `sched_yield` that means "I have read the clock many times". */
 #define CLOCK_WAS_READ 0x7654321L
 

@@ -3,9 +3,6 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 
-#define READING_COST 50 /* ns; two readings never give the same time */
-#define READINGS_PER_STEP 32
-
 static long read_clock(clockid_t clock) {
   volatile ClockPage *page = (ClockPage *)(VDSO_ADDRESS + VDSO_SIZE);
   /* A loop that waits for the clock must stop now and then, so that other threads get a turn. */
