@@ -25,7 +25,9 @@ static void wait_on_futex(Thread *thread, int operation) {
   thread->futex.is_shared = !(argument(thread, 1) & FUTEX_PRIVATE_FLAG);
   if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
   WaitResult result = wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
-  if (result != HELD) answer(thread, result == TIMED_OUT ? -ETIMEDOUT : -EINTR);
+  if (result == TIMED_OUT) answer(thread, -ETIMEDOUT);
+  /* After INTERRUPTED the kernel runs a wait without a timeout. It sees the signal, returns at once, and applies SA_RESTART. */
+  else if (result == INTERRUPTED && argument(thread, 3)) answer(thread, -EINTR);
 }
 
 /* A waiter that was woken to look at a signal or at the clock is still in the queue. */
@@ -63,14 +65,37 @@ static Thread *find_first_waiter(const Process *process, long address, uint32_t 
   return first;
 }
 
-static void wake_waiters(Thread *thread, int limit, uint32_t mask) {
+/* Wakes the waiters in other processes that may mean this shared word. Any mapping keeps the offset within the page. */
+static void wake_other_processes(const Process *process, long address) {
+  FOR_EACH(Thread, thread, threads) {
+    bool is_near = thread->process != process && thread->process->job == process->job;
+    if (is_queued(thread) && thread->futex.is_shared && is_near &&
+        (thread->futex.address - address) % PAGE_SIZE == 0)
+      wake_waiter(thread);
+  }
+}
+
+/* Returns how many threads of the caller's own process it has woken. */
+static int wake_at(const Thread *thread, long address, int limit, uint32_t mask) {
   int woken = 0;
   for (Thread *waiter; woken < limit; woken++) {
-    if (!(waiter = find_first_waiter(thread->process, argument(thread, 0), mask))) break;
+    if (!(waiter = find_first_waiter(thread->process, address, mask))) break;
     wake_waiter(waiter);
   }
-  if (!(argument(thread, 1) & FUTEX_PRIVATE_FLAG)) wake_changed_futexes(thread->process);
-  answer(thread, woken);
+  if (!(argument(thread, 1) & FUTEX_PRIVATE_FLAG)) wake_other_processes(thread->process, address);
+  return woken;
+}
+
+static void wake_waiters(Thread *thread, int limit, uint32_t mask) {
+  answer(thread, wake_at(thread, argument(thread, 0), limit, mask));
+}
+
+/* The kernel changes the second word. Its waiters wake even if the condition is false, as if without a cause. */
+static void wake_with_operation(Thread *thread) {
+  if (run_call(thread, thread->registers) < 0) return;
+  int first = wake_at(thread, argument(thread, 0), argument(thread, 2), FUTEX_BITSET_MATCH_ANY);
+  int second = wake_at(thread, argument(thread, 4), argument(thread, 3), FUTEX_BITSET_MATCH_ANY);
+  answer(thread, first + second);
 }
 
 void handle_futex(Thread *thread) {
@@ -80,6 +105,7 @@ void handle_futex(Thread *thread) {
   case FUTEX_WAIT_BITSET: return wait_on_futex(thread, operation);
   case FUTEX_WAKE: return wake_waiters(thread, argument(thread, 2), FUTEX_BITSET_MATCH_ANY);
   case FUTEX_WAKE_BITSET: return wake_waiters(thread, argument(thread, 2), argument(thread, 5));
+  case FUTEX_WAKE_OP: return wake_with_operation(thread);
   /* Moving waiters to another futex only saves time. Waking them all has the same effect. */
   case FUTEX_REQUEUE:
   case FUTEX_CMP_REQUEUE: return wake_waiters(thread, INT_MAX, FUTEX_BITSET_MATCH_ANY);

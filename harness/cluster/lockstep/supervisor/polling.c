@@ -40,16 +40,18 @@ static bool try_for_signalfd(Thread *thread, Timeout timeout, bool has_sets) {
 
 /* Holds the thread until a watched descriptor is ready, or completes its call. */
 static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
-  if (may_have_signalfd_input(thread) && try_for_signalfd(thread, timeout, has_sets))
+  /* A trial would run the signal's handler and then repeat the call, which must fail with EINTR instead. */
+  bool is_interrupted = has_signal(thread);
+  if (!is_interrupted && may_have_signalfd_input(thread) && try_for_signalfd(thread, timeout, has_sets))
     return wake(thread);
   long deadline = find_deadline(thread, timeout);
-  bool is_ready = poll_now(thread->watched, thread->watched_count) > 0;
+  bool is_ready = is_interrupted || poll_now(thread->watched, thread->watched_count) > 0;
   WaitResult result = is_ready ? TIMED_OUT : wait_for(thread, WAITS_FOR_FILES, deadline);
   if (result == HELD) return;
   wake(thread);
 
   /* With a number as the timeout, the kernel can run the call unchanged if it returns at once. That saves a stop. */
-  if (!timeout.fraction_unit && (is_ready || result == INTERRUPTED)) return;
+  if (!timeout.fraction_unit && is_ready) return;
   run_without_waiting(thread, timeout);
   if (timeout.fraction_unit)
     write_duration(thread, argument(thread, timeout.index), deadline - now(), timeout.fraction_unit);

@@ -90,7 +90,7 @@ static void read_from(Thread *thread, const Target *target) {
         read_proc_file(thread, target->copy))
       return;
   }
-  if (!may_block(thread, target) || is_ready(target, POLLIN)) return;
+  if (!may_block(thread, target) || is_ready(target, POLLIN) || has_signal(thread)) return;
   if (may_have_signalfd_input(thread) &&
       (run_without_blocking(thread, target) != -EAGAIN || !rewind_call(thread)))
     return;
