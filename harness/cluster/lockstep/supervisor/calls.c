@@ -57,6 +57,8 @@ static const Call calls[] = {
     CALL(timer_settime, handle_timer_time),
     CALL(timer_gettime, handle_timer_time),
     CALL(timer_getoverrun, handle_timer_time),
+    CALL(eventfd, handle_eventfd),
+    CALL(eventfd2, handle_eventfd),
     CALL(timerfd_create, handle_timerfd_create),
     CALL(timerfd_settime, handle_timerfd_time),
     CALL(timerfd_gettime, handle_timerfd_time),

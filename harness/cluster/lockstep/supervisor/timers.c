@@ -3,6 +3,9 @@
 #include <sys/time.h>
 #include <sys/timerfd.h>
 
+/* A shorter interval expires in batches. Otherwise an idle second could take a billion rounds of the scheduler. */
+#define MIN_TIMER_GAP (50 * MICROSECOND)
+
 typedef enum { ALARM, POSIX_TIMER, TIMERFD } TimerKind;
 
 typedef struct Timer {
@@ -128,21 +131,29 @@ static long find_eventfd_id(const Process *process, int fd) {
   return strstr(text, "eventfd-id:") ? (long)find_field(text, "eventfd-id:", 10) : -1;
 }
 
-/* An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the expirations to its counter. */
-void handle_timerfd_create(Thread *thread) {
-  Registers registers = thread->registers;
-  registers.orig_rax = SYS_eventfd2;
-  set_argument(&registers, 0, 0);
+/* Runs a call that creates an eventfd. The kernel reuses IDs and descriptors, so a closed timerfd may have had them. */
+static long create_eventfd(Thread *thread, Registers registers) {
   long fd = run_call(thread, registers);
-  if (fd < 0) return;
+  if (fd < 0) return fd;
   long id = find_eventfd_id(thread->process, fd);
-  /* The kernel reuses IDs, also among the processes of the host. */
   for (Timer *timer = timers, *next; timer; timer = next) {
     next = timer->next;
     bool has_same_fd = timer->process == thread->process && timer->fd == fd;
     if (timer->kind == TIMERFD && (timer->id == id || has_same_fd)) remove_timer(timer);
   }
-  Timer *timer = add_timer(thread->process, TIMERFD, id);
+  return fd;
+}
+
+void handle_eventfd(Thread *thread) { create_eventfd(thread, thread->registers); }
+
+/* An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the expirations to its counter. */
+void handle_timerfd_create(Thread *thread) {
+  Registers registers = thread->registers;
+  registers.orig_rax = SYS_eventfd2;
+  set_argument(&registers, 0, 0);
+  long fd = create_eventfd(thread, registers);
+  if (fd < 0) return;
+  Timer *timer = add_timer(thread->process, TIMERFD, find_eventfd_id(thread->process, fd));
   timer->clock = argument(thread, 0);
   timer->fd = fd;
 }
@@ -203,10 +214,18 @@ static void expire(Timer *timer) {
 
 /* Fires the timers that are due, and returns when the next one is. */
 long fire_timers(void) {
+  /* A signal can end a process and so remove timers. The search therefore starts again after each expiry. */
+  for (Timer *timer = timers; timer;) {
+    if (timer->due > now()) timer = timer->next;
+    else {
+      expire(timer);
+      timer = timers;
+    }
+  }
   long next = NEVER;
   FOR_EACH(Timer, timer, timers) {
-    if (timer->due <= now()) expire(timer);
-    next = earlier(next, timer->due);
+    bool is_rapid = timer->interval > 0 && timer->due < now() + MIN_TIMER_GAP;
+    next = earlier(next, is_rapid ? now() + MIN_TIMER_GAP : timer->due);
   }
   return next;
 }
