@@ -22,6 +22,8 @@ static bool never_waits(const Thread *thread) {
 static const Call calls[] = {
     CALL(read, handle_read, is_on_file),
     CALL(readv, handle_read, is_on_file),
+    CALL(pread64, handle_read, is_on_file),
+    CALL(preadv, handle_read, is_on_file),
     CALL(recvfrom, handle_read),
     CALL(recvmsg, handle_read),
     CALL(recvmmsg, handle_read),

@@ -6,14 +6,20 @@
 
 #define MAX_RANDOM_BYTES (32 << 20) /* as in Linux */
 
+void draw_random_bytes(Job *job, char *bytes, size_t size) {
+  for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
+    uint64_t word = next_random(&job->random);
+    memcpy(bytes + at, &word, size - at < sizeof word ? size - at : sizeof word);
+  }
+}
+
 /* Fills a buffer of the thread from its job's generator. Returns the result of the call. */
 long write_random_bytes(Thread *thread, long address, size_t size) {
   if (size > MAX_RANDOM_BYTES) size = MAX_RANDOM_BYTES;
-  size_t count = (size + sizeof(uint64_t) - 1) / sizeof(uint64_t);
-  uint64_t *words = resize(NULL, count * sizeof *words);
-  for (size_t i = 0; i < count; i++) words[i] = next_random(&thread->process->job->random);
-  bool is_written = poke(thread, address, words, size);
-  free(words);
+  char *bytes = resize(NULL, size);
+  draw_random_bytes(thread->process->job, bytes, size);
+  bool is_written = poke(thread, address, bytes, size);
+  free(bytes);
   return is_written ? (long)size : -EFAULT;
 }
 

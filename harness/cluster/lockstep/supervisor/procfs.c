@@ -95,16 +95,16 @@ static const struct {
 };
 
 static void answer_with_text(Thread *thread, int copy, const char *text, size_t length) {
-  size_t offset = lseek(copy, 0, SEEK_CUR);
-  size_t size = offset < length ? length - offset : 0;
-  if (size > (size_t)argument(thread, 2)) size = argument(thread, 2);
-  if (size > 0 && !poke(thread, argument(thread, 1), text + offset, size))
-    return answer(thread, -EFAULT);
-  lseek(copy, offset + size, SEEK_SET);
-  answer(thread, size);
+  long call = thread->registers.orig_rax;
+  bool has_offset = call == SYS_pread64 || call == SYS_preadv;
+  size_t offset = has_offset ? argument(thread, 3) : lseek(copy, 0, SEEK_CUR);
+  if (offset >= length || measure_buffers(thread) == 0) return answer(thread, 0);
+  size_t size = fill_buffers(thread, 0, text + offset, length - offset);
+  if (!has_offset) lseek(copy, offset + size, SEEK_SET);
+  answer(thread, size > 0 ? (long)size : -EFAULT);
 }
 
-/* Completes a `read` if the descriptor is one of the replaced files. Returns whether it is. */
+/* Completes a read if the descriptor is one of the replaced files. Returns whether it is. */
 bool read_proc_file(Thread *thread, int copy) {
   struct statfs system;
   if (fstatfs(copy, &system) || system.f_type != PROC_SUPER_MAGIC) return false;

@@ -128,7 +128,7 @@ typedef struct Thread {
   bool is_in_call; /* whether the handler must run (again) before the thread continues */
   long entered;    /* when the call began; relative timeouts count from here */
   uint64_t jitter; /* a random number for this call */
-  size_t written;  /* the progress of a long write */
+  size_t written;  /* the progress of a long write, or of a read with MSG_WAITALL */
 
   struct pollfd *watched; /* copies of the descriptors that it waits for */
   size_t watched_count;
@@ -211,6 +211,11 @@ int borrow(const Process *process, int fd);
 void answer(Thread *thread, long result);
 long run_call(Thread *thread, Registers registers);
 bool rewind_call(Thread *thread);
+
+/* buffers.c */
+size_t measure_buffers(const Thread *thread);
+size_t read_buffers(const Thread *thread, size_t offset, void *data, size_t size);
+size_t fill_buffers(const Thread *thread, size_t offset, const void *data, size_t size);
 
 /* exec.c */
 void prepare_program(Thread *thread);
@@ -304,6 +309,7 @@ void note_file_write(const struct stat *file);
 #define MEMORY_KB (8L << 20)
 #define FREE_KB (6L << 20)
 Handler handle_getrandom, handle_host_query;
+void draw_random_bytes(Job *job, char *bytes, size_t size);
 long write_random_bytes(Thread *thread, long address, size_t size);
 
 /* procfs.c */

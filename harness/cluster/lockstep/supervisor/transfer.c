@@ -1,13 +1,18 @@
 /* Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the call. */
 #include "supervisor.h"
 #include <limits.h>
+#include <stddef.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
 #include <sys/time.h>
-#include <sys/uio.h>
 
 /* A longer write is cut short, as Linux does at 2 GB. */
 #define MAX_WRITE (64 << 20)
+/* The most that the supervisor moves at once. It is more than fits into a datagram. */
+#define MAX_PART (1 << 20)
+#define MAX_OUTPUT_PART (64 << 10)
+
+static char part[MAX_PART];
 
 /* The descriptor in the first argument of a call. */
 typedef struct {
@@ -82,18 +87,63 @@ static bool is_random_device(const struct stat *file) {
          (file->st_rdev == makedev(1, 8) || file->st_rdev == makedev(1, 9));
 }
 
-static void read_from(Thread *thread, const Target *target) {
-  if (thread->registers.orig_rax == SYS_read) {
-    if (is_random_device(&target->file))
-      return answer(thread, write_random_bytes(thread, argument(thread, 1), argument(thread, 2)));
-    if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 &&
-        read_proc_file(thread, target->copy))
-      return;
+/* Tries a call on a descriptor that `poll` does not call ready. Returns false if the call would block. */
+static bool try_anyway(Thread *thread, const Target *target) {
+  return run_without_blocking(thread, target) != -EAGAIN || !rewind_call(thread);
+}
+
+static void read_random_device(Thread *thread) {
+  size_t size = measure_buffers(thread), filled = 0;
+  for (size_t copied = 1; filled < size && copied > 0; filled += copied) {
+    size_t wanted = size - filled < MAX_PART ? size - filled : MAX_PART;
+    draw_random_bytes(thread->process->job, part, wanted);
+    copied = fill_buffers(thread, filled, part, wanted);
   }
-  if (!may_block(thread, target) || is_ready(target, POLLIN) || has_signal(thread)) return;
-  if (may_have_signalfd_input(thread) &&
-      (run_without_blocking(thread, target) != -EAGAIN || !rewind_call(thread)))
+  answer(thread, filled > 0 || size == 0 ? (long)filled : -EFAULT);
+}
+
+/* Whether `read` or `write` on the descriptor does the same as the call, which has no address and no control message. */
+static bool is_plain(const Thread *thread) {
+  long call = thread->registers.orig_rax;
+  if (call == SYS_sendto || call == SYS_recvfrom) return argument(thread, 4) == 0;
+  if (call != SYS_sendmsg && call != SYS_recvmsg) return call != SYS_recvmmsg;
+  struct msghdr message;
+  return peek(thread, argument(thread, 1), &message, sizeof message) && !message.msg_name &&
+         message.msg_controllen == 0;
+}
+
+static bool waits_for_all(const Thread *thread, const Target *target) {
+  int type = 0;
+  if ((message_flags(thread) & (MSG_WAITALL | MSG_PEEK | MSG_OOB)) != MSG_WAITALL) return false;
+  getsockopt(target->copy, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type});
+  return type == SOCK_STREAM && is_plain(thread);
+}
+
+/* With MSG_WAITALL, a read returns when its buffers are full. So the supervisor collects the bytes. */
+static void read_in_parts(Thread *thread, const Target *target) {
+  size_t missing = measure_buffers(thread) - thread->written;
+  ssize_t size = recv(target->copy, part, missing < MAX_PART ? missing : MAX_PART, MSG_DONTWAIT);
+  if (size < 0 && errno != EAGAIN) return answer(thread, thread->written ? (long)thread->written : -errno);
+  if (size > 0 && fill_buffers(thread, thread->written, part, size) != (size_t)size)
+    return answer(thread, -EFAULT);
+  if (size > 0) thread->written += size;
+
+  bool is_over = size == 0 || (size_t)size == missing;
+  if (!is_over && wait_for_target(thread, target, POLLIN) == HELD) return;
+  if (!is_over && thread->written == 0) return;
+  if (thread->registers.orig_rax == SYS_recvmsg)
+    poke_zeros(thread, argument(thread, 1) + offsetof(struct msghdr, msg_flags), sizeof(int));
+  answer(thread, thread->written);
+}
+
+static void read_from(Thread *thread, const Target *target) {
+  if (is_random_device(&target->file)) return read_random_device(thread);
+  if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 && read_proc_file(thread, target->copy))
     return;
+  if (!may_block(thread, target)) return;
+  if (waits_for_all(thread, target)) return read_in_parts(thread, target);
+  if (is_ready(target, POLLIN) || has_signal(thread)) return;
+  if (may_have_signalfd_input(thread) && try_anyway(thread, target)) return;
   wait_for_target(thread, target, POLLIN);
 }
 
@@ -102,33 +152,6 @@ void handle_read(Thread *thread) {
   if (!borrow_target(thread, &target)) return;
   read_from(thread, &target);
   close(target.copy);
-}
-
-/* Lists the buffers of a write, and returns their number. */
-static size_t list_buffers(const Thread *thread, struct iovec buffers[IOV_MAX]) {
-  long call = thread->registers.orig_rax;
-  struct msghdr message = {.msg_iov = (void *)argument(thread, 1), .msg_iovlen = argument(thread, 2)};
-  if (call == SYS_sendmsg && !peek(thread, argument(thread, 1), &message, sizeof message)) return 0;
-  if (call != SYS_sendmsg && call != SYS_writev && call != SYS_pwritev) {
-    buffers[0] = (struct iovec){(void *)argument(thread, 1), argument(thread, 2)};
-    return 1;
-  }
-  size_t count = message.msg_iovlen > IOV_MAX ? IOV_MAX : message.msg_iovlen;
-  return peek(thread, (long)message.msg_iov, buffers, count * sizeof *buffers) ? count : 0;
-}
-
-/* Copies the bytes that the thread wants to write. They are valid until the next call. */
-static Bytes fetch_written_bytes(const Thread *thread) {
-  static Bytes bytes;
-  struct iovec buffers[IOV_MAX];
-  size_t count = list_buffers(thread, buffers), size = 0;
-  for (size_t i = 0; i < count; i++) size += buffers[i].iov_len;
-  if (size > MAX_WRITE) size = MAX_WRITE;
-  bytes.data = resize(bytes.data, size);
-  ssize_t copied =
-      process_vm_readv(thread->tid, &(struct iovec){bytes.data, size}, 1, buffers, count, 0);
-  bytes.size = copied < 0 ? 0 : copied;
-  return bytes;
 }
 
 /* Returns 1 or 2 if the file is the standard output or error of the thread's job, and otherwise 0. */
@@ -140,38 +163,32 @@ static int find_job_output(const Thread *thread, const struct stat *file) {
 }
 
 static void write_job_output(Thread *thread, int fd) {
-  Bytes bytes = fetch_written_bytes(thread);
-  send_event("output", thread->process->job->id, fd, bytes.data, bytes.size);
-  if (fd == 1) {
-    add_to_digest(bytes.data, bytes.size);
-    pause_after_turn();
+  size_t sent = 0, size;
+  while (sent < MAX_WRITE && (size = read_buffers(thread, sent, part, MAX_OUTPUT_PART)) > 0) {
+    send_event("output", thread->process->job->id, fd, part, size);
+    if (fd == 1) add_to_digest(part, size);
+    sent += size;
   }
-  answer(thread, bytes.size);
+  if (fd == 1 && sent > 0) pause_after_turn();
+  /* Events wait in memory until the turn ends, so a flood must end it. */
+  thread->yields = sent >= MAX_OUTPUT_PART;
+  answer(thread, sent > 0 || measure_buffers(thread) == 0 ? (long)sent : -EFAULT);
 }
 
 /* A blocking write returns when all its bytes are written, and they may not fit at once. So the supervisor writes them. */
-static void write_in_parts(Thread *thread, const Target *target, Bytes bytes) {
+static void write_in_parts(Thread *thread, const Target *target, size_t total) {
+  size_t offered = read_buffers(thread, thread->written, part, MAX_PART);
   int flags = fcntl(target->copy, F_GETFL);
   fcntl(target->copy, F_SETFL, flags | O_NONBLOCK);
-  ssize_t size = write(target->copy, bytes.data + thread->written, bytes.size - thread->written);
-  bool has_failed = size < 0 && errno != EAGAIN;
+  ssize_t size = offered > 0 ? write(target->copy, part, offered) : 0;
+  bool has_failed = size == 0 || (size < 0 && errno != EAGAIN);
   fcntl(target->copy, F_SETFL, flags);
   if (size > 0) thread->written += size;
 
-  bool is_over = has_failed || thread->written == bytes.size;
+  bool is_over = has_failed || thread->written == total;
   if (!is_over && wait_for_target(thread, target, POLLOUT) == HELD) return;
   /* If nothing was written, the kernel runs the call and reports the error, with SIGPIPE if that is due. */
   if (thread->written > 0) answer(thread, thread->written);
-}
-
-/* Whether `write` on the descriptor does the same as the call. */
-static bool is_plain_write(const Thread *thread) {
-  long call = thread->registers.orig_rax;
-  if (call == SYS_sendto) return argument(thread, 4) == 0;
-  if (call != SYS_sendmsg) return true;
-  struct msghdr message;
-  return peek(thread, argument(thread, 1), &message, sizeof message) && !message.msg_name &&
-         message.msg_controllen == 0;
 }
 
 static void write_to(Thread *thread, const Target *target) {
@@ -180,9 +197,12 @@ static void write_to(Thread *thread, const Target *target) {
   int fd = find_job_output(thread, &target->file);
   if (fd) return write_job_output(thread, fd);
   if (!may_block(thread, target)) return;
-  Bytes bytes = fetch_written_bytes(thread);
-  if (bytes.size > PIPE_BUF && is_plain_write(thread)) write_in_parts(thread, target, bytes);
-  else if (!is_ready(target, POLLOUT)) wait_for_target(thread, target, POLLOUT);
+  size_t size = measure_buffers(thread);
+  if (size > PIPE_BUF && is_plain(thread)) return write_in_parts(thread, target, size);
+  if (is_ready(target, POLLOUT) || has_signal(thread)) return;
+  /* A socket takes more bytes long after `poll` has stopped calling it writable. */
+  if (size <= PIPE_BUF && try_anyway(thread, target)) return;
+  wait_for_target(thread, target, POLLOUT);
 }
 
 void handle_write(Thread *thread) {
