@@ -10,12 +10,14 @@
 
 #define MIN_SYNC_TIME (200 * MICROSECOND)
 #define MAX_SYNC_TIME MILLISECOND
+#define UNKNOWN_SIZE (-1)
 
 typedef struct {
   dev_t device;
   ino_t inode;
   ino_t shown_inode;
   struct timespec modified; /* zero if the supervisor has not seen a change */
+  off_t size;               /* at the last `stat` */
 } File;
 
 static int compare_files(const void *first, const void *second) {
@@ -27,7 +29,7 @@ static int compare_files(const void *first, const void *second) {
 static File *find_file(dev_t device, ino_t inode) {
   static void *tree;
   static ino_t count;
-  File key = {.device = device, .inode = inode};
+  File key = {.device = device, .inode = inode, .size = UNKNOWN_SIZE};
   File **found = tfind(&key, &tree, compare_files);
   if (found) return *found;
   key.shown_inode = 2 + count++;
@@ -42,19 +44,33 @@ static struct timespec read_wall_clock(void) {
 }
 
 void note_file_write(const struct stat *file) {
-  find_file(file->st_dev, file->st_ino)->modified = read_wall_clock();
+  File *known = find_file(file->st_dev, file->st_ino);
+  known->modified = read_wall_clock();
+  known->size = UNKNOWN_SIZE;
 }
 
-/* The real time just before the sandbox was created, in seconds. The kernel stamps files with a clock that lags a little. */
-static time_t real_start;
+/* The real time at which the supervisor started, on the clock with which the kernel stamps files. */
+static struct timespec real_start;
 
-__attribute__((constructor)) static void note_real_start(void) { real_start = time(NULL) - 1; }
+__attribute__((constructor)) static void note_real_start(void) {
+  clock_gettime(CLOCK_REALTIME_COARSE, &real_start);
+}
 
-static struct timespec find_shown_time(File *file, struct timespec real) {
-  /* The kernel has set a time between the start and now. Any other time is old, or the program has set it. */
-  bool is_from_kernel = real.tv_sec >= real_start && real.tv_sec <= time(NULL) + 1;
-  if (!is_from_kernel) return real;
-  if (!file->modified.tv_sec) file->modified = read_wall_clock();
+/* Whether the kernel has set this time during the run. Any other time is old, or the program has set it. */
+static bool is_from_kernel(struct timespec real) {
+  if (real.tv_sec == real_start.tv_sec) return real.tv_nsec >= real_start.tv_nsec;
+  return real.tv_sec > real_start.tv_sec && real.tv_sec <= time(NULL) + 1;
+}
+
+/*
+ * Only writes are trapped. A new size shows that a file was truncated, or that a folder in memory has gained or lost an entry.
+ * The real time would show more, but it changes only at the ticks of the host.
+ */
+static struct timespec find_shown_time(File *file, struct timespec real, off_t size) {
+  if (!is_from_kernel(real)) return real;
+  bool was_resized = file->size != UNKNOWN_SIZE && file->size != size;
+  if (!file->modified.tv_sec || was_resized) file->modified = read_wall_clock();
+  file->size = size;
   return file->modified;
 }
 
@@ -65,7 +81,7 @@ static void edit_stat(const Thread *thread, long address) {
   result.st_dev = makedev(0, 1);
   show_owner(thread, &result.st_uid, &result.st_gid);
   result.st_ino = file->shown_inode;
-  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
+  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim, result.st_size);
   poke(thread, address, &result, sizeof result);
 }
 
@@ -74,7 +90,7 @@ static void edit_statx(const Thread *thread, long address) {
   if (!peek(thread, address, &result, sizeof result)) return;
   File *file = find_file(makedev(result.stx_dev_major, result.stx_dev_minor), result.stx_ino);
   struct timespec real = {result.stx_mtime.tv_sec, result.stx_mtime.tv_nsec};
-  struct timespec shown = find_shown_time(file, real);
+  struct timespec shown = find_shown_time(file, real, result.stx_size);
   result.stx_dev_major = 0;
   result.stx_dev_minor = 1;
   show_owner(thread, &result.stx_uid, &result.stx_gid);
