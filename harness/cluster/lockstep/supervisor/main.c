@@ -1,13 +1,40 @@
 /* Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and commands.c for the protocol. */
 #include "supervisor.h"
 #include <sched.h>
+#include <stddef.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#define MAX_SEATS 64 /* on each processor */
+
+/* A supervisor takes a seat on a processor by binding an abstract socket, which the kernel frees however the process ends. */
+static bool take_seat(int seat_socket, int processor, int seat) {
+  struct sockaddr_un name = {.sun_family = AF_UNIX};
+  int length = sprintf(name.sun_path + 1, "schism-lockstep-%d-%d", processor, seat);
+  return !bind(seat_socket, (struct sockaddr *)&name, offsetof(struct sockaddr_un, sun_path) + 1 + length);
+}
+
+/* Returns the allowed processor with the fewest supervisors, and prefers the current one. */
+static int choose_processor(void) {
+  int current = sched_getcpu(), seat_socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  cpu_set_t allowed;
+  if (sched_getaffinity(0, sizeof allowed, &allowed)) return current;
+  for (int seat = 0; seat < MAX_SEATS; seat++) {
+    for (int i = 0; i < CPU_SETSIZE; i++) {
+      int processor = (current + i) % CPU_SETSIZE;
+      if (CPU_ISSET(processor, &allowed) && take_seat(seat_socket, processor, seat)) return processor;
+    }
+  }
+  return current;
+}
 
 /* Only one thread runs at a time, and handing over is several times faster if all share a processor. */
-static void stay_on_this_processor(void) {
+static void stay_on_one_processor(void) {
   cpu_set_t one;
+  int processor = choose_processor();
   CPU_ZERO(&one);
-  CPU_SET(sched_getcpu(), &one);
+  CPU_SET(processor, &one);
   sched_setaffinity(0, sizeof one, &one);
 }
 
@@ -25,7 +52,7 @@ int main(int argc, char **argv) {
   spin_limit = atol(argv[2]) * MILLISECOND;
   if (argc > 3 && !(trace = fopen(argv[3], "we"))) fail("cannot write %s", argv[3]);
 
-  stay_on_this_processor();
+  stay_on_one_processor();
   raise_file_limit();
   signal(SIGPIPE, SIG_IGN);
   enter_namespaces();
