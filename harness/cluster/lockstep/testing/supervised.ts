@@ -13,6 +13,10 @@ const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.s
 export const SANITIZERS = ['-g', '-fsanitize=address,undefined', '-fno-sanitize-recover=all']
 
 export interface SupervisedOptions extends Partial<Omit<JobSpec, 'argv'>> {
+  /** Replaces the supervisor, for example with a script that starts it. */
+  readonly executable?: string
+  /** Whether the job runs on a machine, as a real server does. It is then user 70 of group 80. */
+  readonly hasMachine?: boolean
   readonly seed?: number
   readonly spinLimitMs?: number
   readonly traceFile?: string
@@ -43,10 +47,11 @@ export const runSupervised = async (
   { flags, mounts = [], seed = 1, ...options }: SupervisedOptions = {},
 ): Promise<SupervisedResult> => {
   const clock = new Scheduler(seconds(100_000))
-  const executable = await ensureSupervisor(flags)
+  const executable = options.executable ?? (await ensureSupervisor(flags))
   const supervisor = await Supervisor.start(clock, { ...options, executable, seed })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)
+  if (options.hasMachine) supervisor.send('machine', [0, 70, 80], Buffer.from('machine\0\0'))
 
   const printed = { 1: '', 2: '' }
   let stuck: string | undefined

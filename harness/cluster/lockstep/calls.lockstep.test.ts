@@ -1,0 +1,63 @@
+import { mkdtempSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { describe, expect, test } from 'vitest'
+import { caseSources, ensureCases, runCases } from './testing/cases.ts'
+
+const subjects = [...caseSources]
+  .filter(([, text]) => /^(VIRTUAL_)?CASE\(/m.test(text))
+  .map(([name]) => name)
+
+test('each call in the table of the supervisor has a case', () => {
+  const table = readFileSync(join(import.meta.dirname, 'supervisor/calls.c'), 'utf8')
+  const calls = [...table.matchAll(/^ +CALL\((\w+)/gm)].map(([, name]) => name)
+  const cases = [...caseSources.values()].join('')
+  expect(calls.length).toBeGreaterThan(70)
+  expect(calls.filter((name) => !new RegExp(`\\bSYS\\(${name}[,)]`).test(cases))).toEqual([])
+})
+
+describe.each(subjects)('the cases in %s', (subject) => {
+  test.each([
+    ['a program', false],
+    ['a server on a machine', true],
+  ])('hold for %s under the supervisor', async (_, hasMachine) => {
+    const result = await runCases(['virtual', subject], { hasMachine })
+    expect(result).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
+  })
+
+  if (/^CASE\(/m.test(caseSources.get(subject)!))
+    test('hold on the real kernel', async () => {
+      const options = { cwd: mkdtempSync(join(tmpdir(), 'cases-')), reject: false }
+      const { stderr, exitCode } = await execa(await ensureCases(), ['native', subject], options)
+      expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 })
+    })
+})
+
+describe('the supervisor gives up, and says why, on a job that would', () => {
+  test.each([
+    ['spin', /^computed for 0.2 s without a system call/],
+    [
+      'open_fifo_without_writer',
+      /^sleeps in system call 257, which the supervisor does not emulate/,
+    ],
+    ['use_priority_inheritance', /^uses futex operation 6,/],
+    ['fork_for_ever', /^has more than 500 processes/],
+    ['turn_clock_back', /^has overwritten the memory that holds the virtual clock/],
+    ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
+  ])('%s', async (job, reason) => {
+    const { stuck, exit, ns } = await runCases(['job', job], { spinLimitMs: 200 })
+    expect(stuck).toMatch(reason)
+    expect(exit).toBe('SIGKILL')
+    expect(ns).toBeGreaterThan(0)
+  })
+})
+
+test('a server on a machine can become any user', async () => {
+  const result = await runCases(['job', 'change_user'], { hasMachine: true })
+  expect(result).toMatchObject({ errors: '', exit: 0 })
+})
+
+test('a job cannot change the code with which all jobs read the clock', async () => {
+  expect(await runCases(['job', 'overwrite_vdso'])).toMatchObject({ exit: 'SIGSEGV' })
+})

@@ -1,0 +1,65 @@
+/* Programs that race, spin or run wild. */
+#include "cases.h"
+
+/* As in guest/clock-page.h. */
+#define VDSO ((volatile long *)0x7e0000000000L)
+#define CLOCK_PAGE ((volatile long *)0x7e0000004000L)
+
+static char order[121];
+static volatile int length;
+
+static void *append_own_letter(void *unused) {
+  static char next = 'a';
+  char letter = next++;
+  for (int i = 0; i < 40; i++) {
+    int seen = length;
+    sched_yield();
+    order[seen] = letter;
+    length = seen + 1;
+  }
+  return unused;
+}
+
+JOB(race) {
+  pthread_t racers[3];
+  for (int i = 0; i < 3; i++) racers[i] = start_thread(append_own_letter);
+  for (int i = 0; i < 3; i++) pthread_join(racers[i], NULL);
+  puts(order);
+}
+
+JOB(spin) {
+  for (;;) continue;
+}
+
+JOB(open_fifo_without_writer) {
+  mkfifo("fifo", 0600);
+  open("fifo", O_RDONLY);
+}
+
+JOB(fork_for_ever) {
+  for (;;) fork();
+}
+
+JOB(turn_clock_back) {
+  CLOCK_PAGE[0] = -1;
+  sched_yield();
+}
+
+JOB(change_wall_clock) {
+  CLOCK_PAGE[1] = 0;
+  sched_yield();
+}
+
+JOB(overwrite_vdso) { VDSO[0] = 0; }
+
+JOB(flood) {
+  static char block[4 << 20];
+  for (int i = 0; i < 20; i++) EQUAL(write(2, block, sizeof block), sizeof block);
+  write(1, "done", 4);
+  sleep(1);
+}
+
+JOB(list_descriptors) {
+  for (int fd = 0; fd < 100; fd++)
+    if (fcntl(fd, F_GETFD) >= 0) printf("%d ", fd);
+}

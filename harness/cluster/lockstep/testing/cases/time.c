@@ -1,0 +1,70 @@
+/* Reading the clock and sleeping. */
+#include "cases.h"
+
+#define START_OF_2030 1893456000
+
+CASE(the_system_calls_agree_with_the_vdso) {
+  struct timespec precise;
+  struct timeval coarse;
+  time_t stored;
+  long before = read_ns(CLOCK_REALTIME);
+  EQUAL(SYS(clock_gettime, CLOCK_REALTIME, &precise), 0);
+  EQUAL(SYS(gettimeofday, &coarse, NULL), 0);
+  long seconds = SYS(time, &stored), after = read_ns(CLOCK_REALTIME);
+  long ns = precise.tv_sec * SECOND + precise.tv_nsec, us = coarse.tv_sec * 1000000 + coarse.tv_usec;
+  CHECK(before <= ns && ns / 1000 <= us && us <= after / 1000);
+  CHECK(seconds == stored && seconds >= before / SECOND - 1 && seconds <= after / SECOND);
+}
+
+CASE(a_sleep_lasts_as_long_as_asked) {
+  TAKES(BRIEF, EQUAL(SYS(nanosleep, BRIEF_TIMESPEC, NULL), 0));
+  TAKES(BRIEF, EQUAL(SYS(clock_nanosleep, CLOCK_MONOTONIC, 0, BRIEF_TIMESPEC, NULL), 0));
+  TAKES(BRIEF, long end = read_ns(CLOCK_REALTIME) + BRIEF * MS;
+        EQUAL(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){end / SECOND, end % SECOND}, NULL), 0));
+}
+
+CASE(an_interrupted_sleep_reports_the_time_that_is_left) {
+  struct timespec left;
+  keep_interrupting(SA_RESTART);
+  EQUAL(SYS(nanosleep, &(struct timespec){100}, &left), -EINTR);
+  CHECK(left.tv_sec > 50 && left.tv_sec <= 100);
+  EQUAL(SYS(nanosleep, &(struct timespec){INT64_MAX}, NULL), -EINTR);
+}
+
+static volatile bool is_set;
+
+static void *set_later(void *unused) {
+  sleep_ms(BRIEF);
+  is_set = true;
+  return unused;
+}
+
+CASE(a_loop_that_yields_lets_others_run) {
+  start_thread(set_later);
+  while (!is_set) SYS(sched_yield);
+}
+
+CASE(a_loop_that_reads_the_clock_lets_others_run) {
+  start_thread(set_later);
+  while (!is_set) read_ns(CLOCK_MONOTONIC);
+}
+
+CASE(a_loop_that_reads_the_cycle_counter_lets_others_run) {
+  unsigned processor;
+  uint64_t first = __builtin_ia32_rdtsc();
+  start_thread(set_later);
+  while (!is_set) __builtin_ia32_rdtscp(&processor);
+  CHECK(__builtin_ia32_rdtsc() > first);
+}
+
+VIRTUAL_CASE(the_cycle_counter_counts_virtual_nanoseconds) {
+  CHECK(labs((long)__builtin_ia32_rdtsc() - read_ns(CLOCK_MONOTONIC)) < MS);
+}
+
+VIRTUAL_CASE(the_run_begins_in_2030_and_no_job_can_set_the_clock) {
+  EQUAL(time(NULL) / 100, START_OF_2030 / 100);
+  TAKES(50 * 1000L, sleep(50));
+  /* Without the filter, the bad address would give EFAULT. */
+  EQUAL(SYS(clock_settime, CLOCK_REALTIME, 8L), -EPERM);
+  EQUAL(SYS(settimeofday, 8L, NULL), -EPERM);
+}
