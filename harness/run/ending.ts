@@ -73,7 +73,8 @@ export class RunEnding {
   async run(keys?: readonly Key[]): Promise<void> {
     const { cluster, recorder, environment, signal } = this.context
     recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
-    const stopMeasuring = environment.origin && measureHostLoad(environment.clock)
+    // Only a real clock can restart. On virtual time, the host's load has no effect and must stay out of the history.
+    const stopMeasuring = environment.restart && measureHostLoad(environment.clock)
     let serves = false
     try {
       const isReady = await this.recover()

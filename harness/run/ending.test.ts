@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest'
+import { loadCatalog, requirePlugIn } from '../catalog.ts'
+import { simulatedEnvironment } from '../cluster/sim/sim.ts'
+import { planRun } from './plan.ts'
+import { TestRun } from './test-run.ts'
+
+test("the host's load stays out of a history on virtual time, even if the run has a wall clock", async () => {
+  const builtIn = await loadCatalog()
+  const mute = { ...requirePlugIn('system', builtIn.systems, 'raft'), clients: {} }
+  const open = async () => ({ invoke: () => Promise.reject(new Error('down')), close() {} })
+  const system = { ...mute, clients: { register: open } } as unknown as typeof mute
+  const catalog = { ...builtIn, systems: new Map([['raft', system]]) }
+  const request = { system: 'raft', workload: 'register', faults: [], options: {}, seed: 1 }
+  const run = planRun({ ...request, cluster: 'sim', timeLimitS: 1 }, catalog)
+  const events: unknown[] = []
+  await new TestRun({
+    run,
+    catalog,
+    environment: { ...simulatedEnvironment(run), origin: new Date(0) },
+    log: { append: (event) => void events.push(event), flush() {}, close() {} },
+    onReady() {},
+    onEvent() {},
+    printLine() {},
+    signal: new AbortController().signal,
+  }).executeAndHeal(() => {})
+  expect(JSON.stringify(events)).toContain('"phase":"recovery"')
+  expect(JSON.stringify(events)).not.toContain('"kind":"host"')
+})
