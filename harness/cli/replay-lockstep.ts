@@ -70,7 +70,7 @@ const fillFolder = async (folder: string, { nodes, saveLogs }: StoppedRun): Prom
   await saveLogs(join(folder, files.logs))
   for (const { name, folder: own, pids } of nodes) {
     mkdirSync(join(folder, name))
-    symlinkSync(own, join(folder, name, 'files'))
+    if (existsSync(own)) symlinkSync(own, join(folder, name, 'files'))
     // A wrapper script starts before the program that it wraps.
     const pid = pids.at(-1)
     if (pid === undefined) continue

@@ -1,10 +1,12 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
+
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Exit } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds } from '../clock.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
+import { DATA_FOLDER } from '../cluster/lockstep/program-sandbox.ts'
 import { findSignalNumber, type SupervisedJob } from '../cluster/lockstep/supervisor.ts'
 import { quoteLoggedError, SEARCHED_LINES } from '../cluster/logged-error.ts'
 import type { StartingNode } from '../cluster/ready.ts'
@@ -62,15 +64,19 @@ export class ServerNode implements StartingNode {
     for (const folder of this.machine.memoryFolders) emptyFolder(folder)
     this.exitCode = undefined
     this.firstLine = this.log.count
+    const owner = { name: this.name, folder: `${DATA_FOLDER}/${this.name}` }
     this.ended = new Promise((resolve) => {
-      this.job = supervisor.startJob(this.machine.job, {
-        onOutput: (fd, bytes) => this.log.add(fd, bytes),
-        onStuck: (reason) => giveUp(`${this.name} ${reason}`),
-        onExit: (code, signal) => {
-          this.handleExit(toExitCode(code, signal), signal, clock.now() - begun)
-          resolve()
+      this.job = supervisor.startJob(
+        { ...this.machine.job, owner },
+        {
+          onOutput: (fd, bytes) => this.log.add(fd, bytes),
+          onStuck: (reason) => giveUp(`${this.name} ${reason}`),
+          onExit: (code, signal) => {
+            this.handleExit(toExitCode(code, signal), signal, clock.now() - begun)
+            resolve()
+          },
         },
-      })
+      )
     })
   }
 
