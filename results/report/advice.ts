@@ -1,5 +1,5 @@
 /** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
-import { listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { hasReason, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
@@ -8,7 +8,8 @@ export const suggestNextSteps = ({
   run,
   verdict,
 }: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
-  if (verdict.outcome === 'violation') return []
+  // The reason 'unsupported' names the backend to use, and the other reasons follow from it.
+  if (verdict.outcome === 'violation' || hasReason(verdict, 'unsupported')) return []
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons

@@ -74,7 +74,10 @@ const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput
 }
 
 const describeUnknown = (findings: ReportInput): string => {
-  const messages = findings.verdict.reasons.map(({ message }) => message)
+  const { reasons } = findings.verdict
+  // If the backend has given up, the checkers' reasons follow from that.
+  const cause = reasons.find(({ code }) => code === 'unsupported')
+  const messages = (cause ? [cause] : reasons).map(({ message }) => message)
   return `${describeTestSubject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
 }
 
