@@ -176,7 +176,7 @@ test('a worker on which every run fails is excluded, and its runs are retried el
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
-  const programs = ['--cluster', 'programs', '--allow-code']
+  const programs = ['--cluster', 'programs', '--cluster', 'lockstep', '--allow-code']
   await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
   await queue.startWorker('good', here, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']

@@ -48,6 +48,8 @@ const writeNode = (mistake = ''): string => {
   return './alone.cjs'
 }
 
+const realTime = ' --cluster programs'
+
 const run = async (program: string, words: string) => {
   const { exitCode, stdout, stderr } = await schism(
     'test',
@@ -157,6 +159,12 @@ test.each([
   },
 )
 
+test('a run in real time is valid, and its command asks for real time again', async () => {
+  expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(
+    /^0 VALID .* repeat [^/]* --cluster programs/,
+  )
+})
+
 test('kafka: messages that no poll ever returns are a violation', async () => {
   expect(
     await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle-ms=1 -o read-ms=2000'),
@@ -192,47 +200,59 @@ test('messages sent before the final reads are counted, and a service ignores un
   expect(messagesPerOp).toBeCloseTo(100 / operations, 2)
 })
 
-test('the error for a script names its missing interpreter', async () => {
-  writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
-  expect(await run('./script', '-w echo --nodes 1')).toMatch(/^253 .*interpreter \/nowhere\/cobol/)
-})
+test.each(['', realTime])(
+  'the error for a script names its missing interpreter%s',
+  async (more) => {
+    writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
+    expect(await run('./script', `-w echo --nodes 1${more}`)).toMatch(
+      /^253 .*interpreter \/nowhere\/cobol/,
+    )
+  },
+)
 
-test('a hunt prints a command that repeats its violation', async () => {
-  const words = 'hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink 1ms --program'.split(
-    ' ',
-  )
+test('a hunt in real time prints a command that repeats its violation', async () => {
+  const words =
+    `hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink 1ms${realTime} --program`.split(
+      ' ',
+    )
   const { stdout } = await schism(...words, writeNode())
   const command = /^repeat +npx schism (.*)/m.exec(stdout)![1]!
   expect((await schism(...command.split(' '))).stdout).toMatch(/^VIOLATION .*duplicated/)
 })
 
-test('a node keeps its files after a kill, and stops running during a pause', async () => {
-  const counting = `
+test.each(['', realTime])(
+  'a node keeps its files after a kill, and stops running during a pause%s',
+  async (more) => {
+    const counting = `
     const file = process.env.SCHISM_DATA + '/starts'
     if (requests === 1) require('fs').appendFileSync(file, 'x'), ids = 1e6 * require('fs').statSync(file).size`
-  const episodes = ['pause', 'kill'].map((fault, nth) => ({
-    at: 0.1 + 0.4 * nth,
-    for: 0.2,
-    fault,
-    plan: { targets: ['n0'] },
-  }))
-  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
-  const words = 'test -w unique-ids --nodes 1 --time-limit 4 --plan plan.json --program'.split(' ')
-  const { stdout, stderr } = await schism(
-    ...words,
-    writeNode(`${counting}, console.error('start', ids / 1e6)`),
-  )
-  expect(stdout + stderr).toMatch(/1 of 1 nodes frozen/)
-  expect(readFileSync(join(cwd, 'results/runs/latest/logs/n0.log'), 'utf8')).toMatch(
-    /start 1\n.*start 2/,
-  )
-})
+    const episodes = ['pause', 'kill'].map((fault, nth) => ({
+      at: 0.1 + 0.4 * nth,
+      for: 0.2,
+      fault,
+      plan: { targets: ['n0'] },
+    }))
+    writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
+    const words =
+      `test -w unique-ids --nodes 1 --time-limit 4 --plan plan.json${more} --program`.split(' ')
+    const { stdout, stderr } = await schism(
+      ...words,
+      writeNode(`${counting}, console.error('start', ids / 1e6)`),
+    )
+    expect(stdout + stderr).toMatch(/1 of 1 nodes frozen/)
+    expect(readFileSync(join(cwd, 'results/runs/latest/logs/n0.log'), 'utf8')).toMatch(
+      /start 1\n.*start 2/,
+    )
+  },
+)
 
-test('all nodes exit when the schism process is killed', async () => {
+// Under the supervisor, a node does not know its process ID on the host.
+test('all nodes in real time exit when the schism process is killed', async () => {
   const program = writeNode(
     `setInterval(() => {}, 1e3); require('fs').writeFileSync('pid', '' + process.pid); return`,
   )
-  const running = execa('node', [bin, 'test', '--program', program, '-w', 'echo', '--nodes', '1'], {
+  const words = `test -w echo --nodes 1${realTime} --program`.split(' ')
+  const running = execa('node', [bin, ...words, program], {
     cwd,
     reject: false,
   })

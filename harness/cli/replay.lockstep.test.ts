@@ -1,0 +1,126 @@
+/** Exact replays of programs on virtual time, from the command line. */
+import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
+import { commandIn } from '../testing/command.ts'
+
+const root = join(import.meta.dirname, '../..')
+const cwd = mkdtempSync(join(tmpdir(), 'schism-lockstep-'))
+cpSync(join(root, 'corpus/programs'), cwd, { recursive: true })
+const schism = commandIn({ cwd })
+const finding = ['findings/once.mjs/divergence', '--program', './once.mjs']
+const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
+
+/** Writes a shell script that runs `first`, and then answers every request with the same ID. It starts much faster than Node. */
+const writeScript = (first = ''): readonly string[] => {
+  const answer = `{"src":"\\2","dest":"\\1","body":{"type":"\\4_ok","in_reply_to":\\3,"id":'$id'}}`
+  const request = '.*"src":"(\\w+)".*"dest":"(\\w+)".*"msg_id":(\\w+).*"type":"(\\w+)".*'
+  const script = `#!/bin/sh\nid=1\n${first}\nexec sed -uE 's/${request}/${answer}/'\n`
+  writeFileSync(join(cwd, 'ids.sh'), script, { mode: 0o755 })
+  return '--program ./ids.sh -w unique-ids --nodes 1 --time-limit 1 --rate 5 --seed 1'.split(' ')
+}
+
+test('the stored finding of a program runs only if the user names the program, and replays exactly', async () => {
+  expect((await schism('replay', finding[0]!)).stderr).toMatch(/names code that you have not run/)
+  const { stdout } = await schism('replay', ...finding, '--runs', '2')
+  expect(stdout).toMatch(/^VIOLATION .*divergence.*3 nodes on virtual time/s)
+  expect(stdout).toContain('2 of 2 replays gave the same history')
+})
+
+test("CI replays a finding on virtual time, and runs entries on the configuration's backend", async () => {
+  const system = { program: './once.mjs', workload: 'broadcast' }
+  const entry = { system, nodes: 1, timeLimit: 1, options: { 'settle-ms': 1 } }
+  const config = { cluster: 'programs', findings: 'findings', again: 0, jobs: 1, runs: [entry] }
+  writeFileSync(join(cwd, 'schism.config.json'), JSON.stringify(config))
+  const { stdout, stderr } = await schism('ci', '--json')
+  expect(JSON.parse(stdout).cases, stderr).toMatchObject([
+    { cluster: 'lockstep', result: 'violation' },
+    { cluster: 'programs', result: 'passed' },
+  ])
+})
+
+test('a hunt calls its finding exact only if the replays agree', async () => {
+  const hunt = async (first: string) =>
+    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink', '1ms', '--jobs', '1'))
+      .stdout
+  expect(await hunt('')).toMatch(/^exact: 2 of 2 replays/m)
+  // The project's folder keeps its files from one run to the next.
+  expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
+    /^not exact: the nodes' output first differs at system call \d+: write by thread/m,
+  )
+  expect((await schism('replay', 'latest', '--runs', '2', '--jobs', '1')).stderr).toMatch(
+    /the replays differ from each other: .* system call \d+/,
+  )
+})
+
+test('--stop-at shows the files, the logs and the untraced process of a node at that instant', async () => {
+  const ticks = 'for n in 1 2 3; do echo $n | tee $SCHISM_DATA/tick >&2; sleep 0.3; done &'
+  await schism('test', ...writeScript(ticks))
+  const status = '/proc/$(sed -n "s/attach //p" n0/gdb)/status'
+  const look = `cat n0/files/tick logs/n0.log ${status} > $SCHISM_CWD/seen; exit 3`
+  const { exitCode, stderr } = await schism('replay', 'latest', '--stop-at=0.5s', '--exec', look)
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('the command ended with 3')])
+  expect(read('seen')).toMatch(/^2\n\S+ 1\n\S+ 2\nName:.*State:\tT.*TracerPid:\t0/s)
+})
+
+test('a branch repeats the run up to its moment, and then gives messages other delays', async () => {
+  const words =
+    '-w broadcast --nodes 2 --time-limit 1 -o settle-ms=99 --latency 9 --latency-dist uniform'
+  await schism(
+    'test',
+    '--program',
+    join(cwd, 'once.mjs'),
+    '--cluster=lockstep',
+    ...words.split(' '),
+  )
+  // The checker's thread needs the built code.
+  const built = pathToFileURL(join(root, 'dist/packed/harness/executor/job-runner.js')).href
+  const { JobRunner } = (await import(built)) as typeof import('../executor/job-runner.ts')
+  const spec = JSON.parse(read('results/runs/latest/run.json'))
+  const job = { spec, keep: 'always', branch: { atNs: 6e8, seed: 2 } } as const
+  const context = { store: join(cwd, 'branches'), limits: DEFAULT_CHECK_LIMITS }
+  await new JobRunner().run(job, { ...context, signal: new AbortController().signal })
+  const [whole, branched] = ['results/runs', 'branches'].map((store) =>
+    read(`${store}/latest/logs/messages.log`).split('\n'),
+  )
+  const firstOther = whole!.find((line, nth) => line !== branched![nth])
+  expect(Number.parseFloat(firstOther!)).toBeGreaterThanOrEqual(0.6)
+})
+
+test('a program that does not start gets a hint about the sandbox', async () => {
+  const { exitCode, stdout } = await schism('test', ...writeScript('exit 3'), '--json')
+  expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--cluster programs/)])
+})
+
+test('a program can be a relative link out of its project', async () => {
+  const project = mkdtempSync(join(tmpdir(), 'schism-lockstep-'))
+  const words = writeScript()
+  symlinkSync(join('..', cwd.split('/').at(-1)!, 'ids.sh'), join(project, 'ids.sh'))
+  expect((await commandIn({ cwd: project })('test', ...words)).stdout).toMatch(/^VIOLATION/)
+})
+
+test('Ctrl-C ends a run whose program spins', async () => {
+  const words = writeScript('touch spins; while :; do :; done')
+  const running = execa('node', [join(root, 'bin/schism.mjs'), 'test', ...words], {
+    cwd,
+    reject: false,
+  })
+  await expect.poll(() => read('spins')).toBe('')
+  running.kill('SIGINT')
+  const { stdout } = await running
+  expect(stdout).toMatch(/^INTERRUPTED/)
+  expect(stdout).not.toContain('computed for')
+})
+
+test('without the supervisor, a test and a replay say that they use real time', async () => {
+  const darwin = `--import=data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})`
+  const onMac = (...words: readonly string[]) =>
+    execa('node', [darwin, join(root, 'bin/schism.mjs'), ...words], { cwd, reject: false })
+  await schism('test', ...writeScript())
+  expect((await onMac('replay', 'latest')).stderr).toMatch(/needs Linux.*; using real time/)
+  expect((await onMac('test', ...writeScript())).stderr).toMatch(/running in real time: .*Linux/)
+})
