@@ -11,14 +11,13 @@ import type { LockstepControls } from '../cluster/lockstep/controls.ts'
 import { lockstepEnvironment } from '../cluster/lockstep/environment.ts'
 import type { Scheduler } from '../cluster/sim/scheduler.ts'
 import { readVersions } from '../cluster/versions.ts'
-import { EnvironmentError } from '../errors.ts'
 import { bundleSystem, type SystemSource } from '../vm/guest-program.ts'
 import { prepareImagesOnce } from '../vm/snapshot.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { ensureImageFiles } from './image-files.ts'
 import { START } from './log.ts'
 import { addressOf, type MachinePlan } from './machine.ts'
-import { requireFaults } from './support.ts'
+import { requireFaults, requireNetwork, requireSettings } from './support.ts'
 
 /** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
 export const lockstepServerEnvironment = async (
@@ -53,11 +52,7 @@ export const lockstepServerEnvironment = async (
 const planMachines = async (request: ClusterRequest): Promise<readonly MachinePlan[]> => {
   const { system, options } = request
   const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
-  if (Object.keys(system.network?.(members).fixed ?? {}).length > 0)
-    throw new EnvironmentError(
-      '--cluster lockstep cannot give nodes fixed addresses; use --cluster vm',
-      'unsupported',
-    )
+  requireNetwork(system.network?.(members))
   const engine = openEngine()
   const images = await prepareImagesOnce(engine, request, members)
   const versionOf = readVersions(system, members, request.version)
@@ -69,6 +64,7 @@ const planMachines = async (request: ClusterRequest): Promise<readonly MachinePl
   const machines: MachinePlan[] = []
   for (const peer of peers) {
     const spec = system.spec(peer, peers, options)
+    requireSettings(peer.name, spec.settings)
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )

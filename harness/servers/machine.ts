@@ -37,6 +37,9 @@ const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 /** The address of the machine with this index, as in `supervisor/machines.h`. */
 export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 
+/** The root folder of the machine with this index, as a path in the sandbox. */
+const locateRoot = (index: number): string => `/schism/machines/${index}/root`
+
 /** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
 const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
   const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
@@ -84,6 +87,9 @@ const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly 
     : argv
 }
 
+const findWorkingFolder = ({ spec, image }: MachinePlan): string =>
+  spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/'
+
 /** @param all the machines of the cluster, in the order of their indexes */
 export const createMachine = (
   supervisor: Supervisor,
@@ -124,8 +130,13 @@ export const createMachine = (
     ...Object.fromEntries(imageVariables),
     ...spec.env,
   }
-  const folder = spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/'
-  return { job: { node, argv: chooseArgv(plan), env, folder }, dataFolder, memoryFolders: emptied }
+  const folder = findWorkingFolder(plan)
+  const owner = { name: peer.name, folder: locateRoot(node) }
+  return {
+    job: { node, argv: chooseArgv(plan), env, folder, owner },
+    dataFolder,
+    memoryFolders: emptied,
+  }
 }
 
 const writeFiles = (
@@ -141,8 +152,10 @@ const writeFiles = (
   write('/etc/hosts', formatHosts(plan, all))
   write('/etc/hostname', `${hostname}\n`)
   write('/etc/resolv.conf', '')
+  write(`${findWorkingFolder(plan)}/`, '')
   for (const [path, text] of plan.files) write(path, text)
   for (const { to, text, mode } of texts) write(to, text, mode)
   for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync(from), to)))
-    if (file.type === undefined) write(file.name, file.content, file.mode)
+    if (file.type !== 'symlink')
+      write(file.type ? `${file.name}/` : file.name, file.content, file.mode)
 }

@@ -1,4 +1,5 @@
 /** Connections between two machines of the supervisor, as Python programs see them. */
+import { constants } from 'node:os'
 import { expect, test } from 'vitest'
 import { seconds, sleep } from '../clock.ts'
 import { encodeStrings } from '../cluster/lockstep/supervisor.ts'
@@ -103,6 +104,20 @@ test('a reset reaches both sides', async () => {
     expect(await traffic.reset(A_TO_B)).toEqual(['10.0.0.1:32768 10.0.0.2:80'])
   })
   expect(outputs).toEqual(['ConnectionResetError', 'ConnectionResetError 1.0'])
+})
+
+test('an address without a machine is unreachable', async () => {
+  const client =
+    'own = socket.create_server(("0.0.0.0", 80)); print(socket.socket().connect_ex(("10.0.0.9", 80)))'
+  expect(await runPair(client, 'pass')).toEqual([`${constants.errno.EHOSTUNREACH}`, ''])
+})
+
+test('a job that sends UDP to another machine is given up', async () => {
+  const send = 'socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("10.0.0.2", 53))'
+  expect(await runPair(send, send)).toEqual([
+    expect.stringContaining('sends UDP to another node'),
+    '',
+  ])
 })
 
 test('a process that changes its user sees itself as the owner of files', async () => {

@@ -38,7 +38,7 @@ test('Redis with Sentinel loses writes in a partition, and does so again byte fo
 test('a fault that the supervisor lacks is refused before a node starts', async () => {
   const { all } = await runTest('etcd --faults cpu')
   expect(all).toContain(
-    'fault cpu is not available for real systems with --cluster lockstep; use --cluster vm',
+    '--cluster lockstep cannot inject the fault cpu into a real system; use --cluster vm',
   )
   expect(all).not.toContain('cluster ready')
 })

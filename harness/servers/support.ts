@@ -2,18 +2,28 @@
 import type { SystemSpec } from '../../results/run.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import type { Catalog } from '../catalog.ts'
+import { requireWholeWallClock } from '../cluster/lockstep/clocks.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
+import type { ContainerSettings, NetworkPlan } from '../plugin/container.ts'
 import { listRequiredAbilities } from '../schedule/generate.ts'
 
 /**
  * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only after its runs
  * were compared with those in containers.
  */
-const SYSTEMS: readonly string[] = ['etcd', 'redis-sentinel']
+const SYSTEMS: readonly string[] = [
+  'etcd',
+  'nats',
+  'postgres',
+  'redis-cluster',
+  'redis-sentinel',
+  'valkey',
+  'zookeeper',
+]
 
 export const runsInLockstep = ({ system, userSystem }: SystemSpec): boolean =>
-  userSystem === undefined && SYSTEMS.includes(system)
+  userSystem !== undefined || SYSTEMS.includes(system)
 
 export const serverAbilities: readonly Ability[] = [
   'partition',
@@ -26,16 +36,36 @@ export const serverAbilities: readonly Ability[] = [
   'clock',
 ]
 
+const refuse = (what: string): never => {
+  throw new EnvironmentError(`--cluster lockstep cannot ${what}; use --cluster vm`, 'unsupported')
+}
+
+/** @throws EnvironmentError if the system needs other addresses than the supervisor gives */
+export const requireNetwork = (plan: NetworkPlan | undefined): void => {
+  if (plan?.ipv6) refuse('give nodes IPv6 addresses')
+  if (Object.values(plan?.fixed ?? {}).some(({ ipv4 }) => ipv4 !== undefined))
+    refuse('give nodes fixed addresses')
+}
+
+/** @throws EnvironmentError if a node would behave differently without one of its settings */
+export const requireSettings = (
+  node: string,
+  { openInput, readOnly }: ContainerSettings = {},
+): void => {
+  if (openInput) refuse(`keep the standard input of ${node} open`)
+  if (readOnly) refuse(`make the files of ${node} read-only`)
+}
+
 /** @param needs the abilities of each fault @throws EnvironmentError if one is lacking */
 export const requireAbilities = (needs: Readonly<Record<string, readonly Ability[]>>): void => {
   for (const [fault, abilities] of Object.entries(needs))
     if (!abilities.every((one) => serverAbilities.includes(one)))
-      throw new EnvironmentError(
-        `fault ${fault} is not available for real systems with --cluster lockstep; use --cluster vm`,
-        'unsupported',
-      )
+      refuse(`inject the fault ${fault} into a real system`)
 }
 
 /** @throws EnvironmentError if the supervisor cannot inject a fault of the schedule */
-export const requireFaults = (schedule: Schedule, { faults }: Catalog): void =>
+export const requireFaults = (schedule: Schedule, { faults }: Catalog): void => {
   requireAbilities(listRequiredAbilities(schedule, faults))
+  for (const { fault, plan } of schedule.episodes)
+    if (faults.get(fault)?.needs.includes('clock')) requireWholeWallClock(Object(plan))
+}

@@ -1,7 +1,7 @@
 /** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/skew.c`), which all its processes read. */
 import { milliseconds } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
-import type { ClockReading, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
+import type { ClockReading, ClockScope, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
 import { type ActiveSkew, sumSkewsMs } from '../sim/skews.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
@@ -10,6 +10,14 @@ const NO_SKEW = {
   drift: { kind: 'drift', ppm: 0 },
   strobe: { kind: 'strobe', ms: 0, periodMs: 0 },
 } as const
+
+/** @throws EnvironmentError if a skew is meant for other clocks than the supervisor has */
+export const requireWholeWallClock = (scope: ClockScope): void => {
+  if (scope.monotonic || scope.process !== undefined)
+    throw new EnvironmentError(
+      '--cluster lockstep skews only the wall clock of a whole node; leave `monotonic` and `process` out of the plan',
+    )
+}
 
 /** @param ask asks the tested system for its time; omit it if the system cannot report it */
 export const createLockstepClocks = (
@@ -42,10 +50,7 @@ export const createLockstepClocks = (
 
   return {
     set: async (names, skew, scope = {}) => {
-      if (scope.monotonic || scope.process !== undefined)
-        throw new EnvironmentError(
-          '--cluster lockstep skews only the wall clock of a whole node; leave `monotonic` and `process` out of the plan',
-        )
+      requireWholeWallClock(scope)
       clear(skew.kind)
       // The supervisor counts the periods of a strobe from the start of the run.
       const since = skew.kind === 'strobe' ? 0 : clock.now()

@@ -150,6 +150,23 @@ static bool read_address(const Thread *thread, struct sockaddr_in6 *address) {
          (address->sin6_family == AF_INET || address->sin6_family == AF_INET6);
 }
 
+/* Gives up a job that sends a datagram to another machine, because only TCP is relayed. Returns whether it has done so. */
+bool refuse_datagram(Thread *thread, int socket) {
+  const Node *node = thread->process->job->node;
+  if (!node->machine || read_option(socket, SO_TYPE) != SOCK_DGRAM) return false;
+  long call = thread->registers.orig_rax;
+  struct msghdr message = {0};
+  if (call == SYS_sendmsg) peek(thread, argument(thread, 1), &message, sizeof message);
+  if (call == SYS_sendto)
+    message = (struct msghdr){(void *)argument(thread, 4), argument(thread, 5)};
+  struct sockaddr_in6 address = {0};
+  if (!message.msg_name) getpeername(socket, (void *)&address, &(socklen_t){sizeof address});
+  else peek(thread, (long)message.msg_name, &address, earlier(message.msg_namelen, sizeof address));
+  if (!find_other_node(node, host_of(&address))) return false;
+  give_up(thread, "sends UDP to another node, and the supervisor carries only TCP");
+  return true;
+}
+
 void handle_bind(Thread *thread) {
   struct sockaddr_in6 address;
   if (!read_address(thread, &address) || address.sin6_port != 0) return;
@@ -181,7 +198,12 @@ static bool is_unused(int socket) {
 
 static void connect_to(Thread *thread, int socket, struct sockaddr_in6 address) {
   const Node *own = thread->process->job->node, *server = find_other_node(own, host_of(&address));
-  if (read_own_port(socket) == 0) bind_free_port(own, socket, (struct sockaddr_in6){address.sin6_family});
+  /* The kernel would take any address of the machine's network for its own. */
+  bool is_in_network = (host_of(&address) & IN_CLASSA_NET) == SUBNET;
+  if (!server && is_in_network && host_of(&address) != address_of(own))
+    return answer(thread, -EHOSTUNREACH);
+  if (read_own_port(socket) == 0)
+    bind_free_port(own, socket, (struct sockaddr_in6){address.sin6_family});
   if (!server || read_option(socket, SO_TYPE) != SOCK_STREAM) return;
   bool may_block = !(fcntl(socket, F_GETFL) & O_NONBLOCK);
   if (is_unused(socket)) {

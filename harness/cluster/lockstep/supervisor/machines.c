@@ -31,13 +31,16 @@ void mount_into_machine(const Node *node, const char *source, const char *target
   free(resolved);
 }
 
+/* A path that ends with a slash becomes a folder. */
 void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content) {
   look_into(node->machine);
   create_parents(path);
-  int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  if (fd < 0 || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
-    fail("cannot write %s", path);
-  close(fd);
+  if (path[strlen(path) - 1] != '/') {
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    if (fd < 0 || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
+      fail("cannot write %s", path);
+    close(fd);
+  }
   look_back();
 }
 
@@ -80,6 +83,9 @@ const char *enter_machine(const Node *node) {
   become_root();
   if (unshare(CLONE_NEWUTS) || sethostname(machine->hostname, strlen(machine->hostname)))
     fail("cannot set the host name");
+  /* As in a container, a server's input is empty. */
+  if (strcmp(machine->root, SANDBOX) && dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
+    fail("cannot open /dev/null");
   return machine->root;
 }
 

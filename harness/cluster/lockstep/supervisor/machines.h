@@ -54,6 +54,7 @@ long measure_round_trip(const Node *from, const Node *to);
 
 /* connect.c */
 Handler handle_bind, handle_connect, handle_getpeername;
+bool refuse_datagram(Thread *thread, int socket);
 long complete_handshakes(void);
 
 /* network.c */

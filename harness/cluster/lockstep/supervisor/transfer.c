@@ -1,5 +1,5 @@
 /* Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the call. */
-#include "supervisor.h"
+#include "machines.h"
 #include <limits.h>
 #include <stddef.h>
 #include <sys/socket.h>
@@ -196,6 +196,7 @@ static void write_to(Thread *thread, const Target *target) {
   thread->vain_polls = 0;
   int fd = find_job_output(thread, &target->file);
   if (fd) return write_job_output(thread, fd);
+  if (S_ISSOCK(target->file.st_mode) && refuse_datagram(thread, target->copy)) return;
   if (!may_block(thread, target)) return;
   size_t size = measure_buffers(thread);
   if (size > PIPE_BUF && is_plain(thread)) return write_in_parts(thread, target, size);
