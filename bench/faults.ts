@@ -28,7 +28,8 @@ const READY_MS = 120_000
 const main = async (): Promise<void> => {
   const { systems, faults } = await loadCatalog()
   const requested = process.argv.slice(2).filter((argument) => faults.has(argument))
-  const names = requested.length > 0 ? requested : [...faults.keys()]
+  const inContainers = (name: string): boolean => !faults.get(name)!.needs.includes('breakpoint')
+  const names = requested.length > 0 ? requested : [...faults.keys()].filter(inContainers)
   const system = systems.get('etcd')!
   const topology = buildTopology(system, NODES)
   const needs = Object.fromEntries(

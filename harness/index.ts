@@ -20,6 +20,7 @@ export { type CheckerDeclaration, defineChecker } from './judge/define-checker.t
 export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
 export { defineSimulation, type Simulation } from './node/simulation.ts'
 export type * from './plugin/capabilities/abilities.ts'
+export type * from './plugin/capabilities/breakpoints.ts'
 export type * from './plugin/capabilities/clocks.ts'
 export type * from './plugin/capabilities/disks.ts'
 export type * from './plugin/capabilities/logs.ts'

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Catalog } from '../catalog.ts'
+import { type Catalog, loadCatalog } from '../catalog.ts'
 import type { SupportCheck } from '../cluster/cluster.ts'
-import { describeSkippedFaults } from './abilities.ts'
+import type { ResolvedSystem } from '../user-systems/resolve.ts'
+import { describeSkippedFaults, findAbilities } from './abilities.ts'
 
 const support: readonly SupportCheck[] = [
   { name: 'partition', state: 'ok', says: 'rules' },
@@ -25,4 +26,14 @@ test('a hunt refuses a named fault that the engine cannot inject', () => {
   expect(() => describeSkippedFaults(support, catalog, ['partition', 'disk-full'])).toThrow(
     'fault disk-full is not possible here',
   )
+})
+
+test('a hunt in containers leaves out the faults at a system call, and refuses them by name', async () => {
+  const all = await loadCatalog()
+  const found = { system: all.systems.get('etcd'), catalog: all } as ResolvedSystem
+  const context = { progress: () => {}, signal: new AbortController().signal }
+  expect(await findAbilities(found, { cluster: 'vm' }, context)).not.toContain('breakpoint')
+  await expect(
+    findAbilities(found, { cluster: 'vm', faults: ['hold-thread'] }, context),
+  ).rejects.toThrow('fault hold-thread needs --cluster lockstep')
 })

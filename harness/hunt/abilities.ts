@@ -32,9 +32,12 @@ export const findAbilities = async (
     requireAbilities(Object.fromEntries((faults ?? []).map((name) => [name, needsOf(name)])))
     return serverAbilities
   }
+  const refused = faults?.find((name) => catalog.faults.get(name)?.needs.includes('breakpoint'))
+  if (refused !== undefined) throw new EnvironmentError(`fault ${refused} needs --cluster lockstep`)
   const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support(context)
   for (const line of describeSkippedFaults(support, catalog, faults)) context.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
+  lacking.push('breakpoint')
   if (!hasData(system)) lacking.push('files', 'volume', 'disk-rate')
   return (ofWorkers ?? Object.keys(abilities)).filter((ability) => !lacking.includes(ability))
 }

@@ -1,5 +1,6 @@
 /** A running cluster, as clients and faults see it. */
 import type { Capability } from './capabilities/abilities.ts'
+import type { Breakpoints } from './capabilities/breakpoints.ts'
 import type { Clocks } from './capabilities/clocks.ts'
 import type { Disks } from './capabilities/disks.ts'
 import type { Logs } from './capabilities/logs.ts'
@@ -37,6 +38,7 @@ export interface Cluster {
   readonly processes?: Processes
   readonly clocks?: Clocks
   readonly disks?: Disks
+  readonly breakpoints?: Breakpoints
   readonly resources?: Resources
   readonly membership?: Membership
   /** How many nodes may lose their disks at a time (see `System.spareDisks`). */

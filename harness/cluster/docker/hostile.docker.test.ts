@@ -87,7 +87,7 @@ const system = toySystem({
   },
 })
 
-/** Faults that need one of these abilities are skipped, because they need several nodes or a real system. */
+/** Faults that need one of these abilities are skipped, because they need several nodes, a real system or the supervisor. */
 const skippedAbilities: readonly Ability[] = [
   'partition',
   'loss',
@@ -99,6 +99,7 @@ const skippedAbilities: readonly Ability[] = [
   'reset',
   'membership',
   'versions',
+  'breakpoint',
 ]
 
 type Fields = Readonly<Record<string, Json>>

@@ -1,14 +1,15 @@
 /** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../clock.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
-import type { ContactMonitor, Environment } from '../cluster.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
+import type { ClusterRequest, ContactMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../processes/host.ts'
 import { explainMissingCommand } from '../processes/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../processes/processes.ts'
-import { createLockstepClocks } from './clocks.ts'
 import type { LockstepControls } from './controls.ts'
+import type { LockstepDisks } from './disks.ts'
 import { type Lockstep, lockstepEnvironment } from './environment.ts'
+import { createSupervisedFaults } from './faults.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 
 /**
@@ -16,9 +17,6 @@ import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-
  * other for ever would exchange a hundred thousand messages per virtual second.
  */
 const INPUT_DELAY_NS = 100_000
-
-/** The abilities that a program has on virtual time, and lacks in real time. */
-export const supervisedAbilities: readonly Ability[] = ['clock']
 
 /** @throws EnvironmentError if this host cannot run the supervisor */
 export const lockstepProgramEnvironment = (
@@ -28,19 +26,32 @@ export const lockstepProgramEnvironment = (
 ): Promise<Environment> =>
   lockstepEnvironment(
     { seed: program.seed, timeLimitS, fallback: 'programs', controls },
-    (lockstep, request) => {
-      const names = request.system.members(request.nodes).map(({ name }) => name)
-      const host = new LockstepHost(
-        lockstep,
-        planProgramSandbox(program.argv),
-        program.argv[0]!,
-        names,
-      )
-      const cluster = createProgramCluster(program, request, host)
-      const nodes = { ...lockstep, names, processes: cluster.processes! }
-      return { ...cluster, clocks: createLockstepClocks(nodes) }
-    },
+    (lockstep, request) => createCluster(program, lockstep, request),
   )
+
+const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
+
+const createCluster = (
+  program: ProgramRun,
+  lockstep: Lockstep,
+  request: ClusterRequest,
+): RunningCluster => {
+  const names = request.system.members(request.nodes).map(({ name }) => name)
+  const state: Processes['state'] = (name) => processes.state(name)
+  const faults = createSupervisedFaults(
+    { ...lockstep, names, processes: { state } },
+    { ...request, seed: program.seed, locateData: locateInSandbox },
+  )
+  const sandbox = planProgramSandbox(program.argv)
+  const host = new LockstepHost(lockstep, sandbox, program.argv[0]!, names, faults.disks)
+  const cluster = createProgramCluster(program, request, host)
+  const processes = cluster.processes!
+  const wipe: Processes['wipe'] = (wiped) => {
+    faults.disks?.writeBack(wiped)
+    return processes.wipe(wiped)
+  }
+  return { ...cluster, ...faults, processes: { ...processes, wipe } }
+}
 
 class LockstepHost implements ProgramHost {
   readonly clock: Clock
@@ -55,6 +66,7 @@ class LockstepHost implements ProgramHost {
     /** The first word of the command, as the user has written it. */
     private readonly command: string,
     private readonly names: readonly string[],
+    private readonly disks: LockstepDisks | undefined,
   ) {
     this.clock = lockstep.clock
     this.contact = lockstep.contact
@@ -74,13 +86,15 @@ class LockstepHost implements ProgramHost {
   }
 
   locateData(node: string): string {
-    return this.lockstep.supervisor.toHostPath(`${DATA_FOLDER}/${node}`)
+    return this.lockstep.supervisor.toHostPath(locateInSandbox(node))
   }
 
   start(node: string, listener: ProgramListener): ProgramProcess {
     const { argv, env, folder } = this.sandbox
     const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
-    const owner = { name: node, folder: `${DATA_FOLDER}/${node}` }
+    const owner = { name: node, folder: locateInSandbox(node) }
+    const startedAt = this.clock.now()
+    let isPlanned = false
     const onErrorOutput = (text: string): void =>
       // The supervisor prints this line in place of the program.
       text === `cannot run ${argv[0]}: No such file or directory\n`
@@ -98,7 +112,13 @@ class LockstepHost implements ProgramHost {
         onOutput: (fd, bytes) =>
           (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
         onStuck: (reason) => this.lockstep.giveUp(`${node} ${reason}`),
-        onExit: (code, signal) => listener.onExit({ code, signal, isOutOfMemory: false }),
+        onCrash: () => {
+          isPlanned = true
+        },
+        onExit: (code, signal) => {
+          const hadDiskErrors = this.disks?.hasFailedSince(node, startedAt) ?? false
+          listener.onExit({ code, signal, isOutOfMemory: false, isPlanned, hadDiskErrors })
+        },
       },
     )
     let isPaused = false

@@ -35,6 +35,8 @@ export interface JobListener {
   onOutput(fd: 1 | 2, bytes: Buffer): void
   /** The supervisor cannot run the job, and kills it. @param reason a sentence without its subject */
   onStuck(reason: string): void
+  /** A breakpoint kills the job, as planned. `onExit` follows. */
+  onCrash?(): void
   onExit(code: number | null, signal: NodeJS.Signals | null): void
 }
 
@@ -280,6 +282,7 @@ export class Supervisor implements Companion {
     if (name === 'backlog') job.backlogBytes = b
     else if (name === 'process') this.released.push({ job: a, pid: b })
     else if (name === 'output') later(() => listener.onOutput(b as 1 | 2, bytes))
+    else if (name === 'crash') later(() => listener.onCrash?.())
     else if (name === 'stuck') later(() => listener.onStuck(bytes.toString()))
     else {
       this.jobs.delete(a)

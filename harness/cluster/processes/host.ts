@@ -6,6 +6,10 @@ export interface ProgramExit {
   readonly code: number | null
   readonly signal: string | null
   readonly isOutOfMemory: boolean
+  /** Whether a fault has killed the program. */
+  readonly isPlanned?: boolean
+  /** Whether a fault has made its disk return errors, after which a correct program may exit. */
+  readonly hadDiskErrors?: boolean
 }
 
 export interface ProgramListener {

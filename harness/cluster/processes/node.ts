@@ -14,6 +14,8 @@ export interface ProgramNodeContext {
   /** Sends a node's message. @returns undefined or, if the message is invalid, a description of what was expected */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
+  /** The program exited after a fault that may cause that. The checker decides, as it does for servers. */
+  exited(exit: Exit): void
   /** The program violated the protocol or exited unexpectedly. @param message a description that includes its last output */
   failed(observation: Observation, message: string): void
 }
@@ -166,17 +168,18 @@ export class ProgramNode {
     void this.end()
   }
 
-  private reportExit({ code, signal, isOutOfMemory }: ProgramExit): void {
-    if (this.isEnding) return
+  private reportExit({ code, signal, isOutOfMemory, isPlanned, hadDiskErrors }: ProgramExit): void {
+    if (this.isEnding || isPlanned) return
     const exit: Exit = {
       kind: 'exit',
       node: this.name,
       ...(signal === null ? { exitCode: code! } : { signal }),
       ...(isOutOfMemory ? { killedBy: 'lack-of-memory' } : {}),
       ...quoteLoggedError(this.output),
-      isNeverIntended: true,
     }
-    this.context.failed(exit, this.describe(`ended with ${signal ?? `exit code ${code}`}`))
+    const message = this.describe(`ended with ${signal ?? `exit code ${code}`}`)
+    if (hadDiskErrors) this.context.exited(exit)
+    else this.context.failed({ ...exit, isNeverIntended: true }, message)
   }
 
   private release(): void {

@@ -80,6 +80,7 @@ class ProcessCluster {
       printed: (node, text) => {
         for (const listener of this.listeners) listener({ node, text })
       },
+      exited: (exit) => this.observe?.(exit),
       failed: (observation, message) => {
         this.hasFailed = true
         const hinted = [message, ...(host.startHint === undefined ? [] : [host.startHint])].join(

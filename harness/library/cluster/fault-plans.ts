@@ -64,6 +64,13 @@ export interface FaultPlans {
         readonly targets: Targets
         readonly share: number
       }
+  /** Kills nodes just before their n-th write, fsync or send (only --cluster lockstep). */
+  readonly 'crash-at-call': {
+    readonly targets: Targets
+    readonly call: 'write' | 'fsync' | 'send' | 'any'
+    readonly nth: number
+    readonly losesUnsynced?: true
+  }
   /** Kills and restarts nodes repeatedly. */
   readonly 'crash-loop': {
     readonly targets: Targets
@@ -105,6 +112,12 @@ export interface FaultPlans {
   readonly grow: {
     readonly count: number
     readonly force?: true
+  }
+  /** Holds the thread that makes a node’s n-th system call (only --cluster lockstep). */
+  readonly 'hold-thread': {
+    readonly targets: Targets
+    readonly call: 'write' | 'fsync' | 'send' | 'any'
+    readonly nth: number
   }
   /** Kills processes (SIGKILL) and restarts them with their data. */
   readonly kill: {

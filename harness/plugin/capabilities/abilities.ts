@@ -22,6 +22,7 @@ export const abilities = {
   files: 'files in a node’s data folder read and modified from outside',
   volume: 'a separate file system for each data folder, whose unsynced writes can be dropped',
   'disk-rate': 'a limit on a node’s disk throughput',
+  breakpoint: 'a node crashed, or a thread held, at a chosen system call',
   cpu: 'a limit on a node’s CPU time',
   memory: 'a limit on a node’s memory',
   fds: 'a limit on a process’ open files',
@@ -38,6 +39,7 @@ interface AbilitiesByCapability {
   processes: 'processes' | 'signals' | 'freezer'
   clocks: 'clock'
   disks: 'files' | 'volume' | 'disk-rate'
+  breakpoints: 'breakpoint'
   resources: 'cpu' | 'memory' | 'fds'
   membership: 'membership' | 'spare'
   versions: 'versions'

@@ -116,6 +116,27 @@ static const Call calls[] = {
     CALL(fchown, handle_chown, always),
     CALL(fchownat, handle_chown, always),
 
+    /* Only disk faults act on these (disk.c, names.c). */
+    CALL(msync, let_pass, always),
+    CALL(open, let_pass, always),
+    CALL(openat, let_pass, always),
+    CALL(creat, let_pass, always),
+    CALL(truncate, let_pass, always),
+    CALL(ftruncate, let_pass, always),
+    CALL(fallocate, let_pass, always),
+    CALL(rename, let_pass, always),
+    CALL(renameat, let_pass, always),
+    CALL(renameat2, let_pass, always),
+    CALL(unlink, let_pass, always),
+    CALL(unlinkat, let_pass, always),
+    CALL(rmdir, let_pass, always),
+    CALL(mkdir, let_pass, always),
+    CALL(mkdirat, let_pass, always),
+    CALL(link, let_pass, always),
+    CALL(linkat, let_pass, always),
+    CALL(symlink, let_pass, always),
+    CALL(symlinkat, let_pass, always),
+
     CALL(getrandom, handle_getrandom),
     CALL(getrusage, handle_host_query),
     CALL(times, handle_host_query),
@@ -135,7 +156,7 @@ static const int missing_calls[] = {
     SYS_io_uring_setup, SYS_io_setup, SYS_rseq,     SYS_epoll_pwait2, SYS_futex_waitv,
     SYS_pidfd_open,     SYS_sendmmsg, SYS_sendfile, SYS_splice,       SYS_vmsplice,
     SYS_tee,            SYS_preadv2,  SYS_pwritev2, SYS_copy_file_range, SYS_perf_event_open,
-    SYS_pidfd_send_signal,
+    SYS_pidfd_send_signal, SYS_openat2,
 };
 
 /* The supervisor's child is root on the host if schism is, and these calls would set the host's clock. */
@@ -165,12 +186,23 @@ static void add_load(Filter *filter, size_t offset) {
   add(filter, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
 }
 
+/* Most opens only read, and need not stop. */
+static void add_open_rule(Filter *filter, int number, int flags_index) {
+  add(filter, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 4));
+  add_load(filter, offsetof(struct seccomp_data, args) + flags_index * sizeof(uint64_t));
+  add(filter, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_CREAT | O_TRUNC, 0, 1));
+  add(filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_TRACE));
+  add(filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
+}
+
 /* Called in a new job before `execve`. Its descendants inherit the filter. */
 void install_filter(void) {
   Filter filter = {0};
   add_load(&filter, offsetof(struct seccomp_data, arch));
   add_rule(&filter, AUDIT_ARCH_I386, SECCOMP_RET_KILL_PROCESS);
   add_load(&filter, offsetof(struct seccomp_data, nr));
+  add_open_rule(&filter, SYS_open, 1);
+  add_open_rule(&filter, SYS_openat, 2);
   for (size_t number = 0; number < LENGTH(calls); number++)
     if (calls[number].name) add_rule(&filter, number, SECCOMP_RET_TRACE);
   for (size_t i = 0; i < LENGTH(missing_calls); i++)

@@ -16,12 +16,13 @@
  *   release                 stops all jobs for good, so that a debugger can attach
  *   advance TIME            sets the clock forward, to a time before which no thread can run
  *   run LIMIT               runs until that time, or until a job has printed to its standard output or ended
- *   and those of machine-commands.c
+ *   and those of machine-commands.c and faults.c
  *
  * Events, in which C is the time:
  *   output JOB FD           the bytes that the job wrote
  *   backlog JOB SIZE        how much input waits for room in the pipe
  *   stuck JOB               a sentence that says why the job cannot go on; an `exit` follows
+ *   crash JOB               a breakpoint kills the job; an `exit` follows
  *   exit JOB CODE           a negative code is the signal that killed the job
  *   answer A B              to the oldest open question
  *   process JOB PID         the answer to `release`, for each process
@@ -137,7 +138,8 @@ static void execute(const Command *command) {
   else if (is(command, "read-clock")) send_answer(measure_clock_offset(find_node(command->a)), 0);
   else if (is(command, "seed")) schedule_random = command->a;
   else if (is(command, "release")) release_jobs();
-  else if (!execute_machine_command(command->name, command->a, command->b, command->c, command->bytes))
+  else if (!execute_fault_command(command->name, command->a, command->b, command->c, command->bytes.data) &&
+           !execute_machine_command(command->name, command->a, command->b, command->c, command->bytes))
     fail("unknown command: %s", command->name);
 }
 

@@ -116,6 +116,13 @@ typedef enum {
   DEAD,
 } ThreadState;
 
+/* What the faults know about the call at which a thread stands. */
+typedef struct {
+  bool is_step, has_begun, is_held;
+  long last_change; /* the number of the last change to the node's disk before the call */
+  long done_at;     /* when a slow disk completes the call */
+} CallFaults;
+
 typedef struct Thread {
   struct Thread *next;
   pid_t tid;
@@ -129,6 +136,7 @@ typedef struct Thread {
   long entered;    /* when the call began; relative timeouts count from here */
   uint64_t jitter; /* a random number for this call */
   size_t written;  /* the progress of a long write, or of a read with MSG_WAITALL */
+  CallFaults faults;
 
   struct pollfd *watched; /* copies of the descriptors that it waits for */
   size_t watched_count;
@@ -261,6 +269,10 @@ Handler handle_exit;
 /* transfer.c */
 Handler handle_read, handle_write;
 bool is_on_file(const Thread *thread);
+
+/* faults.c; faults.h has the rest */
+void handle_with_faults(Thread *thread, Handler *handle);
+bool execute_fault_command(const char *name, long a, long b, long c, const char *strings);
 
 /* polling.c */
 Handler handle_epoll_wait, handle_poll, handle_select;

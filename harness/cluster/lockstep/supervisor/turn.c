@@ -38,7 +38,7 @@ static void count_step(Thread *thread, const char *name) {
 
 static void run_handler(Thread *thread) {
   thread->is_in_call = false;
-  find_call(thread->registers.orig_rax)->handle(thread);
+  handle_with_faults(thread, find_call(thread->registers.orig_rax)->handle);
 }
 
 /* Returns whether the call counts as a step. */
@@ -50,6 +50,7 @@ static bool enter_call(Thread *thread) {
   thread->is_in_call = true;
   thread->entered = now();
   thread->written = 0;
+  thread->faults = (CallFaults){.is_step = is_step};
   thread->futex.ticket = 0;
   thread->futex.was_woken = false;
   return is_step;

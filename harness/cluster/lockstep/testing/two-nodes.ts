@@ -5,6 +5,7 @@ import { Scheduler } from '../../sim/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
 import type { SupervisedNodes } from '../nodes.ts'
 import { Supervisor } from '../supervisor.ts'
+import { SANITIZERS } from './supervised.ts'
 
 const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/usr'].filter(existsSync)
 const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin' }
@@ -16,7 +17,7 @@ export interface TestNodes extends SupervisedNodes {
 
 export const withTwoNodes = async <T>(work: (nodes: TestNodes) => Promise<T>): Promise<T> => {
   const clock = new Scheduler(seconds(10_000))
-  const executable = await ensureSupervisor()
+  const executable = await ensureSupervisor(SANITIZERS)
   const supervisor = await Supervisor.start(clock, { executable, seed: 1 })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   const names = ['a', 'b']
@@ -33,7 +34,8 @@ export const withTwoNodes = async <T>(work: (nodes: TestNodes) => Promise<T>): P
       )
     })
   const processes = { state: async () => ({ state: 'running', pid: 1, cpuNs: undefined }) as const }
-  return clock
-    .run(work({ supervisor, clock, names, processes, run }))
-    .finally(() => supervisor.close())
+  return clock.run(work({ supervisor, clock, names, processes, run })).finally(async () => {
+    const complaints = await supervisor.close()
+    if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
+  })
 }

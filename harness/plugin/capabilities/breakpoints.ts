@@ -1,0 +1,37 @@
+/** Faults at a chosen system call. Only `--cluster lockstep` has them, because its supervisor sees each call before it runs. */
+
+/**
+ * The calls that a breakpoint counts:
+ * - `write`: a write to a file in the node's data folder.
+ * - `fsync`: any call that syncs, such as `fsync`, `fdatasync` or `msync`.
+ * - `send`: a write to a socket or to standard output.
+ * - `any`: each call at which threads can take turns, such as a lock, a sleep or a read from a socket.
+ */
+export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any'
+
+/** `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread. */
+export type BreakpointAction = 'crash' | 'power-failure' | 'hold'
+
+export interface Breakpoint {
+  readonly action: BreakpointAction
+  readonly call: BreakpointCall
+  /** The action happens just before this call runs. The next call of the node has number 1. */
+  readonly nth: number
+}
+
+/** The state of a node's latest breakpoint. */
+export interface BreakpointState {
+  readonly isSet: boolean
+  /** How many calls it has counted. */
+  readonly calls: number
+  /** The ID of the thread that has reached it, if any. */
+  readonly thread: number | undefined
+}
+
+export interface Breakpoints {
+  /** Sets a breakpoint on each of these nodes, in place of any earlier one. It acts only once. */
+  set(nodes: readonly string[], breakpoint: Breakpoint): Promise<void>
+  /** Removes the breakpoints with these actions from all nodes, and lets their threads go on. Idempotent. */
+  clear(actions: readonly BreakpointAction[]): Promise<void>
+  read(node: string): Promise<BreakpointState>
+}
