@@ -70,6 +70,7 @@ static const Call calls[] = {
     CALL(tgkill, handle_kill),
     CALL(rt_sigqueueinfo, handle_kill),
     CALL(rt_tgsigqueueinfo, handle_kill),
+    CALL(rt_sigaction, handle_sigaction, always),
     CALL(signalfd, handle_signalfd),
     CALL(signalfd4, handle_signalfd),
     CALL(pause, handle_signal_wait),

@@ -70,6 +70,7 @@ void prepare_program(Thread *thread) {
   if (ptrace(PTRACE_GETREGS, thread->tid, 0, &start)) return;
   if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.rsp);
   else give_up(thread, "started a program that cannot map the virtual clock");
+  thread->process->segv_action = (SignalAction){0};
   remove_timers(thread->process, true);
   end_vfork(thread->tid);
 }

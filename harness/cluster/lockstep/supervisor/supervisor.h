@@ -91,6 +91,11 @@ typedef struct Job {
   ino_t output_inodes[2];
 } Job;
 
+/* The kernel's form of `struct sigaction`. */
+typedef struct {
+  uint64_t handler, flags, restorer, mask;
+} SignalAction;
+
 typedef struct Process {
   struct Process *next;
   pid_t pid;
@@ -99,6 +104,7 @@ typedef struct Process {
   bool has_ended;
   bool is_stopped; /* by SIGSTOP */
   bool has_signalfd;
+  SignalAction segv_action;
   bool is_killed;    /* by SIGKILL from the supervisor or a job, and not from outside */
   bool is_signalled; /* by the `kill` that is running */
   uid_t user;        /* as the process believes (users.c) */
@@ -287,6 +293,9 @@ long read_duration(const Thread *thread, long address, long fraction_unit);
 void write_duration(const Thread *thread, long address, long ns, long fraction_unit);
 long deadline_after(const Thread *thread, long duration);
 long deadline_at(clockid_t clock, long time);
+
+/* rdtsc.c */
+Handler handle_sigaction;
 bool emulate_rdtsc(Thread *thread);
 
 /* skew.c */

@@ -21,6 +21,7 @@ static Process *add_process(pid_t pid, const Process *parent, Job *job) {
   Process *process = resize(NULL, sizeof *process);
   *process = (Process){.next = processes, .pid = pid, .job = job};
   process->has_signalfd = parent && parent->has_signalfd;
+  if (parent) process->segv_action = parent->segv_action;
   const Machine *machine = job->node->machine;
   if (machine) {
     process->user = parent ? parent->user : machine->user;

@@ -69,24 +69,3 @@ void handle_yield(Thread *thread) {
   thread->yields = argument(thread, 0) != CLOCK_WAS_READ;
   answer(thread, 0);
 }
-
-/* The instructions RDTSC and RDTSCP raise SIGSEGV in a job. Returns whether the thread stands at one, and emulates it. */
-bool emulate_rdtsc(Thread *thread) {
-  static const uint8_t rdtsc[] = {0x0f, 0x31}, rdtscp[] = {0x0f, 0x01, 0xf9};
-  Registers *registers = &thread->registers;
-  uint8_t code[3];
-  if (!peek(thread, registers->rip, code, sizeof code)) return false;
-  if (!memcmp(code, rdtsc, sizeof rdtsc)) registers->rip += sizeof rdtsc;
-  else if (!memcmp(code, rdtscp, sizeof rdtscp)) {
-    registers->rip += sizeof rdtscp;
-    registers->rcx = 0;
-  } else return false;
-
-  /* The counter runs at 1 GHz. */
-  thread->vain_polls++;
-  uint64_t cycles = read_clock(CLOCK_MONOTONIC);
-  registers->rax = (uint32_t)cycles;
-  registers->rdx = cycles >> 32;
-  ptrace(PTRACE_SETREGS, thread->tid, 0, registers);
-  return true;
-}

@@ -57,6 +57,19 @@ CASE(a_loop_that_reads_the_cycle_counter_lets_others_run) {
   CHECK(__builtin_ia32_rdtsc() > first);
 }
 
+CASE(the_cycle_counter_leaves_a_blocked_sigsegv_and_its_handler_alone) {
+  uint64_t before[4], after[4];
+  sigset_t mask;
+  catch_signal(SIGSEGV, SA_RESTART);
+  block_signal(SIGSEGV);
+  EQUAL(SYS(rt_sigaction, SIGSEGV, NULL, before, 8L), 0);
+  CHECK(__builtin_ia32_rdtsc() > 0);
+  EQUAL(SYS(rt_sigaction, SIGSEGV, NULL, after, 8L), 0);
+  CHECK(!memcmp(before, after, sizeof before));
+  sigprocmask(SIG_BLOCK, NULL, &mask);
+  CHECK(sigismember(&mask, SIGSEGV) && !sigismember(&mask, SIGTERM));
+}
+
 VIRTUAL_CASE(the_cycle_counter_counts_virtual_nanoseconds) {
   CHECK(labs((long)__builtin_ia32_rdtsc() - read_ns(CLOCK_MONOTONIC)) < MS);
 }
