@@ -16,7 +16,7 @@ const builds = new Map<string, Promise<string>>()
 /**
  * Returns the path of the supervisor, and builds it if the cache lacks it. That takes about two seconds.
  * @param flags more flags for the compiler, such as sanitizers
- * @throws EnvironmentError if there is no C compiler, or the build fails
+ * @throws EnvironmentError if there is neither a C compiler nor Docker, or the build fails
  */
 export const ensureSupervisor = (flags: readonly string[] = []): Promise<string> => {
   const key = flags.join(' ')
@@ -24,11 +24,14 @@ export const ensureSupervisor = (flags: readonly string[] = []): Promise<string>
   return builds.get(key)!
 }
 
-const digestSources = (flags: readonly string[]): string =>
+const listSources = (): readonly string[] =>
   readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
     .map((name) => join(SOURCES, name))
     .filter(isFile)
     .toSorted()
+
+const digestSources = (flags: readonly string[]): string =>
+  listSources()
     .reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256'))
     .update(flags.join(' '))
     .digest('hex')
@@ -44,14 +47,22 @@ const findOrBuild = async (flags: readonly string[]): Promise<string> => {
   return join(folder, 'supervisor')
 }
 
+const compile = async (output: string, flags: readonly string[]): Promise<unknown> => {
+  if (process.env.CC || findOnPath('cc') !== undefined)
+    return promisify(execFile)('/bin/sh', [join(SOURCES, 'build.sh'), output, ...flags])
+  // Few hosts need the code for images.
+  const { buildInContainer } = await import('./build-in-container.ts')
+  // The first build takes a minute, and happens before a run has its own reporter.
+  const progress = (line: string) => process.stderr.write(`${line}\n`)
+  return buildInContainer({ sources: SOURCES, files: listSources(), output, flags, progress })
+}
+
 /** Several processes may build at once. Each uses its own folder, and the first to finish wins. */
 const build = async (folder: string, flags: readonly string[]): Promise<void> => {
-  if (!process.env.CC && findOnPath('cc') === undefined)
-    throw new Error('there is no C compiler; install gcc, or set CC')
   await mkdir(dirname(folder), { recursive: true })
   const unfinished = await mkdtemp(`${folder}.`)
   try {
-    await promisify(execFile)('/bin/sh', [join(SOURCES, 'build.sh'), unfinished, ...flags])
+    await compile(unfinished, flags)
     await rename(unfinished, folder)
   } catch (error) {
     if (!existsSync(folder)) throw error
