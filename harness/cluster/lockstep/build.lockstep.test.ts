@@ -15,7 +15,7 @@ beforeEach(() => {
 afterEach(() => void vi.unstubAllEnvs())
 
 test('a failed build gives the error of the compiler, and leaves nothing in the cache', async () => {
-  const build = ensureSupervisor(['-include', 'missing.h', '-Wfatal-errors', '-E'])
+  const build = ensureSupervisor(['-include', 'missing.h'])
   await expect(build).rejects.toThrow(/^cannot build the supervisor: .*error/)
   expect(readdirSync(join(cache, 'schism/lockstep'))).toEqual([])
 })
