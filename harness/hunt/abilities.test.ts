@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import type { SupportCheck } from '../cluster/cluster.ts'
+import { createProgramSystem } from '../user-systems/program-system.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 import { describeSkippedFaults, findAbilities } from './abilities.ts'
 
@@ -36,4 +37,16 @@ test('a hunt in containers leaves out the faults at a system call, and refuses t
   await expect(
     findAbilities(found, { cluster: 'vm', faults: ['hold-thread'] }, context),
   ).rejects.toThrow('fault hold-thread needs --cluster lockstep')
+})
+
+test('a hunt of a program breaks processes, disks and clocks only if the user names such faults', async () => {
+  const given = { program: process.execPath, workload: 'echo' }
+  const found = createProgramSystem(given, await loadCatalog()) as unknown as ResolvedSystem
+  const context = { progress: () => {}, signal: new AbortController().signal }
+  const usual = await findAbilities(found, { cluster: 'lockstep' }, context)
+  const named = await findAbilities(found, { cluster: 'lockstep', faults: ['kill'] }, context)
+  for (const ability of ['processes', 'volume', 'disk-rate', 'clock', 'breakpoint']) {
+    expect(usual).not.toContain(ability)
+    expect(named).toContain(ability)
+  }
 })
