@@ -102,6 +102,12 @@ describe('a power failure', () => {
     expect(await listOutcomes(before, after, 3)).toEqual(['x'])
   })
 
+  test('is not confirmed if the data folder is a symbolic link, behind which no write is recorded', () =>
+    withDisks(async ({ run, disks }) => {
+      await run('a', 'cd /; rmdir a; ln -s b a')
+      expect(await disks.loseUnsynced(['a'])).toMatchObject([{ lostUnsynced: false }])
+    }))
+
   test('spares other nodes, and reports what it has lost', () =>
     withDisks(async ({ run, disks }) => {
       await Promise.all([run('a', 'echo x >f'), run('b', 'echo x >f')])

@@ -3,6 +3,7 @@
  * writes, and may tear the first lost write of a file at a sector boundary. A synced change is not in the log, so it survives.
  */
 #include "faults.h"
+#include <linux/openat2.h>
 #include <sys/sendfile.h>
 
 #define SECTOR 512
@@ -114,7 +115,9 @@ void test_power_failure(const char *folder, bool *has_lost_unsynced, bool *has_k
   Unsynced log = {0};
   char path[PATH_MAX];
   snprintf(path, sizeof path, "%s/.schism-power-test", folder);
-  int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  /* Behind a link, `is_on_disk` would recognize no file, so the test must fail. The link might also lead to the host. */
+  struct open_how how = {O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600, RESOLVE_NO_SYMLINKS};
+  int fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
   if (fd < 0) return;
   unlink(path);
   for (long offset = 0; offset < 2; offset++) {
