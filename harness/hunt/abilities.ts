@@ -30,7 +30,9 @@ export const findAbilities = async (
   if (cluster === 'lockstep') {
     const needsOf = (name: string) => catalog.faults.get(name)?.needs ?? []
     requireAbilities(Object.fromEntries((faults ?? []).map((name) => [name, needsOf(name)])))
-    return serverAbilities
+    return serverAbilities.filter(
+      (one) => hasData(system) || (one !== 'volume' && one !== 'disk-rate'),
+    )
   }
   const refused = faults?.find((name) => catalog.faults.get(name)?.needs.includes('breakpoint'))
   if (refused !== undefined) throw new EnvironmentError(`fault ${refused} needs --cluster lockstep`)

@@ -5,8 +5,8 @@ import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds, sleep } from '../clock.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster/cluster.ts'
-import { createLockstepClocks } from '../cluster/lockstep/clocks.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
+import { createSupervisedFaults, type SupervisedFaults } from '../cluster/lockstep/faults.ts'
 import { findSignalNumber } from '../cluster/lockstep/supervisor.ts'
 import { awaitReady } from '../cluster/ready.ts'
 import type { ReportedClock } from '../plugin/capabilities/clocks.ts'
@@ -26,6 +26,7 @@ export interface ClusterPlan {
   readonly machines: readonly MachinePlan[]
   /** The bundle of the system's clients. */
   readonly program: string
+  readonly seed: number
 }
 
 /** How long a system may take to report its clock. */
@@ -42,6 +43,8 @@ class ServerCluster {
   private readonly nodes: readonly ServerNode[]
   private readonly helpers: readonly ServerNode[]
   private readonly clients: GuestClients
+  private readonly faults: SupervisedFaults
+  private readonly processes = this.describeProcesses()
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
   private hasStarted = false
@@ -49,7 +52,7 @@ class ServerCluster {
   constructor(
     private readonly lockstep: Lockstep,
     private readonly request: ClusterRequest,
-    { machines, program }: ClusterPlan,
+    { machines, program, seed }: ClusterPlan,
   ) {
     this.all = machines.map(
       (plan) =>
@@ -73,6 +76,15 @@ class ServerCluster {
       exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
       argv: async (node) => findNode(this.all, node).machine.job.argv,
     })
+    this.faults = createSupervisedFaults(
+      { ...lockstep, processes: this.processes, names: this.nodes.map(({ name }) => name) },
+      {
+        ...request,
+        seed,
+        locateData: (node) => findNode(this.nodes, node).locateDisk(),
+        askTime: (node) => this.askForTime(node),
+      },
+    )
   }
 
   describe(): RunningCluster {
@@ -80,8 +92,6 @@ class ServerCluster {
     const { supervisor, clock, contact } = this.lockstep
     const { system } = this.request
     const links = new Links(supervisor, clock, [...all.map(({ name }) => name), CLIENTS])
-    const processes = this.describeProcesses()
-    const supervised = { supervisor, clock, processes, names: nodes.map(({ name }) => name) }
     return {
       nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
       helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
@@ -94,8 +104,8 @@ class ServerCluster {
       clients: clients.replace(system.clients),
       network: links,
       traffic: links.traffic,
-      processes,
-      clocks: createLockstepClocks(supervised, (node) => this.askForTime(node)),
+      processes: this.processes,
+      ...this.faults,
       logs: {
         follow: async (listener) => {
           listeners.add(listener)
@@ -130,6 +140,8 @@ class ServerCluster {
     if (isStart) await startInOrder(this.all, clock, signal)
     const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
     await awaitReady({ systemName, clock, nodes, helpers, isStart, deadlineMs, signal, ask })
+    // A power failure must not lose the files that were written during the setup.
+    if (isStart) this.faults.disks?.writeBack(nodes.map(({ name }) => name))
   }
 
   private restartSoon(helper: string): void {
@@ -155,7 +167,10 @@ class ServerCluster {
         for (const pid of pids)
           this.lockstep.supervisor.send('kill', [pid, findSignalNumber(signal)])
       },
-      wipe: onEach((node) => node.wipe()),
+      wipe: onEach((node) => {
+        node.wipe()
+        this.faults.disks?.writeBack([node.name])
+      }),
       isWiped: async (name) => pick(name).isWiped(),
     }
   }

@@ -37,7 +37,7 @@ export const lockstepServerEnvironment = async (
     // Workloads and faults run outside, so the bundle needs none.
     const needed = { ...catalog, workloads: new Map(), faults: new Map() }
     const program = await bundleSystem(main, source, needed, request)
-    plan = { program, machines: await planMachines(request) }
+    plan = { program, seed, machines: await planMachines(request) }
   }
   return {
     ...environment,

@@ -1,6 +1,6 @@
 /** Turns a node's specification into a machine of the supervisor (`supervisor/machines.c`), as an engine turns it into a container. */
-import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { isInside } from '../../results/platform.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../cluster/lockstep/program-sandbox.ts'
 import {
@@ -28,6 +28,8 @@ export interface Machine {
   readonly job: JobSpec
   /** The node's data folder, as a path for this process. */
   readonly dataFolder: string | undefined
+  /** The same folder as the node's processes reach it, as a path in the sandbox. Absent if that path has a symbolic link. */
+  readonly disk: string | undefined
   /** The folders that must be empty at each start, as paths for this process. */
   readonly memoryFolders: readonly string[]
 }
@@ -45,6 +47,12 @@ const findInImage = ({ folder }: ImageFiles, path: string): string | undefined =
   const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
   return real !== undefined && isInside(realpathSync(folder), real) ? real : undefined
 }
+
+const hasLink = (image: ImageFiles, path: string): boolean =>
+  path !== dirname(path) &&
+  (hasLink(image, dirname(path)) ||
+    lstatSync(resolve(image.folder, `./${path}`), { throwIfNoEntry: false })?.isSymbolicLink() ===
+      true)
 
 /** Finds a row of /etc/passwd or /etc/group by its name or its number. */
 const findAccount = (
@@ -135,6 +143,7 @@ export const createMachine = (
   return {
     job: { node, argv: chooseArgv(plan), env, folder, owner },
     dataFolder,
+    disk: data && !hasLink(image, data) ? resolve(locateRoot(node), `./${data}`) : undefined,
     memoryFolders: emptied,
   }
 }

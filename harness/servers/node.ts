@@ -1,12 +1,10 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
-
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Exit } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds } from '../clock.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
-import { DATA_FOLDER } from '../cluster/lockstep/program-sandbox.ts'
 import { findSignalNumber, type SupervisedJob } from '../cluster/lockstep/supervisor.ts'
 import { quoteLoggedError, SEARCHED_LINES } from '../cluster/logged-error.ts'
 import type { StartingNode } from '../cluster/ready.ts'
@@ -64,19 +62,18 @@ export class ServerNode implements StartingNode {
     for (const folder of this.machine.memoryFolders) emptyFolder(folder)
     this.exitCode = undefined
     this.firstLine = this.log.count
-    const owner = { name: this.name, folder: `${DATA_FOLDER}/${this.name}` }
     this.ended = new Promise((resolve) => {
-      this.job = supervisor.startJob(
-        { ...this.machine.job, owner },
-        {
-          onOutput: (fd, bytes) => this.log.add(fd, bytes),
-          onStuck: (reason) => giveUp(`${this.name} ${reason}`),
-          onExit: (code, signal) => {
-            this.handleExit(toExitCode(code, signal), signal, clock.now() - begun)
-            resolve()
-          },
+      this.job = supervisor.startJob(this.machine.job, {
+        onOutput: (fd, bytes) => this.log.add(fd, bytes),
+        onStuck: (reason) => giveUp(`${this.name} ${reason}`),
+        onCrash: () => {
+          this.isEnding = true
         },
-      )
+        onExit: (code, signal) => {
+          this.handleExit(toExitCode(code, signal), signal, clock.now() - begun)
+          resolve()
+        },
+      })
     })
   }
 
@@ -125,6 +122,15 @@ export class ServerNode implements StartingNode {
         command: command!.trim(),
         isStopped: stopped === '1',
       }))
+  }
+
+  /** @throws EnvironmentError if disk faults cannot act on the node */
+  locateDisk(): string {
+    if (this.machine.disk !== undefined) return this.machine.disk
+    throw new EnvironmentError(
+      `${this.name} has no data folder for disk faults, or its path has a symbolic link`,
+      'unsupported',
+    )
   }
 
   /** @throws EnvironmentError if the node runs */

@@ -3,6 +3,7 @@ import type { SystemSpec } from '../../results/run.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import type { Catalog } from '../catalog.ts'
 import { requireWholeWallClock } from '../cluster/lockstep/clocks.ts'
+import { supervisedAbilities } from '../cluster/lockstep/faults.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { ContainerSettings, NetworkPlan } from '../plugin/container.ts'
@@ -33,7 +34,7 @@ export const serverAbilities: readonly Ability[] = [
   'processes',
   'signals',
   'freezer',
-  'clock',
+  ...supervisedAbilities,
 ]
 
 const refuse = (what: string): never => {
