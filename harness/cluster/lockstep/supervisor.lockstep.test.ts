@@ -12,3 +12,19 @@ test('a job sleeps for an hour of virtual time, and its output and exit code com
   expect(result.ns).toBeGreaterThan(seconds(3600))
   expect(result.ns).toBeLessThan(seconds(3601))
 })
+
+test('a thread that polls the clock delays other processes by a few milliseconds at most', async () => {
+  const script = `
+import os, time
+end = time.monotonic() + 0.5
+if os.fork() == 0:
+    while time.monotonic() < end: pass
+    os._exit(0)
+longest = 0
+while (before := time.monotonic()) < end:
+    time.sleep(0.001)
+    longest = max(longest, time.monotonic() - before)
+print(longest)`
+  const { output } = await runSupervised(['python3', '-S', '-c', script])
+  expect(Number.parseFloat(output)).toBeLessThan(0.015)
+})

@@ -9,6 +9,8 @@
 
 #define MAX_STEPS_PER_TURN 200
 #define STEP_COST MICROSECOND
+/* Steps that poll in vain are expensive. A whole turn of them would freeze all other nodes for 50 ms. */
+#define MAX_TURN_TIME (500 * MICROSECOND)
 /* A thread that only reads files, such as one that polls for a file, takes a step after this many calls. */
 #define MAX_FILE_CALLS_PER_STEP 20000
 #define MAX_GAIN_BETWEEN_STOPS (2 * READINGS_PER_STEP * READING_COST)
@@ -111,8 +113,9 @@ void take_turn(Thread *thread) {
   select_node_clock(thread->process->job->node);
   thread->is_urgent = false;
   thread->yields = false;
+  long end = now() + MAX_TURN_TIME;
   /* A turn ends before a handler runs, never after: another thread could invalidate what the handler has checked. */
-  for (long left = 1 + next_random(&schedule_random) % MAX_STEPS_PER_TURN; left > 0;) {
+  for (long left = 1 + next_random(&schedule_random) % MAX_STEPS_PER_TURN; left > 0 && now() < end;) {
     if (thread->is_in_call) run_handler(thread);
     if (thread->state != RUNNABLE || thread->yields) break;
     left -= resume(thread);
