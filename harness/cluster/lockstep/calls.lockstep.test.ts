@@ -53,6 +53,15 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
   })
 })
 
+test('the cases in files.c also hold on the disk of the host, which may reuse inodes', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'cases-'))
+  const mounts = [
+    [await ensureCases(), '/cases'],
+    [folder, '/tmp'],
+  ] as const
+  expect(await runCases(['virtual', 'files.c'], { mounts })).toMatchObject({ errors: '', exit: 0 })
+})
+
 test('a server on a machine can become any user', async () => {
   const result = await runCases(['job', 'change_user'], { hasMachine: true })
   expect(result).toMatchObject({ errors: '', exit: 0 })

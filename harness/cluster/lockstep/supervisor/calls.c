@@ -117,7 +117,8 @@ static const Call calls[] = {
     CALL(fchown, handle_chown, always),
     CALL(fchownat, handle_chown, always),
 
-    /* Only disk faults act on these (disk.c, names.c). */
+    /* Only disk faults (disk.c, names.c) and the times of files (stamps.c) depend on these. */
+    CALL(utimensat, let_pass, always),
     CALL(msync, let_pass, always),
     CALL(open, let_pass, always),
     CALL(openat, let_pass, always),

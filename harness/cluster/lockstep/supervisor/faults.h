@@ -72,6 +72,7 @@ void handle_on_disk(Thread *thread, Disk *disk, Handler *handle);
 
 /* names.c */
 bool find_path(int fd, char path[PATH_MAX]);
+int open_parent(const Thread *thread, int index, bool is_at, char last[NAME_MAX + 2]);
 bool handle_name_call(Thread *thread, Disk *disk);
 
 /* breakpoints.c */

@@ -10,14 +10,12 @@
 
 #define MIN_SYNC_TIME (200 * MICROSECOND)
 #define MAX_SYNC_TIME MILLISECOND
-#define UNKNOWN_SIZE (-1)
 
 typedef struct {
   dev_t device;
   ino_t inode;
   ino_t shown_inode;
   struct timespec modified; /* zero if the supervisor has not seen a change */
-  off_t size;               /* at the last `stat` */
 } File;
 
 static int compare_files(const void *first, const void *second) {
@@ -26,27 +24,36 @@ static int compare_files(const void *first, const void *second) {
   return a->inode == b->inode ? 0 : a->inode < b->inode ? -1 : 1;
 }
 
+static ino_t next_inode = 2;
+
 static File *find_file(dev_t device, ino_t inode) {
   static void *tree;
-  static ino_t count;
-  File key = {.device = device, .inode = inode, .size = UNKNOWN_SIZE};
+  finish_creation();
+  File key = {.device = device, .inode = inode};
   File **found = tfind(&key, &tree, compare_files);
   if (found) return *found;
-  key.shown_inode = 2 + count++;
+  key.shown_inode = next_inode++;
   File *file = memcpy(resize(NULL, sizeof key), &key, sizeof key);
   tsearch(file, &tree, compare_files);
   return file;
 }
 
 static struct timespec read_wall_clock(void) {
-  long ns = clock_page->wall_base + now();
+  long ns = clock_base(clock_page, CLOCK_REALTIME) + now();
   return (struct timespec){ns / SECOND, ns % SECOND};
 }
 
 void note_file_write(const struct stat *file) {
+  find_file(file->st_dev, file->st_ino)->modified = read_wall_clock();
+}
+
+/* Whether a new file gets the inode of a removed one depends on the host. So it gets a new number in either case. */
+void note_new_file(const struct stat *file, long wall_time) {
+  ino_t number = next_inode;
   File *known = find_file(file->st_dev, file->st_ino);
-  known->modified = read_wall_clock();
-  known->size = UNKNOWN_SIZE;
+  known->shown_inode = number;
+  known->modified = (struct timespec){wall_time / SECOND, wall_time % SECOND};
+  next_inode = number + 1;
 }
 
 /* The real time at which the supervisor started, on the clock with which the kernel stamps files. */
@@ -62,15 +69,9 @@ static bool is_from_kernel(struct timespec real) {
   return real.tv_sec > real_start.tv_sec && real.tv_sec <= time(NULL) + 1;
 }
 
-/*
- * Only writes are trapped. A new size shows that a file was truncated, or that a folder in memory has gained or lost an entry.
- * The real time would show more, but it changes only at the ticks of the host.
- */
-static struct timespec find_shown_time(File *file, struct timespec real, off_t size) {
+static struct timespec find_shown_time(File *file, struct timespec real) {
   if (!is_from_kernel(real)) return real;
-  bool was_resized = file->size != UNKNOWN_SIZE && file->size != size;
-  if (!file->modified.tv_sec || was_resized) file->modified = read_wall_clock();
-  file->size = size;
+  if (!file->modified.tv_sec) file->modified = read_wall_clock();
   return file->modified;
 }
 
@@ -81,7 +82,7 @@ static void edit_stat(const Thread *thread, long address) {
   result.st_dev = makedev(0, 1);
   show_owner(thread, &result.st_uid, &result.st_gid);
   result.st_ino = file->shown_inode;
-  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim, result.st_size);
+  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
   poke(thread, address, &result, sizeof result);
 }
 
@@ -90,7 +91,7 @@ static void edit_statx(const Thread *thread, long address) {
   if (!peek(thread, address, &result, sizeof result)) return;
   File *file = find_file(makedev(result.stx_dev_major, result.stx_dev_minor), result.stx_ino);
   struct timespec real = {result.stx_mtime.tv_sec, result.stx_mtime.tv_nsec};
-  struct timespec shown = find_shown_time(file, real, result.stx_size);
+  struct timespec shown = find_shown_time(file, real);
   result.stx_dev_major = 0;
   result.stx_dev_minor = 1;
   show_owner(thread, &result.stx_uid, &result.stx_gid);

@@ -60,17 +60,26 @@ static int open_folder(const Thread *thread, int base, const char *path) {
   return folder;
 }
 
-/* Looks up the name in an argument. If `is_at`, the argument before it is the descriptor of a folder. The caller closes `fd`. */
-static Name find_name(const Thread *thread, const Disk *disk, int index, bool is_at) {
-  Name name = {.fd = -1};
-  char given[PATH_MAX], last[NAME_MAX + 2];
-  if (!peek_path(thread, argument(thread, index), given)) return name;
+/*
+ * Opens the folder of the name in an argument, and sets `last` to a slash and the last part of the name. If `is_at`, the argument
+ * before it is the descriptor of a folder. Returns -1 on failure.
+ */
+int open_parent(const Thread *thread, int index, bool is_at, char last[NAME_MAX + 2]) {
+  char given[PATH_MAX];
+  if (!peek_path(thread, argument(thread, index), given)) return -1;
   for (size_t end = strlen(given); end > 1 && given[end - 1] == '/';) given[--end] = 0;
   char *start = strrchr(given, '/') ? strrchr(given, '/') + 1 : given;
-  if (snprintf(last, sizeof last, "/%s", start) >= (int)sizeof last) return name;
+  if (snprintf(last, NAME_MAX + 2, "/%s", start) >= NAME_MAX + 2) return -1;
   *start = 0;
+  return open_folder(thread, is_at ? argument(thread, index - 1) : AT_FDCWD, given);
+}
 
-  int folder = open_folder(thread, is_at ? argument(thread, index - 1) : AT_FDCWD, given);
+/* Looks up the name in an argument, as `open_parent` does. The caller closes `fd`. */
+static Name find_name(const Thread *thread, const Disk *disk, int index, bool is_at) {
+  Name name = {.fd = -1};
+  char last[NAME_MAX + 2];
+  int folder = open_parent(thread, index, is_at, last);
+  if (folder < 0) return name;
   name.is_on_disk = is_on_disk(disk, folder) && find_path(folder, name.path) &&
                     strlen(name.path) + strlen(last) < PATH_MAX;
   close(folder);

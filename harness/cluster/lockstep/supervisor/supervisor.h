@@ -324,6 +324,11 @@ Handler handle_child_wait, handle_lock, handle_semop;
 /* files.c */
 Handler handle_stat, handle_sync;
 void note_file_write(const struct stat *file);
+void note_new_file(const struct stat *file, long wall_time);
+
+/* stamps.c */
+void stamp_files(const Thread *thread);
+void finish_creation(void);
 
 /* host.c */
 #define PROCESSORS 2

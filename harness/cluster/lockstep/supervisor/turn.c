@@ -40,6 +40,7 @@ static void count_step(Thread *thread, const char *name) {
 
 static void run_handler(Thread *thread) {
   thread->is_in_call = false;
+  stamp_files(thread);
   handle_with_faults(thread, find_call(thread->registers.orig_rax)->handle);
 }
 

@@ -50,13 +50,30 @@ CASE(each_kind_of_change_stamps_a_file) {
   EQUAL(SYS(pread64, fd, text, 1L, 0L), 1);
   EQUAL(SYS(preadv, fd, &(struct iovec){text + 1, 1}, 1, 1L, 0L), 1);
   CHECK(!strcmp(text, "ab"));
-  STAMPS("b", ftruncate(fd, 0));
+  STAMPS("b", ftruncate(fd, 1));
+  STAMPS("b", truncate("b", 0));
+  STAMPS("b", EQUAL(SYS(utimensat, AT_FDCWD, "b", NULL, 0), 0));
+  STAMPS("b", futimens(fd, NULL));
 }
 
-CASE(a_new_or_removed_entry_stamps_its_folder) {
+CASE(a_change_of_names_stamps_its_folder) {
   mkdir("folder", 0700);
   STAMPS("folder", create("folder/entry"));
-  STAMPS("folder", unlink("folder/entry"));
+  STAMPS("folder", rename("folder/entry", "folder/other"));
+  STAMPS("folder", symlink("other", "folder/link"));
+  STAMPS("folder", unlink("folder/other"));
+  STAMPS("folder", mkdir("folder/inner", 0700));
+
+  long stamp = read_mtime("folder");
+  CHECK(mkdir("folder/inner", 0700) && unlink("folder/missing"));
+  EQUAL(read_mtime("folder"), stamp);
+}
+
+CASE(a_file_shows_when_it_was_created_and_not_when_it_was_first_seen) {
+  create("lock");
+  long created = read_ns(CLOCK_REALTIME);
+  sleep_ms(BRIEF);
+  CHECK(read_mtime("lock") <= created);
 }
 
 CASE(a_file_keeps_its_inode_and_time_when_it_is_renamed) {
