@@ -23,6 +23,7 @@ void start_watchdog(void) {
 void check_progress(Thread *thread) {
   static struct {
     long step, used;
+    pid_t tid;
     int sleeping_ticks;
   } since = {.step = -1};
 
@@ -34,7 +35,8 @@ void check_progress(Thread *thread) {
   sscanf(fields, ") %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %ld %ld", &state, &user, &system);
   long used = (user + system) * (SECOND / sysconf(_SC_CLK_TCK));
 
-  if (since.step != steps) since = (typeof(since)){.step = steps, .used = used};
+  if (since.step != steps || since.tid != thread->tid)
+    since = (typeof(since)){.step = steps, .used = used, .tid = thread->tid};
   since.sleeping_ticks = state == 'S' ? since.sleeping_ticks + 1 : 0;
   if (used - since.used >= spin_limit) {
     since.step = -1;
