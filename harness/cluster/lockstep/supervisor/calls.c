@@ -89,6 +89,7 @@ static const Call calls[] = {
     CALL(fstat, handle_stat, always),
     CALL(newfstatat, handle_stat, always),
     CALL(statx, handle_stat, always),
+    CALL(getdents64, handle_getdents, always),
     CALL(fsync, handle_sync),
     CALL(fdatasync, handle_sync),
     CALL(syncfs, handle_sync),

@@ -38,6 +38,8 @@ static File *find_file(dev_t device, ino_t inode) {
   return file;
 }
 
+ino_t find_shown_inode(dev_t device, ino_t inode) { return find_file(device, inode)->shown_inode; }
+
 static struct timespec read_wall_clock(void) {
   long ns = clock_base(clock_page, CLOCK_REALTIME) + now();
   return (struct timespec){ns / SECOND, ns % SECOND};

@@ -323,8 +323,12 @@ Handler handle_child_wait, handle_lock, handle_semop;
 
 /* files.c */
 Handler handle_stat, handle_sync;
+ino_t find_shown_inode(dev_t device, ino_t inode);
 void note_file_write(const struct stat *file);
 void note_new_file(const struct stat *file, long wall_time);
+
+/* listing.c */
+Handler handle_getdents;
 
 /* stamps.c */
 void stamp_files(const Thread *thread);

@@ -1,5 +1,6 @@
 /* The times and inode numbers of files, and syncing. */
 #include "cases.h"
+#include <dirent.h>
 
 static int create(const char *path) { return open(path, O_RDWR | O_CREAT | O_TRUNC, 0600); }
 
@@ -90,6 +91,21 @@ CASE(a_file_keeps_its_inode_and_time_when_it_is_renamed) {
 CASE(a_file_keeps_a_time_that_the_program_has_set) {
   futimens(create("c"), (struct timespec[]){{1000}, {2000}});
   EQUAL(read_mtime("c"), 2000 * SECOND);
+}
+
+CASE(a_listing_has_the_inodes_of_stat_and_on_virtual_time_a_fixed_order) {
+  char names[16] = "";
+  mkdir("listed", 0700);
+  chdir("listed");
+  for (const char *letter = "caebd"; *letter; letter++) create((char[]){*letter, 0});
+  DIR *folder = opendir(".");
+  for (struct dirent *entry; (entry = readdir(folder));) {
+    if (entry->d_name[0] == '.') continue;
+    strcat(names, entry->d_name);
+    EQUAL(entry->d_ino, describe(entry->d_name).st_ino);
+  }
+  CHECK(is_virtual ? !strcmp(names, "abcde") : strlen(names) == 5);
+  EQUAL(SYS(getdents64, dirfd(folder), (long[64]){0}, 512), 0);
 }
 
 VIRTUAL_CASE(a_new_file_inherits_nothing_from_a_removed_one) {
