@@ -46,7 +46,9 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
     ['turn_clock_back', /^has overwritten the memory that holds the virtual clock/],
     ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
   ])('%s', async (job, reason) => {
-    const { stuck, exit, ns } = await runCases(['job', job], { spinLimitMs: 200 })
+    // On a busy host, a short limit could also catch the other jobs.
+    const spinLimitMs = ['spin', 'open_fifo_without_writer'].includes(job) ? 200 : 10_000
+    const { stuck, exit, ns } = await runCases(['job', job], { spinLimitMs })
     expect(stuck).toMatch(reason)
     expect(exit).toBe('SIGKILL')
     expect(ns).toBeGreaterThan(0)
