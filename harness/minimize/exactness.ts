@@ -2,7 +2,6 @@
  * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any of them
  * may read something that it does not control.
  */
-import { rmSync } from 'node:fs'
 import { listErrorReasons } from '../../results/outcome.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
 import { describeDivergence } from '../replay/divergence.ts'
@@ -15,7 +14,7 @@ export interface Exactness {
   readonly message: string
 }
 
-/** Replays a violation twice, with traces, and removes the replays. Returns undefined after an interrupt. */
+/** Replays a violation twice, with traces. Returns undefined after an interrupt. */
 export const checkExactness = async (
   violation: Violation,
   executor: Pick<Executor, 'run'>,
@@ -23,27 +22,21 @@ export const checkExactness = async (
 ): Promise<Exactness | undefined> => {
   const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
   const replays = await Promise.all([replay(), replay()])
-  const folders = replays.flatMap(({ folder }) => folder ?? [])
-  try {
-    if (signal.aborted) return undefined
-    const difference = findDifference(violation, replays, folders)
-    return difference === undefined
-      ? { isExact: true, message: 'exact: 2 of 2 replays gave the same history, byte for byte' }
-      : { isExact: false, message: `not exact: ${difference}` }
-  } finally {
-    for (const folder of folders) rmSync(folder, { recursive: true, force: true })
-  }
+  if (signal.aborted) return undefined
+  const difference = findDifference(violation, replays)
+  return difference === undefined
+    ? { isExact: true, message: 'exact: 2 of 2 replays gave the same history, byte for byte' }
+    : { isExact: false, message: `not exact: ${difference}` }
 }
 
 const findDifference = (
   { run, result }: Violation,
   replays: readonly RunResult[],
-  folders: readonly string[],
 ): string | undefined => {
   const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
   if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
   return (
-    compareTraces(folders) ??
+    compareTraces(replays.map(({ folder }) => folder!)) ??
     replays.flatMap((one) => describeDivergence(run, result.folder!, one) ?? [])[0]
   )
 }

@@ -105,7 +105,9 @@ export const minimize = async (
         signal,
       })
   const exactness =
-    found.run.cluster === 'lockstep' ? await checkExactness(smallest, executor, signal) : undefined
+    found.run.cluster === 'lockstep'
+      ? await checkExactness(smallest, candidates, signal)
+      : undefined
   candidates.removeFoldersExcept(smallest.result.folder)
   const shrinkMs = monotonicMs() - begun
   const finding = await storeFinding({ first, smallest, shrinkMs }, options)
@@ -172,6 +174,13 @@ export class ExecutorCandidateRunner implements CandidateRunner {
         onResult(spec as RunRecord, isShown && findViolation(result, anomaly))
       },
     })
+  }
+
+  /** Executes a run that is no candidate. Its folder is removed with theirs. */
+  async run(job: Job, signal: AbortSignal): Promise<RunResult> {
+    const result = await this.options.executor.run(job, signal)
+    if (result.folder !== undefined) this.folders.push(result.folder)
+    return result
   }
 
   isPossible(run: RunRecord): boolean {
