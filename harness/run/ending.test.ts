@@ -7,7 +7,7 @@ import { TestRun } from './test-run.ts'
 test("the host's load stays out of a history on virtual time, even if the run has a wall clock", async () => {
   const builtIn = await loadCatalog()
   const mute = { ...requirePlugIn('system', builtIn.systems, 'raft'), clients: {} }
-  const open = async () => ({ invoke: () => Promise.reject(new Error('down')), close() {} })
+  const open = async () => ({ invoke: () => Promise.reject(new Error('down')), async close() {} })
   const system = { ...mute, clients: { register: open } } as unknown as typeof mute
   const catalog = { ...builtIn, systems: new Map([['raft', system]]) }
   const request = { system: 'raft', workload: 'register', faults: [], options: {}, seed: 1 }
