@@ -19,12 +19,17 @@ const write = (name: string, content: string | object): void =>
   writeFileSync(join(cwd, name), typeof content === 'string' ? content : JSON.stringify(content))
 const read = (path: string): string => readFileSync(join(cwd, 'results', path), 'utf8')
 
+// On virtual time, a program does not see this repository if it is in /tmp.
+write(
+  'lin-kv-node.mjs',
+  readFileSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), 'utf8'),
+)
 // Both systems work only with the right password, and print it.
 write(
   'node.mjs',
   `console.error(${JSON.stringify(ESCAPE)}, 'login', process.argv[3])
   if (!process.argv[3].includes('${SECRET}')) process.exit(3)
-  await import('${testing}/lin-kv-node.mjs')`,
+  await import('./lin-kv-node.mjs')`,
 )
 write(
   'store.mjs',
