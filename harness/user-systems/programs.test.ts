@@ -161,7 +161,7 @@ test.each([
 
 test('a run in real time is valid, and its command asks for real time again', async () => {
   expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(
-    /^0 VALID .* repeat [^/]* --cluster programs/,
+    /^0 VALID .* repeat npx .* --cluster programs/,
   )
 })
 

@@ -1,7 +1,7 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { concludeWith } from '../outcome.ts'
+import { conclude, concludeWith } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import type { NodeLog } from './log-excerpt.ts'
@@ -42,6 +42,17 @@ describe('the first line', () => {
       'of an unknown',
       report(register, concludeWith('out-of-time', 'out of time on key 7')),
       /^UNKNOWN {2}the register test of etcd has no verdict: out of time on key 7$/,
+    ],
+    [
+      'of a run that the backend has given up',
+      report(
+        register,
+        conclude([
+          { code: 'too-few-operations', message: 'no read succeeded' },
+          { code: 'unsupported', message: 'n1 spins; use --cluster vm' },
+        ]),
+      ),
+      /^UNKNOWN {2}the register test of etcd has no verdict: n1 spins; use --cluster vm$/,
     ],
     [
       'of an infrastructure failure',
