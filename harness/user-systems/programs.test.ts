@@ -160,9 +160,9 @@ test.each([
 )
 
 test('a run in real time is valid, and its command asks for real time again', async () => {
-  expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(
-    /^0 VALID .* repeat npx .* --cluster programs/,
-  )
+  expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(/^0 VALID/)
+  const { command } = JSON.parse(readFileSync(join(cwd, 'results/runs/latest/run.json'), 'utf8'))
+  expect(command).toContain(realTime)
 })
 
 test('kafka: messages that no poll ever returns are a violation', async () => {
