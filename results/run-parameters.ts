@@ -88,7 +88,8 @@ export const runParameters = {
     type: 'choice',
     choices: ['docker', 'sim', 'vm', 'lockstep', 'programs'],
     summary:
-      'docker; sim to simulate a reference system; vm for containers in a machine that replays exactly; for --program: lockstep for virtual time, programs for real time',
+      'docker; sim to simulate a reference system; lockstep for processes on virtual time; ' +
+      'vm for containers in a machine that replays exactly; programs for --program in real time',
     usually: 'docker if an engine answers; for --program, lockstep if it works here',
   },
   nodes: {
