@@ -312,7 +312,9 @@ describe('access to the outside world', () => {
   })
 
   test('only platform.ts uses process groups and signals, which Windows lacks', () => {
-    only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, ['harness/platform.ts'])
+    // The supervisor runs only on Linux.
+    const homes = ['harness/platform.ts', 'harness/cluster/lockstep/supervisor.ts']
+    only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)
   })
 
   test('outside vm/, only the listed files read /proc or start Linux tools', () => {
@@ -327,6 +329,8 @@ describe('access to the outside world', () => {
     expect(users.toSorted()).toEqual(
       [
         ...docker.map((name) => `harness/cluster/docker/${name}.ts`),
+        'harness/cluster/lockstep/host-pids.ts',
+        'harness/cluster/lockstep/stop-folder.ts',
         'harness/platform.ts',
         'harness/queue/redis.ts',
       ].toSorted(),
@@ -335,7 +339,11 @@ describe('access to the outside world', () => {
 
   // The code in vm/ is exempt, because the virtual machine runs only on Linux.
   test('only the listed files create symbolic links or quote for a shell', () => {
-    only(/\bsymlink(Sync)?\(/, ['results/platform.ts', 'harness/vm/cache.ts'])
+    only(/\bsymlink(Sync)?\(/, [
+      'results/platform.ts',
+      'harness/vm/cache.ts',
+      'harness/cluster/lockstep/stop-folder.ts',
+    ])
     only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/replay/shell.ts'])
   })
 

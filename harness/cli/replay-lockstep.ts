@@ -1,15 +1,14 @@
 /** `schism replay --stop-at` on virtual time: a shell on this host, beside the files, logs and processes of the stopped nodes. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Conclusion, concludeWith, listErrorReasons, VALID } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import type { StoppedRun } from '../cluster/lockstep/controls.ts'
+import { createStopFolder, runShell } from '../cluster/lockstep/stop-folder.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { withLocalExecutor } from '../executor/local.ts'
-import { describeDivergence } from '../replay/divergence.ts'
+import { describeDivergence } from '../minimize/divergence.ts'
 import { readCommand } from '../replay/shell.ts'
 import { findStop, type StopAt } from '../replay/stop-at.ts'
 import { warn } from './command.ts'
@@ -41,7 +40,7 @@ export const openLockstepShell = async (
       const ended = new AbortController()
       let exitCode: number | undefined
       const visit = async (stopped: StoppedRun): Promise<void> => {
-        await fillFolder(join(store, 'stopped'), stopped)
+        await createStopFolder(join(store, 'stopped'), stopped)
         progress.printLine(`stopped at ${says}`)
         if (command === undefined) progress.printLine(HELP)
         exitCode = await runShell(command, join(store, 'stopped'))
@@ -63,35 +62,4 @@ export const openLockstepShell = async (
       return concludeWith('undecided', message)
     }),
   )
-}
-
-const fillFolder = async (folder: string, { nodes, saveLogs }: StoppedRun): Promise<void> => {
-  mkdirSync(join(folder, files.logs), { recursive: true })
-  await saveLogs(join(folder, files.logs))
-  for (const { name, folder: own, pids } of nodes) {
-    mkdirSync(join(folder, name))
-    if (existsSync(own)) symlinkSync(own, join(folder, name, 'files'))
-    // A wrapper script starts before the program that it wraps.
-    const pid = pids.at(-1)
-    if (pid === undefined) continue
-    const script = [`set sysroot /proc/${pid}/root`, `file /proc/${pid}/exe`, `attach ${pid}`]
-    writeFileSync(join(folder, name, 'gdb'), `${script.join('\n')}\n`)
-  }
-  const readArgv = (pid: number): string =>
-    readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim()
-  const rows = nodes.flatMap(({ name, pids }) =>
-    pids.map((pid) => `${name} ${pid} ${readArgv(pid)}\n`),
-  )
-  writeFileSync(join(folder, 'processes'), rows.join(''))
-}
-
-/** Runs the command, or else an interactive shell, and returns its exit code. */
-const runShell = async (command: string | undefined, cwd: string): Promise<number> => {
-  const options = { cwd, env: { ...process.env, SCHISM_CWD: process.cwd() } }
-  const shell =
-    command === undefined
-      ? spawn(process.env.SHELL ?? '/bin/sh', ['-i'], { ...options, stdio: 'inherit' })
-      : spawn('/bin/sh', ['-c', command], { ...options, stdio: ['ignore', 'inherit', 'inherit'] })
-  const [code] = await once(shell, 'close')
-  return code ?? 1
 }

@@ -4,8 +4,8 @@
  */
 import { listErrorReasons } from '../../results/outcome.ts'
 import { describeResult, type Executor, type RunResult } from '../executor/executor.ts'
-import { describeDivergence } from '../replay/divergence.ts'
-import { compareTraces } from '../replay/traces.ts'
+import { describeDivergence } from './divergence.ts'
+import { compareTraces } from './traces.ts'
 import type { Violation } from './violation.ts'
 
 export interface Exactness {

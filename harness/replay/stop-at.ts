@@ -1,5 +1,4 @@
 /** Resolves a `--stop-at` argument to an instant in a recorded run. */
-import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseOption } from '../../checkers/core/options.ts'
 import { readRun } from '../../results/read-run.ts'
@@ -7,6 +6,7 @@ import { listRegularFiles, readRegularFile } from '../../results/regular-file.ts
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
 import { files, withFileError } from '../../results/store.ts'
 import { catchMessages, UsageError } from '../errors.ts'
+import { readHistoryLines } from '../minimize/divergence.ts'
 import type { RunControlRequests } from '../vm/job.ts'
 
 export type StopAt = { readonly event: number } | { readonly ns: number } | { readonly log: RegExp }
@@ -32,12 +32,6 @@ export const parseStopAt = (text: string): StopAt => {
 
 const readText = (file: string): string =>
   withFileError(file, 'cannot be read', () => readRegularFile(file).toString())
-
-/** The lines of a stored history; none if there is no such file. */
-export const readHistoryLines = (folder: string): readonly string[] => {
-  const file = join(folder, files.history)
-  return existsSync(file) ? readText(file).split('\n').slice(0, -1) : []
-}
 
 /** Log times match the history only to a millisecond. This margin ensures that the line is printed before the stop. */
 const LOG_MARGIN_NS = 1e6

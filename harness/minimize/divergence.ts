@@ -1,8 +1,19 @@
 /** Compares the history of a replay with a recorded one. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { readRegularFile } from '../../results/regular-file.ts'
 import type { RunSpec } from '../../results/run.ts'
+import { files, withFileError } from '../../results/store.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { listChangedInputs } from '../vm/machine.ts'
-import { readHistoryLines } from './stop-at.ts'
+
+/** The lines of a stored history; none if there is no such file. */
+export const readHistoryLines = (folder: string): readonly string[] => {
+  const file = join(folder, files.history)
+  if (!existsSync(file)) return []
+  const text = withFileError(file, 'cannot be read', () => readRegularFile(file).toString())
+  return text.split('\n').slice(0, -1)
+}
 
 const isStopMark = (line: string): boolean =>
   line.includes('"process":"nemesis","f":"observe","value":{"kind":"stopped"')
