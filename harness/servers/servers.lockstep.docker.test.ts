@@ -35,6 +35,13 @@ test('Redis with Sentinel loses writes in a partition, and does so again byte fo
     expect(second.read(file)).toBe(first.read(file))
 })
 
+test("a power failure loses the unsynced writes in a server's data folder", async () => {
+  const { all } = await runTest(
+    'redis-sentinel --workload set --faults lose-unsynced --fault-interval 1 --time-limit 4 --rate 20 --seed 1',
+  )
+  expect(all).toMatch(/files lost [1-9]\d* bytes/)
+})
+
 test('a fault that the supervisor lacks is refused before a node starts', async () => {
   const { all } = await runTest('etcd --faults cpu')
   expect(all).toContain(
