@@ -46,6 +46,12 @@ static void raise_file_limit(void) {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
+/* The kernel would kill the jobs anyway, but their processor time counts for `time` only if a parent has waited for them. */
+static void end_all_jobs(void) {
+  kill(-1, SIGKILL); /* The supervisor is process 1 of its namespace, so this reaches only its jobs. */
+  while (waitpid(-1, NULL, __WALL) > 0 || errno == EINTR) continue;
+}
+
 int main(int argc, char **argv) {
   if (argc < 3) fail("usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]");
   schedule_random = strtoull(argv[1], NULL, 10);
@@ -59,6 +65,6 @@ int main(int argc, char **argv) {
   create_sandbox();
   start_watchdog();
   serve_commands();
-  /* This is process 1 of its namespace, so the kernel now kills every job. */
+  end_all_jobs();
   return 0;
 }
