@@ -1,0 +1,76 @@
+/**
+ * Benchmarks virtual time: virtual seconds per processor second for a hunt of a Maelstrom program, and for etcd beside the
+ * deterministic machine. The times are those of the whole command with all its processes. Needs Docker, QEMU and Python, and
+ * takes about five minutes.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
+import { pathInPackage } from '../harness/version.ts'
+import { formatTable } from './measure.ts'
+
+const TICKS_PER_SECOND = 100
+
+/** The processor time of all descendants that have ended (`cutime` and `cstime` in proc_pid_stat(5)). */
+const readChildrenCpuS = (): number => {
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND
+}
+
+await withTempFolder(async (folder) => {
+  const measure = async (words: readonly string[]) => {
+    const before = readChildrenCpuS()
+    const argv = [
+      pathInPackage('bin/schism.mjs'),
+      ...words,
+      '--json',
+      '--store',
+      join(folder, 'runs'),
+    ]
+    const { stdout, stderr } = await execa('node', argv, { reject: false })
+    if (stdout === '') throw new Error(stderr)
+    return { cpuS: readChildrenCpuS() - before, result: JSON.parse(stdout) }
+  }
+
+  const [RUNS, HUNT_S] = [10, 30]
+  const hunt = await measure([
+    ...['hunt', '--program', pathInPackage('examples/program/node.py'), '--workload', 'broadcast'],
+    ...`--cluster lockstep --nodes 3 --rate 20 --faults partition --time-limit ${HUNT_S} --seeds 1..${RUNS}`.split(
+      ' ',
+    ),
+  ])
+  const trials: readonly { readonly outcome: string }[] = hunt.result.trials
+  const dropped = trials.filter(({ outcome }) => outcome !== 'valid').length
+
+  const ETCD_S = 10
+  const measureEtcd = async (cluster: string): Promise<number> => {
+    const test =
+      `test etcd --cluster ${cluster} --nodes 3 -w register --faults none --rate 50 --seed 1`.split(
+        ' ',
+      )
+    // The first run fills the caches of images and snapshots.
+    await measure([...test, '--time-limit', '1'])
+    const { cpuS, result } = await measure([...test, '--time-limit', `${ETCD_S}`])
+    if (result.outcome !== 'valid') throw new Error(`etcd on ${cluster}: ${result.outcome}`)
+    return cpuS
+  }
+  const lockstepS = await measureEtcd('lockstep')
+  const machineS = await measureEtcd('vm')
+
+  console.log(
+    formatTable(
+      ['measure', 'value'],
+      [
+        [
+          'broadcast in Python, in a hunt: virtual seconds per processor second',
+          (RUNS * HUNT_S) / hunt.cpuS,
+        ],
+        [`runs without a verdict, of ${trials.length}`, dropped],
+        [`etcd for ${ETCD_S} s on lockstep: processor seconds`, lockstepS],
+        [`etcd for ${ETCD_S} s on vm: processor seconds`, machineS],
+        ['vm / lockstep', machineS / lockstepS],
+      ],
+    ),
+  )
+})
