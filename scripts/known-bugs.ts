@@ -35,7 +35,9 @@ const MAX_STEPS = 24
 /** Lists a plan's commands and faults in chronological order. The middle of a long list is omitted. */
 const listSteps = ({ calls = [], episodes }: Schedule): readonly string[] => {
   const format = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
-  const commands = calls.map(({ at, thread, value }) => {
+  const commands = calls.map(({ at, thread, f, value }) => {
+    if (f !== 'command')
+      return { at, text: `client ${thread}: ${f}${value === null ? '' : ` ${format(value)}`}` }
     const { send, expect } = value as { readonly send: unknown; readonly expect?: unknown }
     const answer = expect === undefined ? '' : `   -> must answer ${format(expect)}`
     return {

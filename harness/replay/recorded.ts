@@ -174,7 +174,7 @@ const readKnownBug = (bug: KnownBug, isControl: boolean): Source => ({
   place: bug.title,
   code: { system: bug.system },
   anomaly: bug.anomaly,
-  specify: () => ({ ...specifyKnownBug(bug, isControl), cluster: 'docker', seed: 1 }),
+  specify: () => ({ cluster: 'docker', ...specifyKnownBug(bug, isControl), seed: 1 }),
 })
 
 const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
