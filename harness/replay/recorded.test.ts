@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest'
+import { findRunArgument } from './find-run.ts'
+import { loadRecordedRun } from './recorded.ts'
+
+test.each([
+  ['etcd-watch-goes-back', {}, 'docker'],
+  ['etcd-stale-read', {}, 'lockstep'],
+  ['etcd-stale-read', { cluster: 'docker' }, 'docker'],
+] as const)('the known bug %s with %o runs on %s', async (name, changes, cluster) => {
+  const { run } = await loadRecordedRun(findRunArgument('no-store', name), changes, {})
+  expect(run.cluster).toBe(cluster)
+})
