@@ -46,9 +46,10 @@ export const formatClosingLines = (
 
   const runnable = skipped.filter((test) => firstMissing(test) === undefined)
   const unsampled = runnable.filter(({ note }) => note === NOT_IN_SAMPLE)
-  if (inputShare < 1)
+  const percent = Math.round(inputShare * 100)
+  if (percent < 100)
     lines.push(
-      `Skipped ${countTests(unsampled)} to save time, and drew only ${Math.round(inputShare * 100)} % of the inputs of the large random tests.`,
+      `Skipped ${countTests(unsampled)} to save time, and drew only ${percent} % of the inputs of the large random tests.`,
       '  To run everything: SCHISM_SUITE=full npm test',
     )
   for (const note of new Set(runnable.filter(lacksToolchain).map((test) => test.note)))
