@@ -20,7 +20,7 @@ import { callEngine, type Engine } from '../cluster/docker/engine.ts'
 import { createRunLabels, labelKeys } from '../cluster/docker/labels.ts'
 import { removeLabelled } from '../cluster/docker/remove.ts'
 import { EnvironmentError } from '../errors.ts'
-import { computeDigest, ensureCacheEntry, type WaitOptions } from '../vm/cache.ts'
+import { computeDigest, ensureCacheEntry, pinCacheEntry, type WaitOptions } from '../vm/cache.ts'
 import { readImageSettings } from '../vm/snapshot.ts'
 
 export interface ImageFiles extends PreparedImage {
@@ -62,6 +62,7 @@ export const ensureImageFiles = async (
       await unpack(await source.export(), join(realpathSync(into), 'root'), signal)
     }).finally(() => removeLabelled(engine, (labels) => labels[labelKeys.run] === runId))
   })
+  pinCacheEntry(entry)
   const settings = JSON.parse(readFileSync(join(entry, 'settings.json'), 'utf8'))
   return { ...image, folder: join(entry, 'root'), settings }
 }

@@ -71,6 +71,21 @@ export const ensureCacheEntry = async (
   return folder
 }
 
+/** Keeps an entry from being removed while this process lives. It is for files that a run opens at any time. */
+export const pinCacheEntry = (folder: string): void => {
+  for (const pin of listPins(folder)) if (!isLocked(pin)) rmSync(`${pin}.lock`, { force: true })
+  // A pin is a lock that nobody waits for. Creating it fails if this process has it already.
+  const owner = identifyOwnController()
+  catchMessages(() => symlinkSync(owner, `${folder}.pin-${computeDigest(owner)}.lock`))
+}
+
+const listPins = (folder: string): readonly string[] =>
+  readdirSync(locateMachineCache())
+    .filter((name) => name.startsWith(`${basename(folder)}.pin-`))
+    .map((name) => join(locateMachineCache(), basename(name, '.lock')))
+
+const isInUse = (folder: string): boolean => [folder, ...listPins(folder)].some(isLocked)
+
 /** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
 const readOwner = (folder: string): string => {
   let owner = ''
@@ -182,16 +197,16 @@ const removeLeastUsed = (): void => {
     .toSorted((a, b) => b.usedMs - a.usedMs)
   for (const { folder, usedMs } of entries) {
     left -= measureSize(folder)
-    if (left < 0 && wallTime().getTime() - usedMs > IN_USE_MS)
+    if (left < 0 && wallTime().getTime() - usedMs > IN_USE_MS && !isInUse(folder))
       rmSync(folder, { recursive: true, force: true })
   }
 }
 
-/** Removes all entries except those that are being made. Running machines keep their open files. @returns the paths */
+/** Removes all entries except those that are pinned or being made. Running machines keep their open files. @returns the paths */
 export const cleanMachineCache = (): readonly string[] => {
   const root = locateMachineCache()
   const unused = (existsSync(root) ? readdirSync(root) : [])
-    .filter((name) => !isLocked(join(root, name.split('.')[0]!)))
+    .filter((name) => !isInUse(join(root, name.split('.')[0]!)))
     .map((name) => join(root, name))
   for (const path of unused) rmSync(path, { recursive: true, force: true })
   return unused

@@ -21,7 +21,7 @@ import type { ClusterRequest } from '../cluster/cluster.ts'
 import { identifyOwnController } from '../cluster/docker/controller.ts'
 import { readOwnOptions } from '../options.ts'
 import { planRun } from '../run/plan.ts'
-import { ensureCacheEntry, locateMachineCache } from './cache.ts'
+import { cleanMachineCache, ensureCacheEntry, locateMachineCache, pinCacheEntry } from './cache.ts'
 import { chooseDisturbance, encodeJob } from './job.ts'
 import { listChangedInputs } from './machine.ts'
 import type { Mailbox } from './mailbox.ts'
@@ -178,6 +178,16 @@ describe('the cache', () => {
       await fill(into)
     })
     expect(readdirSync(locateMachineCache(), { recursive: true })).toEqual(['a', 'a/theirs'])
+  })
+
+  test('neither evicts nor cleans an entry that a live process has pinned', async () => {
+    vi.stubEnv('SCHISM_SNAPSHOTS_SIZE', '1KB')
+    const pinned = await ensureCacheEntry('a', waiting, fill)
+    pinCacheEntry(pinned)
+    utimesSync(pinned, 1, 1)
+    const other = await ensureCacheEntry('b', waiting, fill)
+    expect(cleanMachineCache()).toEqual([other])
+    expect(readdirSync(pinned)).toHaveLength(1)
   })
 
   test('evicts the least recently used entries', async () => {
