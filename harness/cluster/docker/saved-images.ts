@@ -4,15 +4,11 @@
  */
 import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
-import { homedir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { cacheFolder } from '../../cache-folder.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { awaitProgressStream } from './pull.ts'
-
-/** A folder for what schism keeps between runs. */
-export const cacheFolder = (name: string): string =>
-  resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'schism', name)
 
 const fileOf = (image: string): string =>
   join(cacheFolder('images'), `${image.replaceAll(/[/:]/g, '-')}.tar`)

@@ -5,9 +5,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { cacheFolder } from '../../cache-folder.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { findOnPath, isFile } from '../../platform.ts'
-import { cacheFolder } from '../docker/saved-images.ts'
 
 const SOURCES = join(import.meta.dirname, 'supervisor')
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { cacheFolder } from '../../docker/saved-images.ts'
+import { cacheFolder } from '../../../cache-folder.ts'
 import { runSupervised, SANITIZERS, type SupervisedOptions } from './supervised.ts'
 
 const FOLDER = join(import.meta.dirname, 'cases')
