@@ -98,6 +98,17 @@ describe('a job', () => {
     expect(errors).toContain('No such process')
   })
 
+  test('cannot change the kernel settings or devices of the host, or the cache', async () => {
+    // If an attempt succeeds, it changes nothing that matters.
+    const script = `
+      echo $(cat /proc/sys/vm/overcommit_memory) >/proc/sys/vm/overcommit_memory
+      chmod +r /dev/null /dev/.preload.so
+      echo ignored >/dev/null && echo done`
+    const { output, errors } = await runSupervised(['sh', '-c', script], { hasMachine: true })
+    expect(errors.match(/Read-only file system|Permission denied/g)).toHaveLength(3)
+    expect(output).toBe('done\n')
+  })
+
   test('inherits no descriptor for which another job waits', async () => {
     let other: { output: string } | undefined
     await runSupervised(['sh', '-c', 'sleep 2 | cat'], {

@@ -12,6 +12,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 
 volatile ClockPage *clock_page;
 Node nodes[MAX_NODES];
@@ -77,9 +78,30 @@ void bind_into_sandbox(const char *source, const char *target) {
   if (mount(source, path, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", source);
 }
 
+/* If schism runs as root, a job owns the host's devices and kernel settings, even from a user namespace. */
+static void bind_read_only(const char *source, const char *target) {
+  char path[PATH_MAX];
+  struct statvfs system;
+  bind_into_sandbox(source, target);
+  snprintf(path, sizeof path, SANDBOX "%s", target);
+  if (statvfs(path, &system)) fail("cannot inspect %s", source);
+  /* A user namespace may not drop these flags. */
+  unsigned long kept = system.f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC);
+  if (mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL))
+    fail("cannot make %s read-only", source);
+}
+
+/* The same parts are read-only in a container. The start scripts of some images try to change kernel settings. */
+static void create_proc(void) {
+  const char *parts[] = {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs"};
+  bind_into_sandbox("/proc", "/proc");
+  for (size_t i = 0; i < LENGTH(parts); i++)
+    if (access(parts[i], F_OK) == 0) bind_read_only(parts[i], parts[i]);
+}
+
 static void create_devices(void) {
   const char *devices[] = {"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"};
-  for (size_t i = 0; i < LENGTH(devices); i++) bind_into_sandbox(devices[i], devices[i]);
+  for (size_t i = 0; i < LENGTH(devices); i++) bind_read_only(devices[i], devices[i]);
   if (symlink("/proc/self/fd", SANDBOX "/dev/fd") || symlink("fd/0", SANDBOX "/dev/stdin") ||
       symlink("fd/1", SANDBOX "/dev/stdout") || symlink("fd/2", SANDBOX "/dev/stderr") ||
       mkdir(SANDBOX "/dev/shm", 01777))
@@ -119,8 +141,8 @@ void create_sandbox(void) {
     fail("cannot mount a tmpfs");
   umask(0);
   create_devices();
-  bind_into_sandbox("/proc", "/proc");
-  bind_into_sandbox(find_sibling("preload.so"), "/dev/.preload.so");
+  create_proc();
+  bind_read_only(find_sibling("preload.so"), "/dev/.preload.so");
   mkdir(SANDBOX "/tmp", 01777);
 
   char processors[16];
