@@ -157,7 +157,7 @@ static const Call calls[] = {
  */
 static const int missing_calls[] = {
     SYS_io_uring_setup, SYS_io_setup, SYS_rseq,     SYS_epoll_pwait2, SYS_futex_waitv,
-    SYS_pidfd_open,     SYS_sendmmsg, SYS_splice,       SYS_vmsplice,
+    SYS_pidfd_open,     SYS_sendmmsg, SYS_vmsplice,
     SYS_tee,            SYS_preadv2,  SYS_pwritev2, SYS_copy_file_range, SYS_perf_event_open,
     SYS_pidfd_send_signal, SYS_openat2,
 };
@@ -210,8 +210,9 @@ void install_filter(void) {
     if (calls[number].name) add_rule(&filter, number, SECCOMP_RET_TRACE);
   for (size_t i = 0; i < LENGTH(missing_calls); i++)
     add_rule(&filter, missing_calls[i], SECCOMP_RET_ERRNO | ENOSYS);
-  /* Node and Java fall back to `read` and `write` only after this error. */
+  /* Node, Java and Go fall back to `read` and `write` only after this error. */
   add_rule(&filter, SYS_sendfile, SECCOMP_RET_ERRNO | EINVAL);
+  add_rule(&filter, SYS_splice, SECCOMP_RET_ERRNO | EINVAL);
   for (size_t i = 0; i < LENGTH(forbidden_calls); i++)
     add_rule(&filter, forbidden_calls[i], SECCOMP_RET_ERRNO | EPERM);
   add(&filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
