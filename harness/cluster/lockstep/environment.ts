@@ -110,7 +110,8 @@ const runTrialJob = async (): Promise<undefined> => {
   const exit = new Promise((onExit) => {
     const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
     const job = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
-    supervisor.startJob(job, { onOutput, onStuck: onExit, onExit })
+    const onStuck = (reason: string) => (errors += `a job ${reason}`)
+    supervisor.startJob(job, { onOutput, onStuck, onExit })
   })
   // The sandbox is empty. So a job that gets as far as `execve` exits with the code of a missing command.
   const code = await clock.run(exit).finally(() => supervisor.close())

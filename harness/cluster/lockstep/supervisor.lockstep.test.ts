@@ -28,3 +28,13 @@ print(longest)`
   const { output } = await runSupervised(['python3', '-S', '-c', script])
   expect(Number.parseFloat(output)).toBeLessThan(0.015)
 })
+
+test('a job that the supervisor cannot start is given up, unlike one that exits with the same code', async () => {
+  expect(await runSupervised(['true'], { folder: '/missing' })).toMatchObject({
+    stuck: 'could not be started: cannot enter /missing: No such file or directory',
+  })
+  expect(await runSupervised(['sh', '-c', 'echo no >&2; exit 125'])).toMatchObject({
+    stuck: undefined,
+    exit: 125,
+  })
+})

@@ -110,6 +110,18 @@ void feed_jobs(void) {
   }
 }
 
+/*
+ * If the host refuses a namespace or a filter, `become_job` fails, and that must not look like a crash of the program. Only its
+ * message can be in the pipe, because the supervisor takes over all writes once the filter is installed.
+ */
+static void report_failed_start(const Job *job) {
+  char text[256] = "could not be started: ";
+  size_t length = strlen(text);
+  fcntl(job->outputs[1], F_SETFL, O_NONBLOCK);
+  ssize_t size = read(job->outputs[1], text + length, sizeof text - length);
+  if (size > 0) send_event("stuck", job->id, 0, text, length + size - strlen("\n"));
+}
+
 /* Removes the jobs whose first process has ended. Returns whether there were any. */
 bool report_ended_jobs(void) {
   bool found = false;
@@ -121,6 +133,7 @@ bool report_ended_jobs(void) {
     signal_job(job, SIGKILL);
     forget_dead_threads();
     int code = WIFSIGNALED(job->status) ? -WTERMSIG(job->status) : WEXITSTATUS(job->status);
+    if (code == FAILURE_CODE) report_failed_start(job);
     send_event("exit", job->id, code, NULL, 0);
     close(job->input);
     close(job->outputs[0]);

@@ -162,6 +162,7 @@ typedef struct Thread {
 } Thread;
 
 /* support.c */
+#define FAILURE_CODE 125
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void *resize(void *memory, size_t size);
 void append(Bytes *bytes, const void *data, size_t size);

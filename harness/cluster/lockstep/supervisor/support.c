@@ -11,7 +11,7 @@ _Noreturn void fail(const char *format, ...) {
   va_end(arguments);
   if (error) fprintf(stderr, ": %s", strerror(error));
   fputc('\n', stderr);
-  _exit(125);
+  _exit(FAILURE_CODE);
 }
 
 void *resize(void *memory, size_t size) {
