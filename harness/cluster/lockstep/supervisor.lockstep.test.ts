@@ -38,3 +38,19 @@ test('a job that the supervisor cannot start is given up, unlike one that exits 
     exit: 125,
   })
 })
+
+test('TCP between the processes of a program never waits for a timer of the real kernel', async () => {
+  // The second byte of each request waits until the first is acknowledged, which Linux delays by default.
+  const script = `
+import os, socket
+server = socket.create_server(("127.0.0.1", 80))
+if os.fork() == 0:
+    peer, _ = server.accept()
+    while peer.recv(2, socket.MSG_WAITALL): peer.send(b"k")
+client = socket.create_connection(("127.0.0.1", 80), timeout=5)
+for _ in range(50): client.send(b"a"); client.send(b"b"); client.recv(1)`
+  expect(await runSupervised(['python3', '-S', '-c', script])).toMatchObject({
+    errors: '',
+    exit: 0,
+  })
+})

@@ -130,17 +130,25 @@ static void switch_network(int network) {
   if (setns(network, CLONE_NEWNET)) fail("cannot switch the network namespace");
 }
 
+/* Sets up the current network namespace. Programs need this, too, because their processes may talk to each other over TCP. */
+void start_loopback(void) {
+  apply_settings();
+  int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+  if (ioctl(any, SIOCSIFFLAGS, &loopback)) fail("cannot start the loopback interface");
+  close(any);
+  add_local_route(INADDR_LOOPBACK & IN_CLASSA_NET, 8, INADDR_LOOPBACK);
+  add_local_route(INADDR_LOOPBACK, 32, INADDR_LOOPBACK);
+}
+
 void create_network(Node *node) {
   if (home < 0) home = open_own_network();
   if (unshare(CLONE_NEWNET)) fail("cannot create a network namespace");
   node->machine->network = open_own_network();
-  apply_settings();
   start_loopback();
   add_address(address_of(node));
   add_local_route(SUBNET, SUBNET_BITS, address_of(node));
   add_local_route(address_of(node), 32, address_of(node));
-  add_local_route(INADDR_LOOPBACK & IN_CLASSA_NET, 8, INADDR_LOOPBACK);
-  add_local_route(INADDR_LOOPBACK, 32, INADDR_LOOPBACK);
   node->machine->relay_listener = listen_on(RELAY_PORT);
   create_silent_port();
   switch_network(home);

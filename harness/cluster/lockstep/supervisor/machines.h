@@ -33,6 +33,7 @@ void list_processes(const Job *job);
 void signal_process(pid_t pid, int signal);
 
 /* interfaces.c */
+void start_loopback(void);
 void create_network(Node *node);
 int open_socket(const Node *node);
 bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address);

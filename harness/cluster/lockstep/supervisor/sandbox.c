@@ -2,16 +2,13 @@
  * The namespaces and the root folder of a run. They give jobs the same process IDs and paths on every host, and keep them away
  * from the host's processes and network. Everything is in memory, and disappears with the supervisor.
  */
-#include "supervisor.h"
+#include "machines.h"
 #include <libgen.h>
 #include <limits.h>
-#include <net/if.h>
 #include <sched.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/statvfs.h>
 
 volatile ClockPage *clock_page;
@@ -126,13 +123,6 @@ static void create_clock(void) {
   close(vdso);
   close(shared);
   clock_page = (ClockPage *)(memory + VDSO_SIZE);
-}
-
-void start_loopback(void) {
-  int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
-  if (ioctl(any, SIOCSIFFLAGS, &loopback)) fail("cannot start the loopback interface");
-  close(any);
 }
 
 void create_sandbox(void) {

@@ -179,7 +179,6 @@ extern Node nodes[MAX_NODES];
 void write_text(const char *path, const char *text);
 void become_root(void);
 void create_parents(const char *path);
-void start_loopback(void);
 void enter_namespaces(void);
 void create_sandbox(void);
 void bind_into_sandbox(const char *source, const char *target);
