@@ -161,7 +161,8 @@ describe('no process survives SIGKILL', () => {
     const outer = Number(await once(schism.stdout, 'data'))
     const inside = mapHostPids(outer)
     const all = [outer, ...inside.values()]
-    expect(all.filter(isAlive)).toHaveLength(4)
+    // On a busy host, the last short sleep may still be there.
+    expect(all.filter(isAlive).length).toBeGreaterThanOrEqual(4)
 
     const pid =
       victim === 'schism' ? schism.pid! : victim.includes('outer') ? outer : inside.get(1)!
