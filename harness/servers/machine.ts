@@ -42,6 +42,9 @@ export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 /** The root folder of the machine with this index, as a path in the sandbox. */
 const locateRoot = (index: number): string => `/schism/machines/${index}/root`
 
+/** The supervisor would look for a relative path on the host. */
+const toAbsolute = (path: string): string => join('/', path)
+
 /** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
 const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
   const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
@@ -96,7 +99,7 @@ const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly 
 }
 
 const findWorkingFolder = ({ spec, image }: MachinePlan): string =>
-  spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/'
+  toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
 
 /** @param all the machines of the cluster, in the order of their indexes */
 export const createMachine = (
@@ -115,7 +118,7 @@ export const createMachine = (
     const own = supervisor.toHostPath(path)
     if (source === undefined) mkdirSync(own, { recursive: true })
     else if (!existsSync(own)) cpSync(source, own, { recursive: true, verbatimSymlinks: true })
-    supervisor.send('mount', [node], encodeStrings([SANDBOX + path, target]))
+    supervisor.send('mount', [node], encodeStrings([SANDBOX + path, toAbsolute(target)]))
     return own
   }
   const data = spec.dataFolder ?? Object.keys(image.settings.Volumes ?? {})[0]
@@ -154,7 +157,7 @@ const writeFiles = (
   all: readonly MachinePlan[],
 ): void => {
   const write = (path: string, content: string | Buffer, mode = 0o644): void => {
-    const bytes = Buffer.concat([encodeStrings([path]), Buffer.from(content)])
+    const bytes = Buffer.concat([encodeStrings([toAbsolute(path)]), Buffer.from(content)])
     supervisor.send('file', [all.indexOf(plan), mode], bytes)
   }
   const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}

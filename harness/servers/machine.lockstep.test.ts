@@ -1,0 +1,57 @@
+/** The files of a machine. No job runs: the tests look at the machine's root folder from outside. */
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { ensureSupervisor } from '../cluster/lockstep/build.ts'
+import { Supervisor } from '../cluster/lockstep/supervisor.ts'
+import { Scheduler } from '../cluster/sim/scheduler.ts'
+import type { NodeSpec } from '../plugin/container.ts'
+import { createMachine, type MachinePlan } from './machine.ts'
+
+const createFolder = (): string => {
+  const folder = mkdtempSync(join(tmpdir(), 'schism-machine-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+/** The image has only the file /old/file. */
+const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) => {
+  const folder = createFolder()
+  mkdirSync(join(folder, 'old'))
+  writeFileSync(join(folder, 'old/file'), '')
+  const clock = new Scheduler()
+  const options = { executable: executable ?? (await ensureSupervisor()), seed: 1 }
+  const supervisor = await Supervisor.start(clock, options)
+  onTestFinished(async () => void (await supervisor.close()))
+  const plan = {
+    peer: { name: 'n1', address: '10.0.0.1' },
+    spec: { argv: [], ...spec },
+    files: Object.entries(spec.files ?? {}),
+    image: { folder, settings: {} },
+  } as unknown as MachinePlan
+  const machine = createMachine(supervisor, plan, [plan])
+  const flushCommands = () => clock.run(supervisor.ask('processes', []))
+  await flushCommands()
+  return { machine, flushCommands, root: supervisor.toHostPath(machine.job.owner!.folder) }
+}
+
+test('relative paths start at the root of the machine, and never change the host', async () => {
+  const host = createFolder()
+  const relative = (name: string): string => join(host, name).slice(1)
+  const { root } = await startMachine({
+    files: { [relative('file')]: 'text' },
+    dataFolder: relative('data'),
+    settings: { workingFolder: relative('work') },
+  })
+  expect(readdirSync(host)).toEqual([])
+  expect(readdirSync(join(root, host)).toSorted()).toEqual(['data', 'file', 'work'])
+})
