@@ -55,3 +55,17 @@ test('relative paths start at the root of the machine, and never change the host
   expect(readdirSync(host)).toEqual([])
   expect(readdirSync(join(root, host)).toSorted()).toEqual(['data', 'file', 'work'])
 })
+
+test('a mount inside another one is visible, also after the outer folder was emptied', async () => {
+  const from = join(createFolder(), 'secret')
+  writeFileSync(from, 'text')
+  const { machine, flushCommands, root } = await startMachine({
+    settings: { binds: [{ from, to: '/run/secrets/key' }], memoryFolders: { '/run': '' } },
+  })
+  expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
+  rmSync(join(machine.memoryFolders[0]!, 'secrets'), { recursive: true })
+  expect(existsSync(join(root, 'run/secrets/key'))).toBe(false)
+  machine.restoreMounts()
+  await flushCommands()
+  expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
+})

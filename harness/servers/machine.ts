@@ -32,6 +32,17 @@ export interface Machine {
   readonly disk: string | undefined
   /** The folders that must be empty at each start, as paths for this process. */
   readonly memoryFolders: readonly string[]
+  /** Call this before each start. Emptying a folder also removes the mounts inside it, such as a file of settings. */
+  restoreMounts(): void
+}
+
+/** Shows a path of the sandbox on a machine. */
+interface Mount {
+  readonly path: string
+  readonly target: string
+  /** A path on the host. If `path` is new, it starts as a copy of it. */
+  readonly source?: string | undefined
+  readonly isEmptied?: true
 }
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
@@ -101,6 +112,42 @@ const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly 
 const findWorkingFolder = ({ spec, image }: MachinePlan): string =>
   toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
 
+const locateData = ({ name }: Peer): string => `${DATA_FOLDER}/${name}`
+
+/** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
+const planMounts = (
+  { peer, spec, image }: MachinePlan,
+  node: number,
+  data: string | undefined,
+): readonly Mount[] => {
+  const { volumes = [], binds = [], memoryFolders = {} } = spec.settings ?? {}
+  const fromImage = (path: string, target: string): Mount => ({
+    path,
+    target,
+    source: findInImage(image, target),
+  })
+  const mounts: readonly Mount[] = [
+    ...(data ? [fromImage(locateData(peer), data)] : []),
+    ...volumes.map(({ name, to }) => fromImage(`/schism/volumes/${name}`, to)),
+    ...binds.map(({ from, to }, nth) => ({
+      path: `/schism/binds/${node}-${nth}`,
+      target: to,
+      source: realpathSync(from),
+    })),
+    ...Object.keys(memoryFolders).map((target, nth) => ({
+      path: `/schism/memory/${node}-${nth}`,
+      target,
+      isEmptied: true as const,
+    })),
+  ]
+  return mounts
+    .map((mount) => ({ ...mount, target: resolve('/', mount.target) }))
+    .toSorted((a, b) => a.target.length - b.target.length)
+}
+
+const isNested = ({ target }: Mount, all: readonly Mount[]): boolean =>
+  all.some((outer) => target.startsWith(`${outer.target}/`))
+
 /** @param all the machines of the cluster, in the order of their indexes */
 export const createMachine = (
   supervisor: Supervisor,
@@ -108,27 +155,24 @@ export const createMachine = (
   all: readonly MachinePlan[],
 ): Machine => {
   const { peer, spec, image } = plan
-  const { hostname = peer.name, volumes = [], binds = [], memoryFolders = {} } = spec.settings ?? {}
+  const { hostname = peer.name } = spec.settings ?? {}
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
   supervisor.send('machine', [node, uid, gid], encodeStrings([hostname, image.folder]))
 
-  /** Shows a path of the sandbox on the machine. A new one starts as a copy of `source`. */
-  const mount = (path: string, target: string, source?: string): string => {
-    const own = supervisor.toHostPath(path)
-    if (source === undefined) mkdirSync(own, { recursive: true })
-    else if (!existsSync(own)) cpSync(source, own, { recursive: true, verbatimSymlinks: true })
-    supervisor.send('mount', [node], encodeStrings([SANDBOX + path, toAbsolute(target)]))
-    return own
-  }
   const data = spec.dataFolder ?? Object.keys(image.settings.Volumes ?? {})[0]
-  const dataFolder = data && mount(`${DATA_FOLDER}/${peer.name}`, data, findInImage(image, data))
-  for (const { name, to } of volumes) mount(`/schism/volumes/${name}`, to, findInImage(image, to))
-  for (const [nth, { from, to }] of binds.entries())
-    mount(`/schism/binds/${node}-${nth}`, to, realpathSync(from))
-  const emptied = Object.keys(memoryFolders).map((to, nth) =>
-    mount(`/schism/memory/${node}-${nth}`, to),
-  )
+  const mounts = planMounts(plan, node, data)
+  for (const mount of mounts) {
+    const own = supervisor.toHostPath(mount.path)
+    if (mount.source === undefined) mkdirSync(own, { recursive: true })
+    else if (!existsSync(own))
+      cpSync(mount.source, own, { recursive: true, verbatimSymlinks: true })
+  }
+  const attach = (some: readonly Mount[]): void => {
+    for (const { path, target } of some)
+      supervisor.send('mount', [node], encodeStrings([SANDBOX + path, target]))
+  }
+  attach(mounts)
   writeFiles(supervisor, plan, all)
 
   const imageVariables = (image.settings.Env ?? []).map((pair) => pair.split(/=(.*)/s, 2))
@@ -145,9 +189,12 @@ export const createMachine = (
   const owner = { name: peer.name, folder: locateRoot(node) }
   return {
     job: { node, argv: chooseArgv(plan), env, folder, owner },
-    dataFolder,
+    dataFolder: data && supervisor.toHostPath(locateData(peer)),
     disk: data && !hasLink(image, data) ? resolve(locateRoot(node), `./${data}`) : undefined,
-    memoryFolders: emptied,
+    memoryFolders: mounts
+      .filter((one) => one.isEmptied)
+      .map(({ path }) => supervisor.toHostPath(path)),
+    restoreMounts: () => attach(mounts.filter((mount) => isNested(mount, mounts))),
   }
 }
 

@@ -60,6 +60,7 @@ export class ServerNode implements StartingNode {
     const { supervisor, clock, giveUp } = this.context
     const begun = clock.now()
     for (const folder of this.machine.memoryFolders) emptyFolder(folder)
+    this.machine.restoreMounts()
     this.exitCode = undefined
     this.firstLine = this.log.count
     this.ended = new Promise((resolve) => {
