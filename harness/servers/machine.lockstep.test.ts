@@ -8,7 +8,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ensureSupervisor } from '../cluster/lockstep/build.ts'
@@ -69,3 +69,18 @@ test('a mount inside another one is visible, also after the outer folder was emp
   await flushCommands()
   expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
 })
+
+const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0
+
+test.runIf(hasUserAttributesInMemory)(
+  'a folder of the image can be replaced without the rights of root',
+  async () => {
+    const executable = join(createFolder(), 'start')
+    const script = `#!/bin/sh\nexec unshare --map-root-user ${await ensureSupervisor()} "$@"\n`
+    writeFileSync(executable, script, { mode: 0o755 })
+    const { root } = await startMachine({}, executable)
+    rmSync(join(root, 'old'), { recursive: true })
+    mkdirSync(join(root, 'old'))
+    expect(readdirSync(join(root, 'old'))).toEqual([])
+  },
+)

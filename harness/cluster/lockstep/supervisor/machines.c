@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/xattr.h>
 
 #define MACHINES SANDBOX "/schism/machines"
 
@@ -44,14 +45,23 @@ void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes c
   look_back();
 }
 
+/*
+ * An overlay needs extended attributes to remove a folder of the image. Only the host's root may set the usual ones. The other
+ * kind needs Linux 6.6 on a tmpfs, so it is the second choice.
+ */
+static const char *choose_attributes(const char *folder) {
+  return setxattr(folder, "trusted.schism", "", 0, 0) ? ",userxattr" : "";
+}
+
 static void mount_root(Node *node, const char *image) {
-  char folder[48], options[64];
+  char folder[48], options[96];
   snprintf(folder, sizeof folder, MACHINES "/%d/", (int)(node - nodes));
   snprintf(node->machine->root, sizeof node->machine->root, "%sroot", folder);
   create_parents(folder);
   /* The image is named by a descriptor, because its path may contain the separators of mount options. */
   int lower = open(image, O_PATH | O_CLOEXEC);
-  snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work", lower);
+  snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work%s", lower,
+           choose_attributes(folder));
   if (lower < 0 || chdir(folder) || mkdir("up", 0755) || mkdir("work", 0755) ||
       mkdir("root", 0755) || mount("image", "root", "overlay", 0, options))
     fail("cannot mount an overlay file system, which needs Linux 5.11");
