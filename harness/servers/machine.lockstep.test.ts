@@ -41,7 +41,12 @@ const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) =
   const machine = createMachine(supervisor, plan, [plan])
   const flushCommands = () => clock.run(supervisor.ask('processes', []))
   await flushCommands()
-  return { machine, flushCommands, root: supervisor.toHostPath(machine.job.owner!.folder) }
+  return {
+    machine,
+    supervisor,
+    flushCommands,
+    root: supervisor.toHostPath('/schism/machines/0/root'),
+  }
 }
 
 test('relative paths start at the root of the machine, and never change the host', async () => {
@@ -84,3 +89,8 @@ test.runIf(hasUserAttributesInMemory)(
     expect(readdirSync(join(root, 'old'))).toEqual([])
   },
 )
+
+test('a stopped node shows only its data folder, so that a copy does not include /proc', async () => {
+  const { machine, supervisor } = await startMachine({ dataFolder: '/old' })
+  expect(readdirSync(supervisor.toHostPath(machine.job.owner!.folder))).toEqual(['file'])
+})

@@ -186,7 +186,7 @@ export const createMachine = (
     ...spec.env,
   }
   const folder = findWorkingFolder(plan)
-  const owner = { name: peer.name, folder: locateRoot(node) }
+  const owner = { name: peer.name, folder: locateData(peer) }
   return {
     job: { node, argv: chooseArgv(plan), env, folder, owner },
     dataFolder: data && supervisor.toHostPath(locateData(peer)),
