@@ -96,6 +96,11 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--cluster programs/)])
 })
 
+test('a program that later misses a file gets that hint, too', async () => {
+  const { stdout } = await schism('test', ...writeScript('(sleep 0.5; cat ../lib; kill $$) &'))
+  expect(stdout).toMatch(/^VIOLATION.*the sandbox may have caused the crash/s)
+})
+
 test('a program can be a relative link out of its project', async () => {
   const project = mkdtempSync(join(tmpdir(), 'schism-lockstep-'))
   const words = writeScript()

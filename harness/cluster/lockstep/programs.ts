@@ -57,8 +57,9 @@ class LockstepHost implements ProgramHost {
   readonly clock: Clock
   readonly contact: ContactMonitor
   readonly facts: ProgramHost['facts']
-  readonly startHint =
-    'on virtual time, a program has no network, a private /tmp and few environment variables; if it needs more, use --cluster programs'
+  readonly sandboxHint =
+    'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
+    'if it needs more, use --cluster programs'
 
   constructor(
     private readonly lockstep: Lockstep,

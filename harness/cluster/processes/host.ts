@@ -42,8 +42,8 @@ export interface ProgramHost {
   readonly facts: Readonly<Record<string, string>>
   /** Absent if the host can run every program. */
   readonly contact?: ContactMonitor
-  /** Names what a program lacks on this host. It follows the message about a node that does not start. */
-  readonly startHint?: string
+  /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
+  readonly sandboxHint?: string
   /** The listener gets a new seed if the run branches. */
   onBranch?(listener: (seed: number) => void): void
   /** The load per core. Absent if the load cannot affect a run. */

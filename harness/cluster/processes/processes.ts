@@ -45,6 +45,9 @@ export interface ProgramRun {
 
 /** How long a node may take to end after SIGTERM, ms. */
 const GRACE_MS = 2000
+/** How runtimes report a missing file, module or network. A program may need one only after its start. */
+const MISSING_RESOURCE =
+  /no such file|ENOENT|no module named|cannot (find module|load such file)|network is unreachable/i
 
 /** Starts the nodes of a program on a host. `down` closes the host. */
 export const createProgramCluster = (
@@ -83,11 +86,7 @@ class ProcessCluster {
       exited: (exit) => this.observe?.(exit),
       failed: (observation, message) => {
         this.hasFailed = true
-        const hinted = [message, ...(host.startHint === undefined ? [] : [host.startHint])].join(
-          '; ',
-        )
-        if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
-        else this.observe(observation)
+        this.reportFailure(observation, message)
         // The run is ending, so clients need not wait for replies.
         for (const conversation of this.conversations) void conversation.close()
       },
@@ -150,6 +149,21 @@ class ProcessCluster {
         await host.close()
       },
     }
+  }
+
+  private reportFailure(observation: Observation, message: string): void {
+    const { sandboxHint } = this.host
+    if (this.observe === undefined) {
+      const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
+      this.failure ??= new EnvironmentError(hinted, 'not-ready')
+      return
+    }
+    if (sandboxHint !== undefined && MISSING_RESOURCE.test(message))
+      this.observe({
+        kind: 'warning',
+        message: `the sandbox may have caused the crash: ${sandboxHint}`,
+      })
+    this.observe(observation)
   }
 
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
