@@ -96,9 +96,15 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--cluster programs/)])
 })
 
-test('a program that later misses a file gets that hint, too', async () => {
-  const { stdout } = await schism('test', ...writeScript('(sleep 0.5; cat ../lib; kill $$) &'))
-  expect(stdout).toMatch(/^VIOLATION.*the sandbox may have caused the crash/s)
+test('a program that later crashes for lack of a file has no verdict', async () => {
+  const { stdout, exitCode } = await schism(
+    'test',
+    ...writeScript('(sleep 0.5; cat ../lib; kill $$) &'),
+  )
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /^UNKNOWN.*the sandbox may have caused that; use --cluster programs/,
+  )
+  expect(exitCode).toBe(2)
 })
 
 test('a program can be a relative link out of its project', async () => {

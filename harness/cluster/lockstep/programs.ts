@@ -57,6 +57,7 @@ class LockstepHost implements ProgramHost {
   readonly clock: Clock
   readonly contact: ContactMonitor
   readonly facts: ProgramHost['facts']
+  readonly giveUp = (reason: string): void => this.lockstep.giveUp(reason)
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
     'if it needs more, use --cluster programs'

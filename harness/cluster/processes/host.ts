@@ -44,6 +44,8 @@ export interface ProgramHost {
   readonly contact?: ContactMonitor
   /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
   readonly sandboxHint?: string
+  /** Ends the run without a verdict. Absent if programs see the whole machine. */
+  readonly giveUp?: (reason: string) => void
   /** The listener gets a new seed if the run branches. */
   onBranch?(listener: (seed: number) => void): void
   /** The load per core. Absent if the load cannot affect a run. */

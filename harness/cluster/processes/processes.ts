@@ -152,18 +152,17 @@ class ProcessCluster {
   }
 
   private reportFailure(observation: Observation, message: string): void {
-    const { sandboxHint } = this.host
-    if (this.observe === undefined) {
-      const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
-      this.failure ??= new EnvironmentError(hinted, 'not-ready')
-      return
-    }
-    if (sandboxHint !== undefined && MISSING_RESOURCE.test(message))
-      this.observe({
-        kind: 'warning',
-        message: `the sandbox may have caused the crash: ${sandboxHint}`,
-      })
-    this.observe(observation)
+    const { sandboxHint, giveUp } = this.host
+    const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
+    if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
+    // A correct program would crash in the same way if the sandbox hides what it needs.
+    else if (
+      giveUp !== undefined &&
+      MISSING_RESOURCE.test(message) &&
+      !message.includes('/schism/data/')
+    )
+      giveUp(`${message}; the sandbox may have caused that`)
+    else this.observe(observation)
   }
 
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
