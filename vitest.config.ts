@@ -33,7 +33,7 @@ const env = { NODE_EXTRA_CA_CERTS: '' }
 /** A busy machine needs time; one that is not never waits that long. */
 const expect = { poll: { timeout: 30_000 } }
 
-/** `scripts/suite/sample.ts` applies these tags. */
+/** A test has a tag by its options, or a whole file by `@module-tag`. `scripts/suite/sample.ts` applies `matrix`. */
 const tags = [
   {
     name: 'matrix',
@@ -44,7 +44,7 @@ const tags = [
     description: 'Takes many seconds, and cannot be scaled down. A plain `npm test` skips it.',
   },
   { name: 'nightly', description: 'Too costly for CI. `npm run nightly` runs it.' },
-]
+].map((tag) => ({ ...tag, skip: suite.skippedTags.includes(tag.name) }))
 
 const sample = { setupFiles: ['./scripts/suite/sample.ts'], tags }
 
@@ -94,6 +94,7 @@ const browser = {
   plugins: [replaceExportGettersPlugin],
   test: {
     name: 'browser',
+    ...sample,
     include: ['**/*.browser.test.ts'],
     exclude,
     server,

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,9 +18,7 @@ const schism = commandIn({ cwd })
 const readExample = (path: string): string =>
   readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
 
-test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', {
-  tags: ['slow'],
-}, async () => {
+test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', async () => {
   const play = async (...more: readonly string[]) => {
     const options = ['-w', 'register', '-f', 'partition', '--nodes', '3', '--time-limit', '3']
     const { exitCode, stdout, stderr } = await schism(
@@ -56,9 +55,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
   console.log(JSON.stringify({ src: dest, dest: src, body: answer }))
 })`
 
-test('bisect finds the commit, skips one that does not build, and leaves the checkout alone', {
-  tags: ['slow'],
-}, async () => {
+test('bisect finds the commit, skips one that does not build, and leaves the checkout alone', async () => {
   const git = (...args: readonly string[]) =>
     execa('git', ['-c', 'user.name=a', '-c', 'user.email=a@a', ...args], { cwd })
   await git('init')

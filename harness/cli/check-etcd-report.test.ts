@@ -1,4 +1,7 @@
-/** Tests `schism check` on the report folders that etcd's robustness tests write. */
+/**
+ * Tests `schism check` on the report folders that etcd's robustness tests write.
+ * @module-tag slow
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

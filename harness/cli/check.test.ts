@@ -1,4 +1,7 @@
-/** `schism check` on histories from other tools: options, limits and messages. */
+/**
+ * `schism check` on histories from other tools: options, limits and messages.
+ * @module-tag slow
+ */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'

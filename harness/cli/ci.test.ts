@@ -1,4 +1,7 @@
-/** The real `schism ci` and `schism merge` in the simulation: exit codes of every outcome, reports, interrupts. */
+/**
+ * The real `schism ci` and `schism merge` in the simulation: exit codes of every outcome, reports, interrupts.
+ * @module-tag slow
+ */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -179,9 +182,7 @@ test('shards are merged, and a missing one is an error', async () => {
   expect(half.stdout).toMatch(/^not ok 1 - shards\.json: shard 1 of 2 is missing/m)
 })
 
-test('Ctrl-C keeps the results so far, writes the reports and returns 130', {
-  tags: ['slow'],
-}, async () => {
+test('Ctrl-C keeps the results so far, writes the reports and returns 130', async () => {
   const config = configOf('long.json', { runs: [{ ...runs.valid, seeds: 200 }] })
   const args = ['ci', config, '--output', 'interrupted', '--events']
   const running = execa('node', [bin, ...args], {

@@ -1,6 +1,7 @@
 /**
  * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
+ * @module-tag slow
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -85,7 +86,7 @@ describe('--json prints a document that matches its schema', () => {
     fits(command, stdout)
   })
 
-  test('for a hunt that finds a violation', { tags: ['slow'] }, async () => {
+  test('for a hunt that finds a violation', async () => {
     const args = ['--bug', 'RA3', '--shrink', '1s', '--jobs', '1', '--keep', 'findings']
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)

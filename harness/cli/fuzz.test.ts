@@ -1,6 +1,7 @@
 /**
  * 20,000 mutated inputs go through the readers of options, plans, configurations, compose files and histories, up to the
  * point where a run would start. Each must be accepted or refused, and soon: exit code 255 and hangs are bugs.
+ * @module-tag slow
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

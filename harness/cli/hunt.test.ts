@@ -1,4 +1,7 @@
-/** `schism hunt` end to end: the files that it saves, replays of its finding, and invalid input. */
+/**
+ * `schism hunt` end to end: the files that it saves, replays of its finding, and invalid input.
+ * @module-tag slow
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

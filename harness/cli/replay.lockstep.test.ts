@@ -1,4 +1,7 @@
-/** Exact replays of programs on virtual time, from the command line. */
+/**
+ * Exact replays of programs on virtual time, from the command line.
+ * @module-tag slow
+ */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -99,7 +102,7 @@ test('a program that does not start gets a hint about the sandbox', async () => 
 test('a program that later crashes for lack of a file has no verdict', async () => {
   const { stdout, exitCode } = await schism(
     'test',
-    ...writeScript('(sleep 0.5; cat ../lib; kill $$) &'),
+    ...writeScript('(sleep 0.1; cat ../lib; kill $$) &'),
   )
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
     /^UNKNOWN.*the sandbox may have caused that; use --cluster programs/,

@@ -1,4 +1,7 @@
-/** Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output. */
+/**
+ * Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output.
+ * @module-tag slow
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -97,9 +100,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
   ])
 })
 
-test('a hunt, its child processes and its finding show no secret, and neither does serve', {
-  tags: ['slow'],
-}, async () => {
+test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
   const words =
     `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
     `--jobs 1 --keep results/findings`

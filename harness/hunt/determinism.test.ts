@@ -1,4 +1,7 @@
-/** The same seed and the same code give the same run, byte for byte: here and in two other processes. */
+/**
+ * The same seed and the same code give the same run, byte for byte: here and in two other processes.
+ * @module-tag slow
+ */
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { withCalls } from '../minimize/reductions.ts'

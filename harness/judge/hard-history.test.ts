@@ -1,4 +1,7 @@
-/** Checks of hard multi-key histories must stay within their time and memory limits. */
+/**
+ * Checks of hard multi-key histories must stay within their time and memory limits.
+ * @module-tag slow
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

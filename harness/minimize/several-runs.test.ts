@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import { huntFactory, simulateSeed } from '../testing/trials.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'

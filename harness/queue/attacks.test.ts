@@ -1,4 +1,7 @@
-/** Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis. */
+/**
+ * Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis.
+ * @module-tag slow
+ */
 
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -152,9 +155,7 @@ test('without --allow-code, a worker runs no program, file or image, even if the
   expect(stderr).toContain(`worker w takes no runs: ${NO_PERMISSION_MESSAGE}`)
 })
 
-test('malformed entries and forged results neither stop a hunt nor change what it finds', {
-  tags: ['slow'],
-}, async () => {
+test('malformed entries and forged results neither stop a hunt nor change what it finds', async () => {
   await redis.set('schism:workers', 'no set')
   await redis.set('schism:queues', 'no hash')
   await redis.sadd('schism:sessions', 'broken', 'empty', 'list')

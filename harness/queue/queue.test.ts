@@ -1,4 +1,7 @@
-/** Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs. */
+/**
+ * Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs.
+ * @module-tag slow
+ */
 import {
   appendFileSync,
   cpSync,
@@ -40,9 +43,7 @@ afterAll(async () => {
 const schism = commandIn({ cwd, env: queueEnv })
 const HUNT = ['hunt', 'outbox', '--time-limit', '2', '--json']
 
-test('each run counts once, although a worker is killed and Redis loses everything', {
-  tags: ['slow'],
-}, async () => {
+test('each run counts once, although a worker is killed and Redis loses everything', async () => {
   const [doomed] = await Promise.all(
     ['a', 'b'].map((name) => queue.startWorker(name, here, ...SIM)),
   )
@@ -104,9 +105,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
   expect(await play('--queue')).toEqual(alone)
 })
 
-test('workers with a different build, a different file or a full disk are reported, and the others do the work', {
-  tags: ['slow'],
-}, async () => {
+test('workers with a different build, a different file or a full disk are reported, and the others do the work', async () => {
   const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
     string,
     string,
@@ -150,9 +149,7 @@ test('workers with a different build, a different file or a full disk are report
   }
 })
 
-test('a run that times out is an error, and the next run still executes', {
-  tags: ['slow'],
-}, async () => {
+test('a run that times out is an error, and the next run still executes', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim' }
   const runs = [
     { ...run, timeLimit: '24h' },
@@ -169,9 +166,7 @@ test('a run that times out is an error, and the next run still executes', {
   expect(exitCode).toBe(253)
 })
 
-test('a worker on which every run fails is excluded, and its runs are retried elsewhere', {
-  tags: ['slow'],
-}, async () => {
+test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
   const broken = makeFolder('broken')
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')

@@ -1,4 +1,7 @@
-/** A run or finding from an untrusted source must not execute code or access files outside its folder. */
+/**
+ * A run or finding from an untrusted source must not execute code or access files outside its folder.
+ * @module-tag slow
+ */
 import { execFileSync } from 'node:child_process'
 import {
   cpSync,
@@ -177,9 +180,7 @@ describe('code named in an untrusted run or finding', () => {
   })
 })
 
-test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', {
-  tags: ['slow'],
-}, async () => {
+test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
   const [own, other] = [makeProject(), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
   await own.schism('test ./mine.mjs --cluster sim --time-limit 1 --rate 30 --seed 1')

@@ -1,4 +1,7 @@
-/** A real campaign on a real queue, as the page of `schism serve` shows it. */
+/**
+ * A real campaign on a real queue, as the page of `schism serve` shows it.
+ * @module-tag slow
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,7 @@
-/** Tests the `schism serve` page in a browser: the table, finished and live runs, comparison, and run history. */
+/**
+ * Tests the `schism serve` page in a browser: the table, finished and live runs, comparison, and run history.
+ * @module-tag slow
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

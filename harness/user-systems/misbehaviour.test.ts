@@ -1,4 +1,7 @@
-/** Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict. */
+/**
+ * Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict.
+ * @module-tag slow
+ */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -59,9 +62,7 @@ test.each(['die', 'hang'])(
   },
 )
 
-test('a node that answers no client leaves the run without a verdict', {
-  tags: ['slow'],
-}, async () => {
+test('a node that answers no client leaves the run without a verdict', async () => {
   expect((await runProgram('mute-n1', '2')).exitCode).toBe(2)
   expect(readVerdict().reasons.map(({ code }) => code)).toContain('not-recovered')
 })
@@ -95,9 +96,7 @@ test('a valid run is rechecked as unknown if its history has lost its last event
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-test('a server that stops answering even the readiness check is reported as making no progress', {
-  tags: ['slow'],
-}, async () => {
+test('a server that stops answering even the readiness check is reported as making no progress', async () => {
   let requests = 0
   const server = createServer(({ method }, response) => {
     if (++requests < 10) response.writeHead(method === 'GET' ? 404 : 500).end()

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'

@@ -1,4 +1,7 @@
-/** Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`. */
+/**
+ * Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`.
+ * @module-tag slow
+ */
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
@@ -98,7 +101,7 @@ describe('the examples in docstrings', async () => {
     expect(await compileProject(project, { ...options, noEmit: true }), advice).toEqual([])
   })
 
-  test('run without errors in plain Node', { tags: ['slow'] }, async () => {
+  test('run without errors in plain Node', async () => {
     const plain = examples.filter(({ needs }) => needs === 'node')
     expect(plain.length).toBeGreaterThan(0)
     expect(await runExamples(project, plain, 150_000), advice).toBeUndefined()

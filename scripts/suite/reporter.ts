@@ -5,6 +5,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
+import { NOT_IN_SAMPLE, suite } from '../../checkers/testing/runs.ts'
 import {
   formatClosingLines,
   isAvoidableSkip,
@@ -19,7 +20,9 @@ const listOutcomes = (module: TestModule): readonly TestOutcome[] => {
   const file = module.moduleId
   const outcomes = [...module.children.allTests()].map((test): TestOutcome => {
     const result = test.result()
-    if (result.state === 'skipped') return { file, state: 'skipped', note: result.note }
+    const isLeftOut = test.tags.some((tag) => suite.skippedTags.includes(tag))
+    if (result.state === 'skipped')
+      return { file, state: 'skipped', note: isLeftOut ? NOT_IN_SAMPLE : result.note }
     // A test that is still pending at the end was interrupted, so it counts as failed.
     return { file, state: result.state === 'passed' ? 'passed' : 'failed' }
   })

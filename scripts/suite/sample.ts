@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check'
 import { beforeEach } from 'vitest'
-import { isInSample, NOT_IN_SAMPLE, suite } from '../../checkers/testing/runs.ts'
+import { isInSample, NOT_IN_SAMPLE } from '../../checkers/testing/runs.ts'
 
 // A fixed seed makes the result depend on the code alone. `npm run nightly` sets SCHISM_RUNS and draws new inputs every time.
 if (process.env.SCHISM_RUNS === undefined) fc.configureGlobal({ seed: 1 })
@@ -13,6 +13,5 @@ if (process.env.SCHISM_RUNS === undefined) fc.configureGlobal({ seed: 1 })
 let matrixCases = 0
 
 beforeEach(({ task, skip }) => {
-  if (task.tags?.some((tag) => suite.skippedTags.includes(tag))) skip(NOT_IN_SAMPLE)
   if (task.tags?.includes('matrix')) skip(!isInSample(matrixCases++), NOT_IN_SAMPLE)
 })

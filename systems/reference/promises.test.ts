@@ -1,6 +1,7 @@
 /**
  * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers
  * their seeded bugs.
+ * @module-tag slow
  */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'

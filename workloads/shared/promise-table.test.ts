@@ -1,4 +1,7 @@
-/** Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model. */
+/**
+ * Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model.
+ * @module-tag slow
+ */
 import { describe, expect, test } from 'vitest'
 import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'

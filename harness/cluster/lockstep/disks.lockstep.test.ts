@@ -1,4 +1,7 @@
-/** Disk faults and breakpoints, by their effect on programs. */
+/**
+ * Disk faults and breakpoints, by their effect on programs.
+ * @module-tag slow
+ */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,7 @@
-/** The supervisor's faults from the command line, on a program that keeps its data in a log. */
+/**
+ * The supervisor's faults from the command line, on a program that keeps its data in a log.
+ * @module-tag slow
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

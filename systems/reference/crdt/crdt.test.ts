@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { type CrdtObject, joinObjects } from './lattice.ts'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import { htmlReport } from '../../html.ts'
 import { cutMessageLog } from '../../message-pieces.ts'

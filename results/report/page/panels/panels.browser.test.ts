@@ -1,4 +1,7 @@
-/** Tests the report's panels in a browser, on recorded runs and on each way in which a run can end. */
+/**
+ * Tests the report's panels in a browser, on recorded runs and on each way in which a run can end.
+ * @module-tag slow
+ */
 
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
