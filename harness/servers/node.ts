@@ -92,7 +92,7 @@ export class ServerNode implements StartingNode {
       return { node: this.name, by: 'was gone', afterMs: 0 }
     let by: Ending['by'] = 'itself'
     this.isEnding = true
-    const signal = (this.plan.spec.stopSignal ?? 'SIGTERM') as NodeJS.Signals
+    const signal = this.plan.spec.stopSignal ?? 'SIGTERM'
     supervisor.send('kill', [pid, findSignalNumber(signal)])
     this.setPaused(false)
     const cancel = clock.after(milliseconds(graceMs), () => {

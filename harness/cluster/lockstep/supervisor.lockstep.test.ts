@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { seconds } from '../../clock.ts'
+import { findSignalNumber } from './supervisor.ts'
 import { runSupervised } from './testing/supervised.ts'
 
 test('a job sleeps for an hour of virtual time, and its output and exit code come back', async () => {
@@ -53,4 +54,9 @@ for _ in range(50): client.send(b"a"); client.send(b"b"); client.recv(1)`
     errors: '',
     exit: 0,
   })
+})
+
+test('a signal can be named in each way that Docker accepts', () => {
+  expect(['SIGQUIT', 'QUIT', 'quit', '3'].map(findSignalNumber)).toEqual([3, 3, 3, 3])
+  expect(() => findSignalNumber('NONE')).toThrow('there is no signal NONE')
 })

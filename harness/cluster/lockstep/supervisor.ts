@@ -65,7 +65,13 @@ const NO_BYTES = Buffer.alloc(0)
 export const encodeStrings = (strings: readonly string[]): Buffer =>
   Buffer.from(strings.map((text) => `${text}\0`).join(''))
 
-export const findSignalNumber = (name: NodeJS.Signals): number => constants.signals[name]
+export const findSignalNumber = (name: string): number => {
+  // A compose file may also say `QUIT` or `3`.
+  const full = name.toUpperCase().replace(/^(SIG)?/, 'SIG') as NodeJS.Signals
+  const number = /^\d+$/.test(name) ? Number(name) : constants.signals[full]
+  if (number === undefined) throw new EnvironmentError(`there is no signal ${name}`)
+  return number
+}
 
 const nameSignal = (number: number): NodeJS.Signals | null =>
   (Object.entries(constants.signals).find(
