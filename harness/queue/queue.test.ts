@@ -171,10 +171,12 @@ test('a worker on which every run fails is excluded, and its runs are retried el
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
-  const programs = ['--cluster', 'programs', '--cluster', 'lockstep', '--allow-code']
+  const programs = ['--cluster', 'programs', '--allow-code']
   await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
   await queue.startWorker('good', here, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
+  // In real time, the good worker is busy long enough for the broken one to fail three times.
+  system.push('--cluster', 'programs')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
   const { exitCode, stdout, stderr } = await schism('hunt', ...system, ...options)
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
