@@ -52,7 +52,8 @@ await withTempFolder(async (folder) => {
     // The first run fills the caches of images and snapshots.
     await measure([...test, '--time-limit', '1'])
     const { cpuS, result } = await measure([...test, '--time-limit', `${ETCD_S}`])
-    if (result.outcome !== 'valid') throw new Error(`etcd on ${cluster}: ${result.outcome}`)
+    const [{ outcome }] = result.results
+    if (outcome !== 'valid') throw new Error(`etcd on ${cluster}: ${outcome}`)
     return cpuS
   }
   const lockstepS = await measureEtcd('lockstep')
