@@ -58,6 +58,7 @@ describe('an etcd error is indefinite', () => {
 describe('errorMessage', () => {
   it.each([
     [503, '{"error":"etcdserver: request timed out","code":14}', 'etcdserver: request timed out'],
+    [503, '{"code":14,"message":"etcdserver: leader changed"}', 'etcdserver: leader changed'],
     [404, '404 page not found', 'HTTP 404'],
     [500, '{"error":7}', 'HTTP 500'],
     [500, 'null', 'HTTP 500'],

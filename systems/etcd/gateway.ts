@@ -58,8 +58,10 @@ export class EtcdGateway extends HttpConnection {
 /** Extracts the message from an error response; falls back to the HTTP status. */
 export const parseErrorMessage = (statusCode: number, text: string): string => {
   try {
-    const { error } = JSON.parse(text) as { readonly error?: unknown }
+    // Version 1 of grpc-gateway puts the text in `error` and `message`, version 2 only in `message`.
+    const { error, message } = JSON.parse(text) as Readonly<Record<string, unknown>>
     if (typeof error === 'string') return error
+    if (typeof message === 'string') return message
   } catch {
     // The body is not JSON, so fall back to the status.
   }
