@@ -2,8 +2,9 @@
  * Replays known bugs of real systems, each on the affected version and, with the same seeds, on its control. Fails unless
  * every bug reproduces and every control is valid. Needs Docker.
  *
- *   node scripts/replay-known-bugs.mjs [--runs 1] [--save] [NAME …]
+ *   node scripts/replay-known-bugs.mjs [--runs 1] [--cluster BACKEND] [--save] [NAME …]
  *
+ * `--cluster` replays on another backend than the recorded one, such as lockstep. A bug that cannot run there counts as not shown.
  * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/reference/known-bugs.md.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -14,8 +15,21 @@ import { root } from './setup.mjs'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { runs: { type: 'string', default: '1' }, save: { type: 'boolean', default: false } },
+  options: {
+    runs: { type: 'string', default: '1' },
+    cluster: { type: 'string' },
+    save: { type: 'boolean', default: false },
+  },
 })
+if (values.save && values.cluster) {
+  console.error('--save stores the results of the recorded backend. Leave out --cluster or --save.')
+  process.exit(254)
+}
+const commonArgs = [
+  '--seeds',
+  `1..${values.runs}`,
+  ...(values.cluster ? ['--cluster', values.cluster] : []),
+]
 
 const folder = join(root, 'corpus', 'known-bugs')
 const all = readdirSync(folder).map((file) => file.replace(/\.json$/, ''))
@@ -31,7 +45,7 @@ const findViolationTimeS = (run, ops) => {
 }
 
 const replay = async (name, anomaly, ...more) => {
-  const { results } = await runSchismAsJson('replay', name, '--seeds', `1..${values.runs}`, ...more)
+  const { results } = await runSchismAsJson('replay', name, ...commonArgs, ...more)
   const reproductions = results.flatMap(({ input, anomalies }) => {
     const shown = anomalies.find(({ type }) => type === anomaly)
     return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []
@@ -48,14 +62,17 @@ const replay = async (name, anomaly, ...more) => {
   }
 }
 
+/** A replay that schism refuses must not hide the results of the remaining bugs. */
+const refused = (error) => ({ runs: 0, violations: 0, problem: error.message })
+
 const describe = ({ violations, runs, problem }) =>
   `${violations} of ${runs} runs show it${problem ? ` (${problem})` : ''}`
 
 for (const name of positionals.length > 0 ? positionals : all) {
   const file = join(folder, `${name}.json`)
   const { schedule, ...bug } = JSON.parse(readFileSync(file, 'utf8'))
-  const affected = await replay(name, bug.anomaly)
-  const control = await replay(name, bug.anomaly, '--control')
+  const affected = await replay(name, bug.anomaly).catch(refused)
+  const control = await replay(name, bug.anomaly, '--control').catch(refused)
   const isShown = affected.violations > 0 && control.violations === 0 && !control.problem
   console.log(
     `${isShown ? 'shown' : 'WRONG'}  ${name}: ${describe(affected)}; control: ${describe(control)}`,
