@@ -68,11 +68,17 @@ test('a mount inside another one is visible, also after the outer folder was emp
     settings: { binds: [{ from, to: '/run/secrets/key' }], memoryFolders: { '/run': '' } },
   })
   expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
-  rmSync(join(machine.memoryFolders[0]!, 'secrets'), { recursive: true })
+  machine.boot()
   expect(existsSync(join(root, 'run/secrets/key'))).toBe(false)
-  machine.restoreMounts()
   await flushCommands()
   expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
+})
+
+test('/dev/shm is empty at each start', async () => {
+  const { machine, root } = await startMachine({})
+  writeFileSync(join(root, 'dev/shm/segment'), '')
+  machine.boot()
+  expect(readdirSync(join(root, 'dev/shm'))).toEqual([])
 })
 
 const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0

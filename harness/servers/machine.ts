@@ -1,5 +1,14 @@
 /** Turns a node's specification into a machine of the supervisor (`supervisor/machines.c`), as an engine turns it into a container. */
-import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isInside } from '../../results/platform.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../cluster/lockstep/program-sandbox.ts'
@@ -30,10 +39,8 @@ export interface Machine {
   readonly dataFolder: string | undefined
   /** The same folder as the node's processes reach it, as a path in the sandbox. Absent if that path has a symbolic link. */
   readonly disk: string | undefined
-  /** The folders that must be empty at each start, as paths for this process. */
-  readonly memoryFolders: readonly string[]
-  /** Call this before each start. Emptying a folder also removes the mounts inside it, such as a file of settings. */
-  restoreMounts(): void
+  /** Call this before each start. It drops what a container keeps in memory: tmpfs folders, /dev/shm and System V objects. */
+  boot(): void
 }
 
 /** Shows a path of the sandbox on a machine. */
@@ -52,6 +59,11 @@ export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 
 /** The root folder of the machine with this index, as a path in the sandbox. */
 const locateRoot = (index: number): string => `/schism/machines/${index}/root`
+
+/** The calls are synchronous, because virtual time would pass while a thread pool works. */
+export const emptyFolder = (folder: string): void => {
+  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
+}
 
 /** The supervisor would look for a relative path on the host. */
 const toAbsolute = (path: string): string => join('/', path)
@@ -127,6 +139,7 @@ const planMounts = (
     source: findInImage(image, target),
   })
   const mounts: readonly Mount[] = [
+    { path: `/schism/memory/${node}-shm`, target: '/dev/shm', isEmptied: true },
     ...(data ? [fromImage(locateData(peer), data)] : []),
     ...volumes.map(({ name, to }) => fromImage(`/schism/volumes/${name}`, to)),
     ...binds.map(({ from, to }, nth) => ({
@@ -191,10 +204,13 @@ export const createMachine = (
     job: { node, argv: chooseArgv(plan), env, folder, owner },
     dataFolder: data && supervisor.toHostPath(locateData(peer)),
     disk: data && !hasLink(image, data) ? resolve(locateRoot(node), `./${data}`) : undefined,
-    memoryFolders: mounts
-      .filter((one) => one.isEmptied)
-      .map(({ path }) => supervisor.toHostPath(path)),
-    restoreMounts: () => attach(mounts.filter((mount) => isNested(mount, mounts))),
+    boot: () => {
+      for (const { path, isEmptied } of mounts)
+        if (isEmptied) emptyFolder(supervisor.toHostPath(path))
+      // Emptying a folder also removes the mounts inside it, such as a file of settings.
+      attach(mounts.filter((mount) => isNested(mount, mounts)))
+      supervisor.send('renew-ipc', [node])
+    },
   }
 }
 

@@ -125,3 +125,14 @@ test('a process that changes its user sees itself as the owner of files', async 
     'os.chown("/tmp", 7, 8); os.setgid(8); os.setuid(7); print(os.geteuid(), os.getgid(), os.stat("/tmp").st_uid)'
   expect(await runPair(client, 'print(os.getuid())')).toEqual(['7 8 7', '0'])
 })
+
+test('System V objects belong to one machine, and end with its restart', () =>
+  withTwoNodes(async ({ supervisor, names, run }) => {
+    for (const [index, name] of names.entries())
+      supervisor.send('machine', [index], encodeStrings([name, '']))
+    const count = (node: 'a' | 'b') => run(node, 'tail -n +2 /proc/sysvipc/shm | wc -l')
+    await run('a', 'ipcmk --shmem 1')
+    expect([await count('a'), await count('b')]).toEqual(['1', '0'])
+    supervisor.send('renew-ipc', [0])
+    expect(await count('a')).toBe('0')
+  }))

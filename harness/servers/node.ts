@@ -1,6 +1,5 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
-import { readdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdirSync } from 'node:fs'
 import type { Exit } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds } from '../clock.ts'
@@ -12,7 +11,7 @@ import { EnvironmentError } from '../errors.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
 import type { Ending, NodeProcess, ProcessState } from '../plugin/capabilities/processes.ts'
 import { NodeLog } from './log.ts'
-import type { Machine, MachinePlan } from './machine.ts'
+import { emptyFolder, type Machine, type MachinePlan } from './machine.ts'
 
 export interface NodeContext extends Lockstep {
   onLine(line: PrintedLine): void
@@ -25,11 +24,6 @@ const SIGNAL_EXIT_BASE = 128
 
 const toExitCode = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? SIGNAL_EXIT_BASE + (signal ? findSignalNumber(signal) : 0)
-
-/** The calls are synchronous, because virtual time would pass while a thread pool works. */
-const emptyFolder = (folder: string): void => {
-  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
-}
 
 export class ServerNode implements StartingNode {
   readonly name: string
@@ -59,8 +53,7 @@ export class ServerNode implements StartingNode {
     if (this.job !== undefined) return
     const { supervisor, clock, giveUp } = this.context
     const begun = clock.now()
-    for (const folder of this.machine.memoryFolders) emptyFolder(folder)
-    this.machine.restoreMounts()
+    this.machine.boot()
     this.exitCode = undefined
     this.firstLine = this.log.count
     this.ended = new Promise((resolve) => {

@@ -4,6 +4,7 @@
  *   machine NODE USER GROUP   strings: its host name, and the folder of its image or nothing
  *   mount NODE                strings: a path of the host, and its path on the machine
  *   file NODE MODE            a string with the path on the machine, followed by the content
+ *   renew-ipc NODE            later jobs see none of its System V objects
  *   cut FROM TO IS_CUT
  *   hold FROM TO IS_HELD
  *   delay FROM TO DELAY       the text "JITTER DISTRIBUTION" as a string
@@ -58,6 +59,7 @@ bool execute_machine_command(const char *name, long a, long b, long c, Bytes byt
   if (!strcmp(name, "machine")) create_machine(find_node(a), text, skip_string(bytes).data, b, c);
   else if (!strcmp(name, "mount")) mount_into_machine(find_node(a), text, skip_string(bytes).data);
   else if (!strcmp(name, "file")) write_into_machine(find_node(a), text, b, skip_string(bytes));
+  else if (!strcmp(name, "renew-ipc")) renew_ipc(find_node(a));
   else if (!strcmp(name, "kill")) signal_process(a, b);
   else if (!strcmp(name, "processes")) list_processes(find_job(a));
   else return execute_link_command(name, find_node(a), find_node(b), c, bytes);

@@ -70,18 +70,24 @@ static void mount_root(Node *node, const char *image) {
   mount_into_machine(node, SANDBOX "/dev", "/dev");
   mount_into_machine(node, SANDBOX "/proc", "/proc");
   mount_into_machine(node, SANDBOX "/sys", "/sys");
-  look_into(node->machine);
-  if (mount("shm", "/dev/shm", "tmpfs", 0, "size=1g")) fail("cannot mount /dev/shm");
-  look_back();
+}
+
+/* Drops the machine's System V objects and message queues. The supervisor uses none, so it can stay in the new namespace. */
+void renew_ipc(const Node *node) {
+  Machine *machine = node->machine;
+  if (machine->ipc >= 0) close(machine->ipc);
+  if (unshare(CLONE_NEWIPC) || (machine->ipc = open("/proc/self/ns/ipc", O_RDONLY | O_CLOEXEC)) < 0)
+    fail("cannot create an IPC namespace");
 }
 
 /* With an empty `image`, the machine has the sandbox's own files. */
 void create_machine(Node *node, const char *hostname, const char *image, uid_t user, gid_t group) {
   Machine *machine = node->machine = resize(NULL, sizeof *machine);
-  *machine = (Machine){.root = SANDBOX, .user = user, .group = group};
+  *machine = (Machine){.root = SANDBOX, .user = user, .group = group, .ipc = -1};
   snprintf(machine->hostname, sizeof machine->hostname, "%s", hostname);
   if (*image) mount_root(node, image);
   create_network(node);
+  renew_ipc(node);
 }
 
 /* Called in a new job. Returns the folder that must become its root. */
@@ -89,6 +95,7 @@ const char *enter_machine(const Node *node) {
   const Machine *machine = node->machine;
   if (!machine) return SANDBOX;
   if (setns(machine->network, CLONE_NEWNET)) fail("cannot enter a network namespace");
+  if (setns(machine->ipc, CLONE_NEWIPC)) fail("cannot enter an IPC namespace");
   /* In a user namespace of its own, a server has no privileges over the host even if schism has. */
   become_root();
   if (unshare(CLONE_NEWUTS) || sethostname(machine->hostname, strlen(machine->hostname)))

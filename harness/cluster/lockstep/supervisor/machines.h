@@ -17,7 +17,7 @@ typedef struct Machine {
   char root[64];
   uid_t user; /* of a new job */
   gid_t group;
-  int network; /* its namespace */
+  int network, ipc; /* its namespaces */
   int relay_listener;
   unsigned used_ports;
 } Machine;
@@ -28,6 +28,7 @@ static inline uint32_t address_of(const Node *node) { return SUBNET + (node - no
 void create_machine(Node *node, const char *hostname, const char *image, uid_t user, gid_t group);
 void mount_into_machine(const Node *node, const char *source, const char *target);
 void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content);
+void renew_ipc(const Node *node);
 const char *enter_machine(const Node *node);
 void list_processes(const Job *job);
 void signal_process(pid_t pid, int signal);
