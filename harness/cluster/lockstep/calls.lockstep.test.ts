@@ -55,6 +55,15 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
   })
 })
 
+test.each(['send_multicast', 'send_broadcast', 'connect_to_broadcast', 'join_group', 'send_batch'])(
+  'the supervisor gives up on a server that would %s',
+  async (job) => {
+    const { stuck, errors } = await runCases(['job', job], { hasMachine: true })
+    expect(stuck).toMatch(/^uses UDP multicast or broadcast/)
+    expect(errors).toBe('')
+  },
+)
+
 test('the cases in files.c also hold on the disk of the host, which may reuse inodes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'cases-'))
   const mounts = [

@@ -55,7 +55,7 @@ bool admit_packet(Link *link);
 long measure_round_trip(const Node *from, const Node *to);
 
 /* connect.c */
-Handler handle_bind, handle_connect, handle_getpeername;
+Handler handle_bind, handle_connect, handle_getpeername, handle_sendmmsg, handle_group_join;
 bool refuse_datagram(Thread *thread, int socket);
 long complete_handshakes(void);
 

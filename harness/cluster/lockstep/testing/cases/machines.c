@@ -45,3 +45,32 @@ JOB(change_user) {
   CHECK(!SYS(setresgid, 5, 5, 5) && !SYS(setresuid, 6, 6, 6));
   EQUAL(reap(CHILD(expect_ids(6, 5))), 0);
 }
+
+/* The job's machine has the address 10.0.0.1. */
+#define TO(host) (&(struct sockaddr_in){AF_INET, htons(9), {inet_addr(host)}})
+#define ADDRESS_SIZE sizeof(struct sockaddr_in)
+
+static int open_udp(int may_broadcast) {
+  int fd = socket(AF_INET, SOCK_DGRAM, 0);
+  EQUAL(SYS(setsockopt, fd, SOL_SOCKET, SO_BROADCAST, &may_broadcast, sizeof may_broadcast), 0);
+  return fd;
+}
+
+CASE(a_program_finds_its_address_with_a_datagram_socket) {
+  connect(open_udp(0), (void *)TO("10.255.255.255"), ADDRESS_SIZE);
+}
+
+JOB(send_multicast) { sendto(open_udp(0), "", 0, 0, (void *)TO("239.1.1.1"), ADDRESS_SIZE); }
+JOB(send_broadcast) { sendto(open_udp(1), "", 0, 0, (void *)TO("255.255.255.255"), ADDRESS_SIZE); }
+JOB(connect_to_broadcast) { connect(open_udp(1), (void *)TO("10.255.255.255"), ADDRESS_SIZE); }
+
+JOB(join_group) {
+  struct ip_mreq group = {{inet_addr("239.1.1.1")}};
+  setsockopt(open_udp(0), IPPROTO_IP, IP_ADD_MEMBERSHIP, &group, sizeof group);
+}
+
+JOB(send_batch) {
+  struct mmsghdr batch[] = {{{TO("10.0.0.1"), ADDRESS_SIZE}}, {{TO("239.1.1.1"), ADDRESS_SIZE}}};
+  EQUAL(SYS(sendmmsg, open_udp(0), batch, 1, 0), -ENOSYS);
+  SYS(sendmmsg, open_udp(0), batch, 2, 0);
+}
