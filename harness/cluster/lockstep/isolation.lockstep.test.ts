@@ -144,6 +144,17 @@ describe('a job', () => {
     })
     expect(stuck).toMatch(/^was killed from outside the run/)
   })
+
+  test.each(['die_of_sigterm', 'catch_sigterm', 'wait_for_sigterm', 'read_sigterm'])(
+    'that gets SIGTERM from outside is given up (%s)',
+    async (job) => {
+      const { stuck } = await runCases(['job', job], {
+        onOutput: (pid, supervisor) =>
+          process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGTERM'),
+      })
+      expect(stuck).toBe('got signal 15 from outside the run')
+    },
+  )
 })
 
 describe('no process survives SIGKILL', () => {

@@ -156,3 +156,9 @@ void give_up(Thread *thread, const char *format, ...) {
   send_event("stuck", thread->process->job->id, 0, reason, strlen(reason));
   signal_job(thread->process->job, SIGKILL);
 }
+
+/* Like `give_up`, for places where waiting for the job's end could swallow the stop of the running thread. */
+void give_up_after_turn(Job *job, const char *reason) {
+  send_event("stuck", job->id, 0, reason, strlen(reason));
+  job->status = W_EXITCODE(0, SIGKILL);
+}

@@ -28,6 +28,35 @@ void send_signal(Process *process, int signal) {
   notice_signal(process, signal);
 }
 
+/* No replay would repeat a signal from the host. Its sender has no ID in the namespace of the run. */
+static void refuse_outside_signal(const Thread *thread, const siginfo_t *info) {
+  if ((info->si_code != SI_USER && info->si_code != SI_TKILL) || info->si_pid != 0) return;
+  char reason[64];
+  snprintf(reason, sizeof reason, "got signal %d from outside the run", info->si_signo);
+  give_up_after_turn(thread->process->job, reason);
+}
+
+/* Call this when ptrace reports a signal. */
+void check_signal_stop(const Thread *thread, int signal) {
+  /* These are the stops of ptrace itself, after a call and at the start of a thread. */
+  if (signal == (SIGTRAP | 0x80) || signal == SIGSTOP) return;
+  siginfo_t info;
+  if (ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) == 0) refuse_outside_signal(thread, &info);
+}
+
+/* Reads the n-th signal in the queue of a thread, or in that of its process. */
+static bool peek_signal(pid_t tid, bool is_shared, int nth, siginfo_t *info) {
+  struct __ptrace_peeksiginfo_args range = {nth, is_shared ? PTRACE_PEEKSIGINFO_SHARED : 0, 1};
+  return ptrace(PTRACE_PEEKSIGINFO, tid, &range, info) == 1;
+}
+
+/* Call this before `sigtimedwait` or a signalfd takes a signal, because ptrace does not report that. */
+void check_pending_signals(const Thread *thread) {
+  siginfo_t info;
+  for (int is_shared = 0; is_shared <= 1; is_shared++)
+    for (int nth = 0; peek_signal(thread->tid, is_shared, nth, &info); nth++) refuse_outside_signal(thread, &info);
+}
+
 /* Returns the address of the signal mask that applies during the thread's call, or 0 if it keeps its own. */
 static long find_temporary_mask(const Thread *thread) {
   long address = 0;
@@ -106,6 +135,6 @@ void handle_signal_wait(Thread *thread) {
   long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
   /* The kernel may have sent a signal by itself, such as SIGPIPE. With a signal pending, it completes the call at once. */
   thread->may_have_signal = true;
-  if (has_signal(thread)) return;
+  if (has_signal(thread)) return check_pending_signals(thread);
   if (wait_for(thread, WAITS_FOR_TIME, deadline) == TIMED_OUT) answer(thread, -EAGAIN);
 }

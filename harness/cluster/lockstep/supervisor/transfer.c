@@ -140,6 +140,8 @@ static void read_from(Thread *thread, const Target *target) {
   if (is_random_device(&target->file)) return read_random_device(thread);
   if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 && read_proc_file(thread, target->copy))
     return;
+  /* A signalfd has no file type. */
+  if (thread->process->has_signalfd && !(target->file.st_mode & S_IFMT)) check_pending_signals(thread);
   if (!may_block(thread, target)) return;
   if (waits_for_all(thread, target)) return read_in_parts(thread, target);
   if (is_ready(target, POLLIN) || has_signal(thread)) return;

@@ -109,6 +109,32 @@ CASE(a_stopped_process_runs_again_after_sigcont) {
   EQUAL(poll(&request, 1, -1), 1);
 }
 
+/* The test sends SIGTERM from the host when it sees the ID. */
+static void print_id_and_sleep(void) {
+  dprintf(1, "%d", getpid());
+  sleep(1);
+}
+
+JOB(die_of_sigterm) { print_id_and_sleep(); }
+
+JOB(catch_sigterm) {
+  catch_signal(SIGTERM, 0);
+  print_id_and_sleep();
+}
+
+JOB(wait_for_sigterm) {
+  sigset_t set = block_signal(SIGTERM);
+  print_id_and_sleep();
+  sigwaitinfo(&set, NULL);
+}
+
+JOB(read_sigterm) {
+  sigset_t set = block_signal(SIGTERM);
+  int fd = signalfd(-1, &set, SFD_NONBLOCK);
+  print_id_and_sleep();
+  read(fd, &(struct signalfd_siginfo){0}, sizeof(struct signalfd_siginfo));
+}
+
 JOB(kill_all) {
   pid_t child = CHILD(pause());
   EQUAL(kill(-1, SIGKILL), 0);
