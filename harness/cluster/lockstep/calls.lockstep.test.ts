@@ -43,6 +43,8 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
     ],
     ['use_priority_inheritance', /^uses futex operation 6,/],
     ['fork_for_ever', /^has more than 500 processes/],
+    ['wait_for_a_stop', /^uses job control/],
+    ['stop_with_sigtstp', /^uses job control/],
     ['turn_clock_back', /^has overwritten the memory that holds the virtual clock/],
     ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
   ])('%s', async (job, reason) => {

@@ -15,6 +15,7 @@ void notice_signal(Process *process, int signal) {
   }
   if (signal == SIGSTOP || signal == SIGCONT) process->is_stopped = signal == SIGSTOP;
   FOR_EACH(Thread, thread, threads) {
+    if (signal == SIGSTOP && thread->state == WAITS_FOR_CHILD && waits_for_stop(thread)) wake(thread);
     if (thread->process != process) continue;
     thread->may_have_signal = true;
     if (thread->state != WAITS_FOR_VFORK) wake(thread);
@@ -42,6 +43,8 @@ void check_signal_stop(const Thread *thread, int signal) {
   if (signal == (SIGTRAP | 0x80) || signal == SIGSTOP) return;
   siginfo_t info;
   if (ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) == 0) refuse_outside_signal(thread, &info);
+  /* The default action of SIGTSTP, SIGTTIN or SIGTTOU has stopped the process, and the next turn would continue it. */
+  else if (errno == EINVAL) give_up_after_turn(thread->process->job, NO_JOB_CONTROL);
 }
 
 /* Reads the n-th signal in the queue of a thread, or in that of its process. */

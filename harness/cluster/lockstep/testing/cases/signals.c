@@ -135,6 +135,11 @@ JOB(read_sigterm) {
   read(fd, &(struct signalfd_siginfo){0}, sizeof(struct signalfd_siginfo));
 }
 
+JOB(wait_for_a_stop) { waitpid(LATER(raise(SIGSTOP)), NULL, WUNTRACED); }
+
+/* Linux discards SIGTSTP in the job's first group, because that group is an orphan. */
+JOB(stop_with_sigtstp) { reap(CHILD(setpgid(0, 0); raise(SIGTSTP))); }
+
 JOB(kill_all) {
   pid_t child = CHILD(pause());
   EQUAL(kill(-1, SIGKILL), 0);
