@@ -48,7 +48,7 @@ void check_signal_stop(const Thread *thread, int signal) {
 }
 
 /* Reads the n-th signal in the queue of a thread, or in that of its process. */
-static bool peek_signal(pid_t tid, bool is_shared, int nth, siginfo_t *info) {
+bool peek_signal(pid_t tid, bool is_shared, int nth, siginfo_t *info) {
   struct __ptrace_peeksiginfo_args range = {nth, is_shared ? PTRACE_PEEKSIGINFO_SHARED : 0, 1};
   return ptrace(PTRACE_PEEKSIGINFO, tid, &range, info) == 1;
 }

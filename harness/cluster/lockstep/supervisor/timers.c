@@ -1,5 +1,7 @@
 /* Alarms, interval timers, POSIX timers and timerfds. Timers that count processor time never expire, because computing is free. */
 #include "supervisor.h"
+#include <dirent.h>
+#include <limits.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 
@@ -17,6 +19,7 @@ typedef struct Timer {
   clockid_t clock;
   struct sigevent notification;
   long due, interval;
+  long overrun, next_overrun; /* the extra expirations of the last delivered signal, and of the last one sent */
 } Timer;
 
 static Timer *timers;
@@ -42,11 +45,43 @@ static void remove_timer(Timer *timer) {
   free(timer);
 }
 
+/* Returns -1 if the descriptor is not an eventfd. */
+static long find_eventfd_id(const Process *process, int fd) {
+  char text[512];
+  read_text(text, sizeof text, "/proc/%d/fdinfo/%d", process->pid, fd);
+  return strstr(text, "eventfd-id:") ? (long)find_field(text, "eventfd-id:", 10) : -1;
+}
+
+/* Returns the process's descriptor of an eventfd, or -1. */
+static int find_eventfd(const Process *process, long id) {
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/fdinfo", process->pid);
+  DIR *folder = opendir(path);
+  int fd = -1;
+  for (struct dirent *entry; folder && fd < 0 && (entry = readdir(folder));)
+    if (entry->d_name[0] != '.' && find_eventfd_id(process, atoi(entry->d_name)) == id) fd = atoi(entry->d_name);
+  if (folder) closedir(folder);
+  return fd;
+}
+
+/* A timerfd whose descriptor was closed lives on in copies from `dup` or `fork`. Returns whether it has moved to one. */
+static bool move_to_copy(Timer *timer) {
+  FOR_EACH(Process, process, processes) {
+    int fd = process->job == timer->process->job && !process->has_ended ? find_eventfd(process, timer->id) : -1;
+    if (fd < 0) continue;
+    timer->process = process;
+    timer->fd = fd;
+    return true;
+  }
+  return false;
+}
+
 void remove_timers(const Process *process, bool keeps_those_that_survive_exec) {
   for (Timer *timer = timers, *next; timer; timer = next) {
     next = timer->next;
     bool survives = keeps_those_that_survive_exec && timer->kind != POSIX_TIMER;
-    if (timer->process == process && !survives) remove_timer(timer);
+    if (timer->process != process || survives) continue;
+    if (timer->kind != TIMERFD || !move_to_copy(timer)) remove_timer(timer);
   }
 }
 
@@ -116,19 +151,25 @@ static void get_or_set(Thread *thread, Timer *timer, bool sets) {
   answer(thread, 0);
 }
 
+static bool is_signal_pending(const Timer *timer) {
+  bool is_shared = timer->notification.sigev_notify != SIGEV_THREAD_ID;
+  pid_t tid = is_shared ? timer->process->pid : timer->notification._sigev_un._tid;
+  siginfo_t info;
+  for (int nth = 0; peek_signal(tid, is_shared, nth, &info); nth++)
+    if (info.si_code == SI_TIMER && info.si_timerid == timer->id) return true;
+  return false;
+}
+
+static long read_overrun(const Timer *timer) {
+  return earlier(is_signal_pending(timer) ? timer->overrun : timer->next_overrun, INT_MAX);
+}
+
 void handle_timer_time(Thread *thread) {
   long call = thread->registers.orig_rax;
   Timer *timer = find_timer(thread->process, POSIX_TIMER, (int)argument(thread, 0));
   if (!timer) answer(thread, -EINVAL);
-  else if (call == SYS_timer_getoverrun) answer(thread, 0);
+  else if (call == SYS_timer_getoverrun) answer(thread, read_overrun(timer));
   else get_or_set(thread, timer, call == SYS_timer_settime);
-}
-
-/* Returns -1 if the descriptor is not an eventfd. */
-static long find_eventfd_id(const Process *process, int fd) {
-  char text[512];
-  read_text(text, sizeof text, "/proc/%d/fdinfo/%d", process->pid, fd);
-  return strstr(text, "eventfd-id:") ? (long)find_field(text, "eventfd-id:", 10) : -1;
 }
 
 /* Runs a call that creates an eventfd. The kernel reuses IDs and descriptors, so a closed timerfd may have had them. */
@@ -139,7 +180,7 @@ static long create_eventfd(Thread *thread, Registers registers) {
   for (Timer *timer = timers, *next; timer; timer = next) {
     next = timer->next;
     bool has_same_fd = timer->process == thread->process && timer->fd == fd;
-    if (timer->kind == TIMERFD && (timer->id == id || has_same_fd)) remove_timer(timer);
+    if (timer->kind == TIMERFD && (timer->id == id || (has_same_fd && !move_to_copy(timer)))) remove_timer(timer);
   }
   return fd;
 }
@@ -182,7 +223,7 @@ void handle_timerfd_time(Thread *thread) {
 
 static void add_expirations(Timer *timer, uint64_t count) {
   bool is_closed = find_eventfd_id(timer->process, timer->fd) != timer->id;
-  if (is_closed) {
+  if (is_closed && !move_to_copy(timer)) {
     timer->due = NEVER;
     return;
   }
@@ -191,10 +232,18 @@ static void add_expirations(Timer *timer, uint64_t count) {
   close(copy);
 }
 
-static void send_timer_signal(const Timer *timer) {
+/* As in Linux, a timer has at most one signal in the queue. Further expirations count as overruns. */
+static void send_timer_signal(Timer *timer, long count) {
   const struct sigevent *event = &timer->notification;
   if (event->sigev_notify == SIGEV_NONE) return;
+  if (timer->interval && is_signal_pending(timer)) {
+    timer->next_overrun += count;
+    return;
+  }
+  timer->overrun = timer->next_overrun;
+  timer->next_overrun = count - 1;
   siginfo_t info = {.si_signo = event->sigev_signo, .si_code = SI_TIMER};
+  info.si_overrun = earlier(count - 1, INT_MAX);
   info.si_timerid = timer->id;
   info.si_value = event->sigev_value;
   pid_t pid = timer->process->pid;
@@ -209,7 +258,7 @@ static void expire(Timer *timer) {
   timer->due = timer->interval ? earlier(timer->due + count * timer->interval, NEVER) : NEVER;
   if (timer->kind == ALARM) send_signal(timer->process, SIGALRM);
   else if (timer->kind == TIMERFD) add_expirations(timer, count);
-  else send_timer_signal(timer);
+  else send_timer_signal(timer, count);
 }
 
 /* Fires the timers that are due, and returns when the next one is. */

@@ -99,3 +99,32 @@ CASE(a_closed_timerfd_does_not_fire_into_its_successor) {
     EQUAL(poll(&(struct pollfd){fd, POLLIN}, 1, 2 * BRIEF), 0);
   }
 }
+
+CASE(a_copy_of_a_closed_timerfd_still_fires) {
+  for (int is_reused = 0; is_reused < 2; is_reused++) {
+    int fd = timerfd_create(CLOCK_MONOTONIC, 0), copy = dup(fd);
+    timerfd_settime(fd, 0, &once, NULL);
+    close(fd);
+    if (is_reused) EQUAL(SYS(eventfd, 0), fd);
+    EQUAL(poll(&(struct pollfd){copy, POLLIN}, 1, 5000), 1);
+  }
+}
+
+CASE(a_timerfd_outlives_the_process_that_has_set_it) {
+  int fd = timerfd_create(CLOCK_MONOTONIC, 0);
+  reap(CHILD(timerfd_settime(fd, 0, &once, NULL)));
+  EQUAL(poll(&(struct pollfd){fd, POLLIN}, 1, 5000), 1);
+}
+
+CASE(a_posix_timer_counts_overruns_while_its_signal_is_pending) {
+  sigset_t set = block_signal(SIGRTMIN);
+  int timer;
+  SYS(timer_create, CLOCK_MONOTONIC, &(struct sigevent){.sigev_signo = SIGRTMIN}, &timer);
+  SYS(timer_settime, timer, 0, &(struct itimerspec){{0, BRIEF * MS}, {0, BRIEF * MS}}, NULL);
+  sleep_ms(3 * BRIEF + BRIEF / 2);
+  EQUAL(SYS(timer_getoverrun, timer), 0);
+  sigwaitinfo(&set, NULL);
+  long overrun = SYS(timer_getoverrun, timer);
+  CHECK(is_virtual ? overrun == 2 : overrun >= 2);
+  if (is_virtual) EQUAL(sigtimedwait(&set, NULL, &(struct timespec){0}), -1);
+}
