@@ -81,7 +81,7 @@ class ServerCluster {
       {
         ...request,
         seed,
-        locateData: (node) => findNode(this.nodes, node).locateDisk(),
+        locateData: (node) => findNode(this.nodes, node).machine.locateDisk(),
         askTime: (node) => this.askForTime(node),
       },
     )

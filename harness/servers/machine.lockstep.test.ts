@@ -23,7 +23,7 @@ const createFolder = (): string => {
   return folder
 }
 
-/** The image has only the file /old/file. */
+/** The image has only the file /old/file, and declares the volume /data. A second machine mounts the volume `shared`. */
 const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) => {
   const folder = createFolder()
   mkdirSync(join(folder, 'old'))
@@ -36,9 +36,11 @@ const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) =
     peer: { name: 'n1', address: '10.0.0.1' },
     spec: { argv: [], ...spec },
     files: Object.entries(spec.files ?? {}),
-    image: { folder, settings: {} },
+    image: { folder, settings: { Volumes: { '/data': {} } } },
   } as unknown as MachinePlan
-  const machine = createMachine(supervisor, plan, [plan])
+  const volumes = [{ name: 'shared', to: '/shared' }]
+  const other = { ...plan, spec: { argv: [], settings: { volumes } } }
+  const machine = createMachine(supervisor, plan, [plan, other])
   const flushCommands = () => clock.run(supervisor.ask('processes', []))
   await flushCommands()
   return {
@@ -79,6 +81,33 @@ test('/dev/shm is empty at each start', async () => {
   writeFileSync(join(root, 'dev/shm/segment'), '')
   machine.boot()
   expect(readdirSync(join(root, 'dev/shm'))).toEqual([])
+})
+
+test.each([
+  [{ volumes: [{ name: 'shared', to: '/data/' }] }, 'it has no data folder'],
+  [{ memoryFolders: { '/data': '' } }, 'it has no data folder'],
+  [{ volumes: [{ name: 'shared', to: '/data/db' }] }, '/data/db is a shared volume or a tmpfs'],
+  [{ memoryFolders: { '/data/db': '' } }, '/data/db is a shared volume or a tmpfs'],
+])('disk faults are refused if the mount %j hides data', async (settings, message) => {
+  const { machine } = await startMachine({ settings })
+  expect(() => machine.locateDisk()).toThrow(message)
+})
+
+test('disk faults are refused if a tmpfs covers the data folder that the system names', async () => {
+  const { machine } = await startMachine({
+    dataFolder: '/db',
+    settings: { memoryFolders: { '/db': '' } },
+  })
+  expect(() => machine.locateDisk()).toThrow('/db is a shared volume or a tmpfs')
+})
+
+test("disk faults act on the image's volume if no shared volume or tmpfs is in it", async () => {
+  const volumes = [
+    { name: 'own', to: '/data/wal' },
+    { name: 'shared', to: '/database' },
+  ]
+  const { machine } = await startMachine({ settings: { volumes } })
+  expect(machine.locateDisk()).toBe('/schism/machines/0/root/data')
 })
 
 const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0

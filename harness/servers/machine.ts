@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isInside } from '../../results/platform.ts'
+import { chooseDataFolder } from '../cluster/data-folder.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../cluster/lockstep/program-sandbox.ts'
 import {
   encodeStrings,
@@ -37,8 +38,8 @@ export interface Machine {
   readonly job: JobSpec
   /** The node's data folder, as a path for this process. */
   readonly dataFolder: string | undefined
-  /** The same folder as the node's processes reach it, as a path in the sandbox. Absent if that path has a symbolic link. */
-  readonly disk: string | undefined
+  /** Returns the same folder as the node's processes reach it, as a path in the sandbox. @throws EnvironmentError */
+  locateDisk(): string
   /** Call this before each start. It drops what a container keeps in memory: tmpfs folders, /dev/shm and System V objects. */
   boot(): void
 }
@@ -51,6 +52,8 @@ interface Mount {
   readonly source?: string | undefined
   readonly isEmptied?: true
 }
+
+export const NO_DATA_FOLDER = 'it has no data folder; give it a volume that no other service mounts'
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
@@ -161,6 +164,34 @@ const planMounts = (
 const isNested = ({ target }: Mount, all: readonly Mount[]): boolean =>
   all.some((outer) => target.startsWith(`${outer.target}/`))
 
+const findData = ({ spec, image }: MachinePlan): string | undefined =>
+  chooseDataFolder(spec, image.settings.Volumes)
+
+/**
+ * Returns the data folder. The supervisor recognizes its files by their paths, so it would also undo the writes of other nodes
+ * to a shared volume inside it.
+ * @throws EnvironmentError if disk faults would miss the node's data, or reach other files
+ */
+const requireDisk = (plan: MachinePlan, all: readonly MachinePlan[]): string => {
+  const refuse = (why: string) =>
+    new EnvironmentError(`disk faults cannot act on ${plan.peer.name}: ${why}`, 'unsupported')
+  const data = findData(plan)
+  if (data === undefined) throw refuse(NO_DATA_FOLDER)
+  if (hasLink(plan.image, data))
+    throw refuse(`the path ${data} has a symbolic link; use --cluster vm`)
+  const { volumes = [], memoryFolders = {} } = plan.spec.settings ?? {}
+  const others = all.flatMap((other) =>
+    other === plan ? [] : (other.spec.settings?.volumes ?? []),
+  )
+  const shared = volumes.filter(({ name }) => others.some((other) => other.name === name))
+  const inner = [...shared.map(({ to }) => to), ...Object.keys(memoryFolders)].find((target) =>
+    `${resolve('/', target)}/`.startsWith(`${resolve('/', data)}/`),
+  )
+  if (inner !== undefined)
+    throw refuse(`${inner} is a shared volume or a tmpfs in its data folder; use --cluster vm`)
+  return data
+}
+
 /** @param all the machines of the cluster, in the order of their indexes */
 export const createMachine = (
   supervisor: Supervisor,
@@ -173,7 +204,7 @@ export const createMachine = (
   const { uid, gid, home } = findUser(plan)
   supervisor.send('machine', [node, uid, gid], encodeStrings([hostname, image.folder]))
 
-  const data = spec.dataFolder ?? Object.keys(image.settings.Volumes ?? {})[0]
+  const data = findData(plan)
   const mounts = planMounts(plan, node, data)
   for (const mount of mounts) {
     const own = supervisor.toHostPath(mount.path)
@@ -203,7 +234,7 @@ export const createMachine = (
   return {
     job: { node, argv: chooseArgv(plan), env, folder, owner },
     dataFolder: data && supervisor.toHostPath(locateData(peer)),
-    disk: data && !hasLink(image, data) ? resolve(locateRoot(node), `./${data}`) : undefined,
+    locateDisk: () => resolve(locateRoot(node), `./${requireDisk(plan, all)}`),
     boot: () => {
       for (const { path, isEmptied } of mounts)
         if (isEmptied) emptyFolder(supervisor.toHostPath(path))

@@ -11,7 +11,7 @@ import { EnvironmentError } from '../errors.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
 import type { Ending, NodeProcess, ProcessState } from '../plugin/capabilities/processes.ts'
 import { NodeLog } from './log.ts'
-import { emptyFolder, type Machine, type MachinePlan } from './machine.ts'
+import { emptyFolder, type Machine, type MachinePlan, NO_DATA_FOLDER } from './machine.ts'
 
 export interface NodeContext extends Lockstep {
   onLine(line: PrintedLine): void
@@ -118,25 +118,14 @@ export class ServerNode implements StartingNode {
       }))
   }
 
-  /** @throws EnvironmentError if disk faults cannot act on the node */
-  locateDisk(): string {
-    if (this.machine.disk !== undefined) return this.machine.disk
-    throw new EnvironmentError(
-      `${this.name} has no data folder for disk faults, or its path has a symbolic link`,
-      'unsupported',
-    )
-  }
-
-  /** @throws EnvironmentError if the node runs */
+  /** @throws EnvironmentError if the node runs, or has no data folder */
   wipe(): void {
     if (this.job !== undefined) throw new EnvironmentError(`${this.name} runs`)
-    if (this.machine.dataFolder !== undefined) emptyFolder(this.machine.dataFolder)
+    emptyFolder(this.requireDataFolder())
   }
 
   isWiped(): boolean {
-    return (
-      this.machine.dataFolder === undefined || readdirSync(this.machine.dataFolder).length === 0
-    )
+    return readdirSync(this.requireDataFolder()).length === 0
   }
 
   /** Runs a command on the node's machine, and returns its output. @throws EnvironmentError if it fails, or the node is down */
@@ -177,6 +166,11 @@ export class ServerNode implements StartingNode {
 
   async readLastLines(count: number): Promise<readonly string[]> {
     return this.log.readLast(count)
+  }
+
+  private requireDataFolder(): string {
+    if (this.machine.dataFolder !== undefined) return this.machine.dataFolder
+    throw new EnvironmentError(`cannot wipe ${this.name}: ${NO_DATA_FOLDER}`, 'unsupported')
   }
 
   private handleExit(exitCode: number, signal: NodeJS.Signals | null, upNs: number): void {

@@ -8,6 +8,7 @@ import { EnvironmentError, NotReady, UsageError } from '../../errors.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
+import { chooseDataFolder } from '../data-folder.ts'
 import { quoteLogs } from '../ready.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
@@ -106,7 +107,8 @@ const create = async (
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)
-  const dataFolder = spec.dataFolder ?? (await findImageVolume(engine, image.id))
+  const dataFolder =
+    spec.dataFolder ?? chooseDataFolder(spec, await readImageVolumes(engine, image.id))
   if (dataFolder === undefined && storage !== 'plain') refuseDiskFaults(peer.name, needs)
   return createNode(engine, {
     ...parts,
@@ -118,10 +120,9 @@ const create = async (
   })
 }
 
-/** The first folder that an image declares as a volume. */
-const findImageVolume = async (engine: Engine, image: string): Promise<string | undefined> => {
+const readImageVolumes = async (engine: Engine, image: string): Promise<object | undefined> => {
   const { Config } = await callEngine(`inspect ${image}`, () => engine.getImage(image).inspect())
-  return Object.keys(Config.Volumes ?? {})[0]
+  return Config.Volumes
 }
 
 /** Rejects the run's disk faults, which would test nothing on a node without a data folder. */
