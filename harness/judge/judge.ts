@@ -3,6 +3,7 @@
 import { History } from '../../checkers/core/history/history.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
 import type { CheckLimits } from './limits.ts'
+import { hasLoadedUserFiles } from './own-plug-ins.ts'
 import { JudgePool } from './pool.ts'
 import type { ReportText } from './report.ts'
 import type { JudgeResult } from './worker.ts'
@@ -18,11 +19,43 @@ export const judgeRun = async (
   limits: CheckLimits,
   reportMode: ReportMode,
 ): Promise<ReportedVerdict> => {
-  const pool = new JudgePool(limits, reportMode, 1)
+  const judge = new RunJudge()
   try {
-    return await withReport(await pool.judge(input))
+    return await judge.judge(input, limits, reportMode)
   } finally {
-    pool.close()
+    judge.close()
+  }
+}
+
+/** Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a short run. */
+export class RunJudge {
+  private idle: { readonly pool: JudgePool; readonly settings: string } | undefined
+
+  async judge(
+    input: JudgeInput,
+    limits: CheckLimits,
+    reportMode: ReportMode,
+  ): Promise<ReportedVerdict> {
+    // A thread learns the secrets that it must mask from its copy of the environment.
+    const settings = JSON.stringify([limits, reportMode, process.env])
+    // A user's checker may keep state in its module, and a thread may load only the files that were known at its start.
+    const isReusable = !hasLoadedUserFiles()
+    if (!isReusable || this.idle?.settings !== settings) this.close()
+    const pool = this.idle?.pool ?? new JudgePool(limits, reportMode, 1)
+    this.idle = undefined
+    const judged = await pool.judge(input).catch((error: unknown) => {
+      pool.close()
+      throw error
+    })
+    if (isReusable && this.idle === undefined) this.idle = { pool, settings }
+    else pool.close()
+    return withReport(judged)
+  }
+
+  /** Stops the idle thread. A later check starts a new one. */
+  close(): void {
+    this.idle?.pool.close()
+    this.idle = undefined
   }
 }
 

@@ -38,6 +38,8 @@ const LOADED = 'files of the user that this process has loaded'
 /** The absolute paths of the user's files that this process has loaded. */
 const listLoaded = (): readonly string[] => (getEnvironmentData(LOADED) as string[]) ?? []
 
+export const hasLoadedUserFiles = (): boolean => listLoaded().length > 0
+
 /**
  * Adds a loaded file's definitions to the catalog, and allows threads started later to load the file too.
  * @param isWorkloadFile whether the user has named the file as a workload, which is then its default export
