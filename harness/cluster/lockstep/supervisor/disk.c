@@ -134,10 +134,7 @@ void handle_on_disk(Thread *thread, Disk *disk, Handler *handle) {
   if (!is_write_call(call) && call != SYS_ftruncate && call != SYS_fallocate && !is_failing_read)
     return handle(thread);
 
-  int copy = borrow(thread->process, argument(thread, 0));
-  struct stat status;
-  bool is_data_file = !fstat(copy, &status) && S_ISREG(status.st_mode) && is_on_disk(disk, copy);
-  bool may_go_on = !is_data_file || prepare_file_call(thread, disk, copy, &status);
-  if (copy >= 0) close(copy);
-  if (may_go_on) handle(thread);
+  const Target *target = find_target(thread);
+  bool is_data_file = target && S_ISREG(target->file.st_mode) && is_on_disk(disk, target->copy);
+  if (!is_data_file || prepare_file_call(thread, disk, target->copy, &target->file)) handle(thread);
 }

@@ -14,17 +14,6 @@
 
 static char part[MAX_PART];
 
-/* The descriptor in the first argument of a call. */
-typedef struct {
-  int copy;
-  struct stat file;
-} Target;
-
-static bool borrow_target(const Thread *thread, Target *target) {
-  target->copy = borrow(thread->process, argument(thread, 0));
-  return target->copy >= 0 && fstat(target->copy, &target->file) == 0;
-}
-
 /* Whether a call on such a file never waits. */
 static bool is_always_ready(const struct stat *file) {
   return S_ISREG(file->st_mode) || S_ISDIR(file->st_mode) || S_ISCHR(file->st_mode);
@@ -32,10 +21,8 @@ static bool is_always_ready(const struct stat *file) {
 
 /* Whether the call works on a regular file. */
 bool is_on_file(const Thread *thread) {
-  Target target;
-  if (!borrow_target(thread, &target)) return false;
-  close(target.copy);
-  return S_ISREG(target.file.st_mode);
+  const Target *target = find_target(thread);
+  return target && S_ISREG(target->file.st_mode);
 }
 
 static int message_flags(const Thread *thread) {
@@ -150,10 +137,8 @@ static void read_from(Thread *thread, const Target *target) {
 }
 
 void handle_read(Thread *thread) {
-  Target target;
-  if (!borrow_target(thread, &target)) return;
-  read_from(thread, &target);
-  close(target.copy);
+  const Target *target = find_target(thread);
+  if (target) read_from(thread, target);
 }
 
 /* Returns 1 or 2 if the file is the standard output or error of the thread's job, and otherwise 0. */
@@ -209,8 +194,6 @@ static void write_to(Thread *thread, const Target *target) {
 }
 
 void handle_write(Thread *thread) {
-  Target target;
-  if (!borrow_target(thread, &target)) return;
-  write_to(thread, &target);
-  close(target.copy);
+  const Target *target = find_target(thread);
+  if (target) write_to(thread, target);
 }
