@@ -51,7 +51,7 @@ static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
   wake(thread);
 
   /* With a number as the timeout, the kernel can run the call unchanged if it returns at once. That saves a stop. */
-  if (!timeout.fraction_unit && is_ready) return;
+  if (!timeout.fraction_unit && (is_ready || (int)argument(thread, timeout.index) == 0)) return;
   run_without_waiting(thread, timeout);
   if (timeout.fraction_unit)
     write_duration(thread, argument(thread, timeout.index), deadline - now(), timeout.fraction_unit);
