@@ -14,6 +14,13 @@ import { Rpc } from './rpc.ts'
 
 const PROGRAM = '/schism/clients.mjs'
 const QUOTED_LINES = 12
+const NODE_FLAGS = [
+  // Without helper threads, Node makes fewer system calls, each of which costs a stop.
+  '--single-threaded',
+  // The HTTP parser of undici is WebAssembly. Optimizing it takes longer than parsing all responses of a run.
+  '--no-wasm-dynamic-tiering',
+  '--no-wasm-tier-up',
+]
 
 export class GuestClients {
   readonly rpc: Rpc<GuestMethods>
@@ -35,8 +42,7 @@ export class GuestClients {
     for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
     supervisor.send('machine', [node], encodeStrings(['clients', '']))
     this.log = new NodeLog(clock)
-    // Without helper threads, Node makes fewer system calls, each of which costs a stop.
-    const argv = [process.execPath, '--single-threaded', PROGRAM, JSON.stringify(layout)]
+    const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
     const job = supervisor.startJob(
       { node, argv, env: FIXED_VARIABLES, folder: '/' },
       {
