@@ -110,6 +110,16 @@ void handle_stat(Thread *thread) {
   else edit_stat(thread, argument(thread, call == SYS_newfstatat ? 2 : 1));
 }
 
+/* Extends a file with a hole. The files of nodes are in memory, and three etcd nodes would fill 384 MB of it with zeros. */
+void handle_fallocate(Thread *thread) {
+  const Target *target = find_target(thread);
+  long offset = argument(thread, 2), length = argument(thread, 3);
+  bool is_plain = (int)argument(thread, 1) == 0 && offset >= 0 && length > 0 && length < NEVER - offset;
+  if (!target || !is_plain || offset + length <= target->file.st_size) return;
+  /* After a failure, the kernel runs the call and reports the error. */
+  if (ftruncate(target->copy, offset + length) == 0) answer(thread, 0);
+}
+
 /* Takes as long as on a fast disk, so that other threads run meanwhile. Nothing needs to reach the host's disk. */
 void handle_sync(Thread *thread) {
   long duration = MIN_SYNC_TIME + thread->jitter % (MAX_SYNC_TIME - MIN_SYNC_TIME);

@@ -125,3 +125,18 @@ VIRTUAL_CASE(a_sync_takes_time_and_ignores_signals) {
     CHECK(!SYS(fsync, fd) && !SYS(fdatasync, fd) && !SYS(syncfs, fd) && !SYS(sync));
   CHECK(caught > 0 && read_ns(CLOCK_MONOTONIC) - start >= 8 * MS);
 }
+
+CASE(fallocate_extends_a_file_without_filling_memory) {
+  char text[3] = "";
+  int fd = create("c");
+  write(fd, "x", 1);
+  EQUAL(SYS(fallocate, fd, 0, 1L << 20, 1L << 20), 0);
+  EQUAL(describe("c").st_size, 2 << 20);
+  CHECK(!is_virtual || describe("c").st_blocks < 100);
+  EQUAL(pread(fd, text, 2, 0), 2);
+  CHECK(!strcmp(text, "x"));
+  EQUAL(SYS(fallocate, fd, 0, 0L, 10L), 0);
+  EQUAL(SYS(fallocate, fd, FALLOC_FL_KEEP_SIZE, 2L << 20, 10L), 0);
+  EQUAL(SYS(fallocate, open("c", O_RDONLY), 0, 2L << 20, 10L), -EBADF);
+  EQUAL(describe("c").st_size, 2 << 20);
+}
