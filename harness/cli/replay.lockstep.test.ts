@@ -128,6 +128,7 @@ test('Ctrl-C ends a run whose program spins', async () => {
   const { stdout } = await running
   expect(stdout).toMatch(/^INTERRUPTED/)
   expect(stdout).not.toContain('computed for')
+  expect(read('results/runs/latest/verdict.json').match(/"code": ?"interrupted"/g)).toHaveLength(1)
 })
 
 test('without the supervisor, a test and a replay say that they use real time', async () => {
