@@ -56,6 +56,7 @@ export interface CoordinatorOptions extends ExecutorOptions {
   readonly title: string
   readonly inputs: RunInputs
   readonly needsPermission: boolean
+  readonly hasServers: boolean
   readonly clusters: readonly ClusterName[]
   /** Shows progress. */
   readonly printLine: (line: string) => void
@@ -314,7 +315,7 @@ export class Coordinator implements Executor {
   }
 
   private announce(): Promise<void> {
-    const { title, inputs, clusters, store, needsPermission } = this.options
+    const { title, inputs, clusters, store, needsPermission, hasServers } = this.options
     return openSessionRegistry(this.channel).publish({
       ...inputs,
       id: this.id,
@@ -322,6 +323,7 @@ export class Coordinator implements Executor {
       clusters,
       store,
       needsPermission,
+      hasServers,
       state: this.state,
       excluded: Object.fromEntries(this.failures.excluded),
       sequence: ++this.announcements,

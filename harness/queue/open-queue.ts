@@ -1,9 +1,10 @@
 /** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
 import { randomBytes } from 'node:crypto'
-import type { SystemSpec } from '../../results/run.ts'
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
+import { whyNoLockstep, whyNoLockstepServers } from '../cluster/lockstep/environment.ts'
 import { EnvironmentError, UsageError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import { backends, defaultConcurrency } from '../run/backends.ts'
@@ -37,8 +38,10 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
     .filter((cluster) => !possible.includes(cluster))
     .map((cluster) => `cannot run ${backends[cluster].label}: ${reasonOf(cluster)}`)
   if (possible.length === 0) throw new EnvironmentError(missing[0]!)
+  const noServers = possible.includes('lockstep') ? await whyNoLockstepServers() : undefined
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
-  const machine: Pick<WorkerOptions, 'capacity' | 'abilities'> = {
+  const machine: Pick<WorkerOptions, 'capacity' | 'abilities' | 'whyOnlyPrograms'> = {
+    whyOnlyPrograms: noServers && `the supervisor ${noServers}; use --cluster vm`,
     capacity: Object.fromEntries(
       possible.map((cluster) => [cluster, jobs ?? defaultConcurrency(cluster)]),
     ),
@@ -47,8 +50,15 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
   return { machine, missing }
 }
 
+/** A run whose backend is not chosen yet may end up on virtual time. */
+const mayRunServersInLockstep = (run: SystemSpec & Partial<RunSpec>): boolean =>
+  (run.cluster ?? 'lockstep') === 'lockstep' && !testsProgram(run)
+
 export interface QueueRequest
-  extends Omit<CoordinatorOptions, 'redis' | 'signer' | 'inputs' | 'needsPermission'> {
+  extends Omit<
+    CoordinatorOptions,
+    'redis' | 'signer' | 'inputs' | 'needsPermission' | 'hasServers'
+  > {
   /** The systems of the runs. Workers must have the same files. */
   readonly runs: readonly SystemSpec[]
   /** The number of concurrent runs for the local worker, which is started if there is no queue address. */
@@ -67,6 +77,7 @@ export const withQueue = async <T>(
     throw new UsageError(
       '--queue: cannot be combined with --hosts, because runs would disturb each other',
     )
+  const hasServers = request.runs.some(mayRunServersInLockstep)
   const undo: (() => unknown)[] = []
   try {
     const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
@@ -80,6 +91,7 @@ export const withQueue = async <T>(
     if (local) {
       const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
       if (missing.length > 0) throw new EnvironmentError(missing[0]!)
+      if (hasServers && machine.whyOnlyPrograms) throw new EnvironmentError(machine.whyOnlyPrograms)
       const ending = new AbortController()
       // The local worker may run user code, because the same command supplied that code.
       const more = {
@@ -112,6 +124,7 @@ export const withQueue = async <T>(
       signer,
       inputs,
       needsPermission: request.runs.some(needsPermission),
+      hasServers,
     })
     undo.push(() => coordinator.close())
     // Wait briefly for workers to join, because the order of CI cases depends on the number of workers.

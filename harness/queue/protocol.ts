@@ -24,6 +24,8 @@ export interface Session extends RunInputs {
   readonly excluded: Readonly<Record<string, string>>
   /** Whether only workers with `--allow-code` can execute its runs. */
   readonly needsPermission: boolean
+  /** Whether its runs on virtual time, if any, include real systems. Those need more of the kernel than programs do. */
+  readonly hasServers?: boolean | undefined
   /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
   readonly sequence: number
   /** For each worker, the last `clockMs` that the coordinator has read from its heartbeat. */
@@ -48,6 +50,7 @@ export const sessionSchema = z.object({
   state: z.enum(['running', 'stopping', 'ended']),
   excluded: texts,
   needsPermission: z.boolean(),
+  hasServers: z.boolean().optional(),
   sequence: z.int(),
   workerClocks: z.record(z.string(), z.number()),
   sentJobs: z.int(),

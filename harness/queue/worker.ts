@@ -50,6 +50,8 @@ export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'>
   readonly signer: Signer
   /** Whether the worker may execute the user's programs, files and images. */
   readonly allowsCode: boolean
+  /** Why this machine runs only programs on virtual time, if so. */
+  readonly whyOnlyPrograms?: string | undefined
   readonly name?: string | undefined
   /** Replaces the usual deadline of each run, ms. */
   readonly timeoutMs?: number | undefined
@@ -207,12 +209,15 @@ export class QueueWorker {
       Object.assign(known, { session, silentTicks: 0 })
       return
     }
-    const { capacity, printLine } = this.options
+    const { capacity, whyOnlyPrograms, printLine } = this.options
     const earlier = this.refused.get(session.id)
     const isKnown =
       monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
-    const clusters = session.clusters.filter((cluster) => cluster in capacity)
+    const lacksLockstep = session.hasServers && whyOnlyPrograms !== undefined
+    const clusters = session.clusters.filter(
+      (one) => one in capacity && !(one === 'lockstep' && lacksLockstep),
+    )
     const refusal = this.findObstacle(session, clusters)
     if (refusal === undefined) {
       this.refused.delete(session.id)
@@ -227,6 +232,8 @@ export class QueueWorker {
 
   private findObstacle(session: Session, clusters: readonly ClusterName[]): string | undefined {
     if (session.needsPermission && !this.options.allowsCode) return NO_PERMISSION_MESSAGE
+    if (clusters.length === 0 && session.clusters.some((one) => one in this.options.capacity))
+      return this.options.whyOnlyPrograms
     if (clusters.length === 0)
       return `it cannot run ${session.clusters.map((cluster) => backends[cluster].label).join(' or ')}`
     try {

@@ -8,9 +8,10 @@ import type { Catalog } from '../catalog.ts'
 import type { ClusterRequest, Environment } from '../cluster/cluster.ts'
 import { openEngine } from '../cluster/docker/engine.ts'
 import type { LockstepControls } from '../cluster/lockstep/controls.ts'
-import { lockstepEnvironment } from '../cluster/lockstep/environment.ts'
+import { lockstepEnvironment, whyNoLockstepServers } from '../cluster/lockstep/environment.ts'
 import type { Scheduler } from '../cluster/sim/scheduler.ts'
 import { readVersions } from '../cluster/versions.ts'
+import { EnvironmentError } from '../errors.ts'
 import { bundleSystem, type SystemSource } from '../vm/guest-program.ts'
 import { prepareImagesOnce } from '../vm/snapshot.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
@@ -27,6 +28,9 @@ export const lockstepServerEnvironment = async (
   controls: LockstepControls,
 ): Promise<Environment> => {
   requireFaults(schedule, catalog)
+  const obstacle = await whyNoLockstepServers()
+  if (obstacle !== undefined)
+    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster vm`)
   let plan: ClusterPlan
   const environment = await lockstepEnvironment(
     { seed, timeLimitS, fallback: 'vm', controls },

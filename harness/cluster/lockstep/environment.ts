@@ -1,4 +1,5 @@
 /** `--cluster lockstep`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+import { dirname } from 'node:path'
 import { seconds } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { whyNotLinuxOnX64 } from '../../platform.ts'
@@ -12,7 +13,7 @@ import type {
 import { EventStorm, Scheduler } from '../sim/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import type { LockstepControls } from './controls.ts'
-import { Supervisor } from './supervisor.ts'
+import { encodeStrings, Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
 const OVERTIME_S = 1800
@@ -95,17 +96,31 @@ let obstacle: Promise<string | undefined> | undefined
 /** Runs a trial job, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
 export const whyNoLockstep = (): Promise<string | undefined> => {
   obstacle ??= Promise.resolve(whyNotLinuxOnX64()).then(
-    (why) => why ?? runTrialJob().catch((error) => `does not work here (${messageOf(error)})`),
+    (why) =>
+      why ?? runTrialJob('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
   )
   return obstacle
 }
 
-const runTrialJob = async (): Promise<undefined> => {
+let serverObstacle: Promise<string | undefined> | undefined
+
+/** The same for real systems. Their trial job runs on a machine, which needs an overlay mount and more namespaces. */
+export const whyNoLockstepServers = (): Promise<string | undefined> => {
+  serverObstacle ??= whyNoLockstep().then(
+    (why) =>
+      why ??
+      runTrialJob('machine').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+  )
+  return serverObstacle
+}
+
+const runTrialJob = async (place: 'sandbox' | 'machine'): Promise<undefined> => {
   const clock = new Scheduler(seconds(1))
-  const supervisor = await Supervisor.start(clock, {
-    executable: await ensureSupervisor(),
-    seed: 0,
-  })
+  const executable = await ensureSupervisor()
+  const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
+  // The supervisor's folder stands in for an image, because both are in the cache.
+  if (place === 'machine')
+    supervisor.send('machine', [0], encodeStrings(['trial', dirname(executable)]))
   let errors = ''
   const exit = new Promise((onExit) => {
     const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
@@ -121,7 +136,10 @@ const runTrialJob = async (): Promise<undefined> => {
 /** The line of `schism doctor`. */
 export const checkLockstep = async (): Promise<SupportCheck> => {
   const why = await whyNoLockstep()
-  return why === undefined
-    ? { name: 'lockstep', state: 'ok', says: 'programs run on virtual time' }
-    : { name: 'lockstep', state: 'limited', says: `${why}; programs run in real time` }
+  const limited = (says: string): SupportCheck => ({ name: 'lockstep', state: 'limited', says })
+  if (why !== undefined) return limited(`${why}; programs run in real time`)
+  const whyNoServers = await whyNoLockstepServers()
+  return whyNoServers === undefined
+    ? { name: 'lockstep', state: 'ok', says: 'programs and real systems run on virtual time' }
+    : limited(`runs programs on virtual time, but ${whyNoServers}; use --cluster vm for those`)
 }
