@@ -42,6 +42,9 @@ const tested = [...systems].filter(
   ([name, { program }]) => program === undefined || name in referenceSystemOptions,
 )
 
+/** The tests with faults wait for elections and restarts, so CI runs only about one of them for each system. */
+const sampled = { tags: ['matrix'] }
+
 describe.each(tested)('%s', (systemName, system) => {
   let cluster: RunningCluster
   let primary: string
@@ -258,7 +261,7 @@ describe.each(tested)('%s', (systemName, system) => {
   // The remaining tests use a register to check that data survives.
   if (!hasClient(system, 'register')) return
 
-  it('reports a timed-out write to a paused primary as indefinite', async () => {
+  it('reports a timed-out write to a paused primary as indefinite', sampled, async () => {
     await withClient('register', nodeCalled(primary), async (invoke) => {
       await invoke({ f: 'write', key: 'frozen', value: 1 })
       await cluster.processes!.pause([primary])
@@ -281,50 +284,52 @@ describe.each(tested)('%s', (systemName, system) => {
   const keepsPrimary = system.sizes.default === 1 || withoutFailover.has(systemName)
   const recovery = keepsPrimary ? 'restarts' : 'fails over, restarts'
   if (!isLeaderless)
-    it(`${recovery} the killed primary, then serves on every node, and no read returns a failed write`, async ({
-      signal,
-    }) => {
-      const failed: unknown[] = []
-      let last = 0
-      let acknowledged = 0
-      let isKilled = false
-      const write = async (): Promise<void> => {
-        acknowledged = 0
-        primary = (await cluster.primaries())[0] ?? primary
-        await withClient('register', nodeCalled(primary), async (invoke) => {
-          for (; !isKilled; acknowledged++)
-            await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
-              if (error instanceof DefiniteError) failed.push(last)
-              throw error
-            })
-        })
-      }
-      // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
-      const writing = (async () => {
-        do await write().catch(() => cluster.sleep(100, never))
-        while (acknowledged <= 20 && !signal.aborted)
-      })()
-      await expect.poll(() => acknowledged, { timeout: 120_000 }).toBeGreaterThan(20)
-      await cluster.processes!.kill([primary])
-      isKilled = true
-      await writing
+    it(
+      `${recovery} the killed primary, then serves on every node, and no read returns a failed write`,
+      sampled,
+      async ({ signal }) => {
+        const failed: unknown[] = []
+        let last = 0
+        let acknowledged = 0
+        let isKilled = false
+        const write = async (): Promise<void> => {
+          acknowledged = 0
+          primary = (await cluster.primaries())[0] ?? primary
+          await withClient('register', nodeCalled(primary), async (invoke) => {
+            for (; !isKilled; acknowledged++)
+              await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
+                if (error instanceof DefiniteError) failed.push(last)
+                throw error
+              })
+          })
+        }
+        // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
+        const writing = (async () => {
+          do await write().catch(() => cluster.sleep(100, never))
+          while (acknowledged <= 20 && !signal.aborted)
+        })()
+        await expect.poll(() => acknowledged, { timeout: 120_000 }).toBeGreaterThan(20)
+        await cluster.processes!.kill([primary])
+        isKilled = true
+        await writing
 
-      const others = async (): Promise<readonly string[]> =>
-        (await cluster.primaries()).filter((name) => name !== primary)
-      if (!keepsPrimary)
-        await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
-      await cluster.processes!.start([primary])
-      await cluster.awaitReady(system.readyMs ?? READY_MS, never)
-      if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
+        const others = async (): Promise<readonly string[]> =>
+          (await cluster.primaries()).filter((name) => name !== primary)
+        if (!keepsPrimary)
+          await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
+        await cluster.processes!.start([primary])
+        await cluster.awaitReady(system.readyMs ?? READY_MS, never)
+        if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
 
-      for (const node of serving())
-        await withClient('register', node, async (invoke) => {
-          expect(failed).not.toContain(await invoke({ f: 'read', key: 'killed', value: null }))
-          await invoke({ f: 'write', key: node.name, value: 1 })
-        })
-    })
+        for (const node of serving())
+          await withClient('register', node, async (invoke) => {
+            expect(failed).not.toContain(await invoke({ f: 'read', key: 'killed', value: null }))
+            await invoke({ f: 'write', key: node.name, value: 1 })
+          })
+      },
+    )
 
-  it('keeps its data when all nodes are killed and restarted', async () => {
+  it('keeps its data when all nodes are killed and restarted', sampled, async () => {
     const names = cluster.nodes.map(({ name }) => name)
     await withClient('register', serving()[0]!, (invoke) =>
       invoke({ f: 'write', key: 'kept', value: 5 }),

@@ -9,6 +9,7 @@ import { afterAll, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../checkers/core/checker.ts'
 import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
 import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
+import { sampleSize } from '../../checkers/testing/runs.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
 import { readHistoryFolder } from '../../results/formats/read.ts'
 import { commandIn } from '../testing/command.ts'
@@ -125,8 +126,9 @@ const mistakes: readonly (readonly [string, string, (records: EtcdRecords) => un
 ]
 
 test.each(mistakes)('%s is a violation', (_, type, change) => {
-  for (const seed of [1, 2, 3]) expect(check(changed(change, seed)).valid).toBe(false)
-  expect(typesOf(check(changed(change)))).toEqual([type])
+  const verdicts = [1, 2, 3].slice(0, sampleSize(3)).map((seed) => check(changed(change, seed)))
+  for (const { valid } of verdicts) expect(valid).toBe(false)
+  expect(typesOf(verdicts[0]!)).toEqual([type])
 })
 
 test('a check that hits its limit is unknown, unless it has already found the violation', () => {

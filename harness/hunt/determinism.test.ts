@@ -6,9 +6,12 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { sampleSize } from '../../checkers/testing/runs.ts'
+import { loadCatalog } from '../catalog.ts'
 import { computeRunDigests } from '../testing/digests.ts'
 
-const SEEDS = sampleSize(50)
+const simulated = [...(await loadCatalog()).systems.values()].filter(({ program }) => program)
+/** Seeds take turns among the systems, and every suite runs each system at least once. */
+const SEEDS = Math.max(simulated.length, sampleSize(50))
 const file = join(import.meta.dirname, '../testing/digests.ts')
 
 /**

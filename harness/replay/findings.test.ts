@@ -7,6 +7,7 @@
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
+import { sampleSize } from '../../checkers/testing/runs.ts'
 import { findingFiles, listFindings } from '../../results/finding.ts'
 import { readHistory } from '../../results/formats/read.ts'
 import { files } from '../../results/store.ts'
@@ -74,7 +75,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
 
   test('the correct build is valid', async () => {
     const options = hasSeededBug(plan) ? { bug: 'none' } : {}
-    for (let nth = 0; nth < (hasSeededBug(plan) ? 4 : SEEDS); nth++)
+    for (let nth = 0; nth < (hasSeededBug(plan) ? sampleSize(4) : SEEDS); nth++)
       expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
   })
 })

@@ -57,7 +57,13 @@ describe('the guide to testing your own system', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
   })
 
-  test.each(sections)('the commands of the section $title end as documented', followSection)
+  for (const section of sections)
+    test(
+      `the commands of the section '${section.title}' end as documented`,
+      // In CI, compose.docker.test.ts covers compose files with several nodes.
+      { tags: section.title.endsWith('Several nodes') ? ['nightly'] : [] },
+      () => followSection(section),
+    )
 
   test.each([...readGuide('guides/extending.md'), ...readGuide('guides/applications.md')])(
     'the commands of the section $title in another guide end as documented',
@@ -65,7 +71,9 @@ describe('the guide to testing your own system', () => {
     followSection,
   )
 
-  test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
+  test('sets up replication: only the primary accepts adds, and every node’s final read has them all', {
+    tags: ['nightly'],
+  }, () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>
       JSON.parse(readFileSync(join(run, files.run), 'utf8')).nodes === 3
     // Runs are listed newest first, so this finds the earliest.

@@ -45,7 +45,6 @@ test.each([
   ['print-garbage', 1, 'protocol-error'],
 ])(
   'testing a program in the mode %s exits with %i, and so does rechecking its run',
-  { tags: ['matrix'] },
   async (mode, code, type) => {
     expect((await runProgram(mode)).exitCode).toBe(code)
     const verdict = readVerdict()
@@ -56,7 +55,6 @@ test.each([
 
 test.each(['die', 'hang'])(
   'a program in the mode %s is reported as making no progress',
-  { tags: ['matrix'] },
   async (mode) => {
     expectNoProgress((await runProgram(mode)).exitCode)
   },

@@ -71,7 +71,7 @@ test.each([
   ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
 ])(
   'the %s workload passes with one node, and fails with two nodes that do not replicate',
-  { tags: ['matrix'] },
+  { tags: ['slow'] },
   async (workload, hurry, anomaly) => {
     const program = `${writeNode()} ${workload}`
     expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
@@ -151,13 +151,9 @@ test.each([
     '',
     /^0 .*n0 answered request 1 of c\d twice.*n0 ignored SIGTERM/,
   ],
-])(
-  'schism diagnoses a program that %s',
-  { tags: ['matrix'] },
-  async (_, mistake, more, expected) => {
-    expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
-  },
-)
+])('schism diagnoses a program that %s', { tags: ['slow'] }, async (_, mistake, more, expected) => {
+  expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
+})
 
 test('a run in real time is valid, and its command asks for real time again', async () => {
   expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(/^0 VALID/)
@@ -181,7 +177,7 @@ test.each([
   ],
 ])(
   'the kafka workload correctly judges a program that %s',
-  { tags: ['matrix'] },
+  { tags: ['slow'] },
   async (_, mistake, expected) => {
     const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
     expect(await run(writeNode(mistake), words)).toMatch(expected)
@@ -300,7 +296,7 @@ test.for([
   { tool: 'porcupine', count: 3 },
 ])(
   'every code block in the guide for users of $tool works',
-  { tags: ['slow'] },
+  { tags: ['slow', 'matrix'] },
   async ({ tool, count }) => {
     const folder = join(cwd, `coming-from-${tool}`)
     mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })

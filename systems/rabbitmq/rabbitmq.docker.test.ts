@@ -1,4 +1,7 @@
-/** RabbitMQ-specific tests: redelivery of unacknowledged messages, stream offsets, and leader failover. */
+/**
+ * RabbitMQ-specific tests: redelivery of unacknowledged messages, stream offsets, and leader failover.
+ * @module-tag nightly
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'

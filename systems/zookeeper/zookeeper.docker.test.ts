@@ -1,4 +1,7 @@
-/** ZooKeeper-specific tests: plain and synced reads on an isolated follower, concurrent writers, and durability. */
+/**
+ * ZooKeeper-specific tests: plain and synced reads on an isolated follower, concurrent writers, and durability.
+ * @module-tag nightly
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'

@@ -58,6 +58,7 @@ describe('broadcast', () => {
 
   test.for([1, 2, 3])(
     'a sequencer that loses its disk, and then restarts, causes no violation and keeps making progress, seed %i',
+    { tags: ['matrix'] },
     async (seed) => {
       const { proof, verdicts } = await runWithFaults(seed, ['wipe', 'kill', 'wipe', 'kill'])
       expect(proof?.anomaly).toBeUndefined()

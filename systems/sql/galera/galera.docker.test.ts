@@ -1,4 +1,7 @@
-/** Galera-specific tests: conflicting transactions on different nodes, and an isolated node. */
+/**
+ * Galera-specific tests: conflicting transactions on different nodes, and an isolated node.
+ * @module-tag nightly
+ */
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'

@@ -1,4 +1,7 @@
-/** Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby. */
+/**
+ * Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby.
+ * @module-tag nightly
+ */
 import { describe, expect, it } from 'vitest'
 import {
   type Client,
