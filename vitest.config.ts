@@ -37,7 +37,7 @@ const expect = { poll: { timeout: 30_000 } }
 const tags = [
   {
     name: 'matrix',
-    description: 'One of many similar, costly cases. A plain `npm test` runs a sample of them.',
+    description: 'One of many similar, costly cases. CI and a plain `npm test` run a sample.',
   },
   {
     name: 'slow',
@@ -48,15 +48,24 @@ const tags = [
 
 const sample = { setupFiles: ['./scripts/suite/sample.ts'], tags }
 
+/** Unit tests that only compute. They wait for no clock and no process, so they can run at a low priority. */
+const computing = ['checkers', 'workloads', 'systems/reference'].map(
+  (folder) => `${folder}/**/*.test.ts`,
+)
+
+/** `.ci/run` runs the unit tests in two parts, `computing` and `others`, which together are all of them. */
+const part = process.env.SCHISM_UNIT_PART
+
 const unit = {
   plugins: [replaceExportGettersPlugin],
   test: {
     name: 'unit',
     ...sample,
-    include: ['**/*.test.ts'],
+    include: part === 'computing' ? computing : ['**/*.test.ts'],
     // Without Docker or Chromium, this project counts their tests, because it has already loaded most of the modules.
     exclude: [
       ...exclude,
+      ...(part === 'others' ? computing : []),
       ...(has('Docker') ? ['**/*.docker.test.ts'] : []),
       ...(has('Chromium') ? ['**/*.browser.test.ts'] : []),
     ],
@@ -64,7 +73,7 @@ const unit = {
     // Files share a process, and what it has loaded: none changes what another one sees.
     isolate: false,
     // Some files mostly wait for the processes that they start.
-    maxWorkers: availableParallelism() + 2,
+    maxWorkers: availableParallelism() + (part === 'computing' ? 0 : 2),
     server,
     env,
     // The slowest tests take a minute on a quiet machine, and several on a busy one. CI does not repeat them.
