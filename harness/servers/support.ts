@@ -10,10 +10,10 @@ import type { ContainerSettings, NetworkPlan } from '../plugin/container.ts'
 import { listRequiredAbilities } from '../schedule/generate.ts'
 
 /**
- * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only after its runs
- * were compared with those in containers.
+ * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only if its runs
+ * agree with those in containers, which `agreement.lockstep.docker.test.ts` tests.
  */
-const SYSTEMS: readonly string[] = [
+export const LOCKSTEP_SYSTEMS: readonly string[] = [
   'etcd',
   'nats',
   'postgres',
@@ -24,7 +24,7 @@ const SYSTEMS: readonly string[] = [
 ]
 
 export const runsInLockstep = ({ system, userSystem }: SystemSpec): boolean =>
-  userSystem !== undefined || SYSTEMS.includes(system)
+  userSystem !== undefined || LOCKSTEP_SYSTEMS.includes(system)
 
 export const serverAbilities: readonly Ability[] = [
   'partition',

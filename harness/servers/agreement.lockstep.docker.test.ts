@@ -1,0 +1,96 @@
+/**
+ * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike. So each
+ * built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
+ */
+import { spawn } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { pathInPackage } from '../version.ts'
+import { LOCKSTEP_SYSTEMS } from './support.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'schism-agreement-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+const planFile = join(folder, 'plan.json')
+const kill = { at: 3, for: 1, fault: 'kill', plan: { targets: 'all' } }
+writeFileSync(planFile, JSON.stringify({ episodes: [kill] }))
+
+interface Event {
+  readonly time: number
+  readonly type: string
+  readonly process: number | 'nemesis'
+}
+
+const runTest = async (system: string, cluster: string, seed = 1) => {
+  const store = mkdtempSync(join(folder, 'store-'))
+  const size = system === 'etcd' ? ['--nodes', '3'] : []
+  const words = `test ${system} -w set --rate 20 --time-limit 8 --seed ${seed} --cluster ${cluster}`
+  const argv = [...words.split(' '), ...size, '--plan', planFile, '--store', store]
+  const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
+    all: true,
+    reject: false,
+  })
+  expect(exitCode, all).toBe(0)
+  const run = join(store, 'latest')
+  const read = (file: string): string => readFileSync(join(run, file), 'utf8')
+  const verdict = JSON.parse(read('verdict.json'))
+  const logs = readdirSync(join(run, 'logs')).map((name) => read(`logs/${name}`))
+  return { history: read('history.jsonl'), logs, stats: verdict.checkers.availability.stats }
+}
+
+/** The latencies of all successful operations in ms, in ascending order. */
+const listLatencies = (history: string): readonly number[] => {
+  const invoked = new Map<Event['process'], number>()
+  return history
+    .trimEnd()
+    .split('\n')
+    .flatMap((line) => {
+      const { time, type, process } = JSON.parse(line) as Event
+      if (type === 'invoke') invoked.set(process, time)
+      return type === 'ok' ? (time - invoked.get(process)!) / 1e6 : []
+    })
+    .toSorted((a, b) => a - b)
+}
+
+const summarize = ({ history, stats }: Awaited<ReturnType<typeof runTest>>) => {
+  const latencies = listLatencies(history)
+  return {
+    medianMs: latencies[Math.floor(latencies.length / 2)]!,
+    answeredBefore: stats['answered.before'] as number,
+    outageMs: stats['gapMs.after'] as number,
+  }
+}
+
+/** Starts one more process that computes until the test ends. */
+const addHostLoad = (): void => {
+  const spinner = spawn('sh', ['-c', `while kill -0 ${process.pid}; do :; done`])
+  onTestFinished(() => void spinner.kill())
+}
+
+describe.each(LOCKSTEP_SYSTEMS)('%s', (system) => {
+  // CI compares one system, so that the comparison itself keeps working.
+  const tags = [system === 'nats' ? 'slow' : 'nightly']
+
+  test('answers and recovers on virtual time as it does in containers', { tags }, async () => {
+    const virtual = summarize(await runTest(system, 'lockstep'))
+    const real = summarize(await runTest(system, 'docker'))
+    // A busy host only slows the containers, and computing takes no virtual time. So the bounds have one side.
+    expect(virtual.answeredBefore).toBeGreaterThanOrEqual(real.answeredBefore - 0.05)
+    expect(virtual.medianMs).toBeLessThan(2 * real.medianMs + 1)
+    expect(virtual.outageMs).toBeLessThan(2 * real.outageMs + 3000)
+  })
+
+  test('gives the same bytes under any load, but not for another seed', {
+    tags: ['nightly'],
+  }, async () => {
+    const first = await runTest(system, 'lockstep')
+    expect((await runTest(system, 'lockstep', 2)).history).not.toBe(first.history)
+    for (let again = 0; again < 4; again++) {
+      if (again % 2 === 1) addHostLoad()
+      expect(await runTest(system, 'lockstep')).toEqual(first)
+    }
+  })
+})
