@@ -42,6 +42,14 @@ test("a power failure loses the unsynced writes in a server's data folder", asyn
   expect(all).toMatch(/files lost [1-9]\d* bytes/)
 })
 
+test("etcd's stale read replays from its stored plan, twice with the same bytes", async () => {
+  const argv = [SCHISM, 'replay', 'etcd-stale-read', '--runs', '2', '--store', join(folder, 'etcd')]
+  const { stdout, exitCode } = await execa('node', argv, { reject: false, env: { NO_COLOR: '1' } })
+  expect(stdout).toMatch(/^found +stale-read/m)
+  expect(stdout).toContain('2 of 2 replays gave the same history')
+  expect(exitCode).toBe(1)
+})
+
 test('a fault that the supervisor lacks is refused before a node starts', async () => {
   const { all } = await runTest('etcd --faults cpu')
   expect(all).toContain(
