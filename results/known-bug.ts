@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { defined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
-import { formatParameters, type RunParameters } from './run-parameters.ts'
+import { type ClusterName, formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** The results of several runs against one version. */
@@ -22,6 +22,13 @@ export const versionResult = z.strictObject({
   problem: z.string().exactOptional().describe('what kept a run from a verdict'),
 })
 export type VersionResult = z.infer<typeof versionResult>
+
+const recording = z.strictObject({
+  /** The date of the recording. */
+  on: z.string(),
+  affected: versionResult,
+  control: versionResult,
+})
 
 const options = z.record(z.string(), z.string())
 
@@ -51,12 +58,14 @@ export const knownBug = z.strictObject({
   /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
   workaround: options.exactOptional(),
   anomaly: z.string(),
-  recorded: z
+  recorded: recording.exactOptional(),
+  /** The same bug with `--cluster lockstep`. The supervisor has other faults than containers, so it may need its own plan. */
+  lockstep: z
     .strictObject({
-      /** The date of the recording. */
-      on: z.string(),
-      affected: versionResult,
-      control: versionResult,
+      recorded: recording.exactOptional(),
+      /** A seed that shows the bug, if seed 1 does not. */
+      seed: z.int().positive().exactOptional(),
+      schedule: schedule.exactOptional(),
     })
     .exactOptional(),
   schedule: schedule.exactOptional(),
@@ -64,13 +73,17 @@ export const knownBug = z.strictObject({
 export type KnownBug = z.infer<typeof knownBug>
 
 /** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
-export const specifyKnownBug = (bug: KnownBug, isControl: boolean) => ({
-  system: bug.system,
-  ...bug.parameters,
-  systemVersion: isControl ? bug.control : bug.affected,
-  options: { ...bug.options, ...(isControl && bug.workaround) },
-  ...defined({ schedule: bug.schedule }),
-})
+export const specifyKnownBug = (bug: KnownBug, isControl: boolean, cluster?: ClusterName) => {
+  const variant = cluster === 'lockstep' ? bug.lockstep : undefined
+  return {
+    system: bug.system,
+    ...bug.parameters,
+    seed: variant?.seed ?? 1,
+    systemVersion: isControl ? bug.control : bug.affected,
+    options: { ...bug.options, ...(isControl && bug.workaround) },
+    ...defined({ schedule: variant?.schedule ?? bug.schedule }),
+  }
+}
 
 const formatOptions = (given: KnownBug['options'] = {}): readonly string[] =>
   Object.entries(given).flatMap(([name, value]) => ['--option', `${name}=${value}`])

@@ -54,6 +54,21 @@ const listSteps = ({ calls = [], episodes }: Schedule): readonly string[] => {
   return more > 1 ? steps.toSpliced(MAX_STEPS / 2, more, `… ${more} more steps`) : steps
 }
 
+/** The command and the results on virtual time, for a bug that was first recorded in containers. */
+const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string[] => {
+  if (lockstep?.recorded === undefined) return []
+  const { affected, control } = lockstep.recorded
+  const faults = lockstep.schedule?.episodes.map(({ fault }) => fault).join(' and ')
+  return [
+    `npx schism replay ${name} --cluster lockstep`,
+    `  # ${faults === undefined ? '' : `with ${faults}: `}${affected.violations} of ${affected.runs} runs show it; ` +
+      `control: ${control.violations} of ${control.runs}`,
+  ]
+}
+
+const runsOnVirtualTime = ({ parameters, lockstep }: KnownBug): boolean =>
+  parameters.cluster === 'lockstep' || lockstep?.recorded !== undefined
+
 const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
   const { title, system, schedule, recorded } = bug
   const { affected, control } = recorded
@@ -69,6 +84,7 @@ const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
     `  # ${affected.summary}`,
     `npx schism replay ${name} --control`,
     `  # ${system} ${describeControl(bug)}: ${control.violations} of ${control.runs} runs show it`,
+    ...describeLockstep(name, bug),
     '```',
     '',
     ...(schedule === undefined
@@ -95,16 +111,18 @@ export const describeKnownBugs = (): string => {
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
   return [
     `schism reproduces ${bugs.length} bugs, ${quick.length} of them within a minute of the first operation. ` +
-      `Ordinary workloads find ${ordinary.length} without a plan.`,
+      `Ordinary workloads find ${ordinary.length} without a plan. ` +
+      `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time.`,
     '',
     ...formatTable(
-      ['what clients see', 'affected', 'control', 'found by', 'after'],
+      ['what clients see', 'affected', 'control', 'found by', 'after', 'virtual time'],
       bugs.map(([name, bug]) => [
         `[${bug.title}](#${name})`,
         `${bug.system} ${bug.affected}`,
         describeControl(bug),
         describeMethod(bug),
         `${bug.recorded.affected.foundS} s`,
+        runsOnVirtualTime(bug) ? 'yes' : '',
       ]),
     ),
     '',

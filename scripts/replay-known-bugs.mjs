@@ -5,6 +5,7 @@
  *   node scripts/replay-known-bugs.mjs [--runs 1] [--cluster BACKEND] [--save] [NAME …]
  *
  * `--cluster` replays on another backend than the recorded one, such as lockstep. A bug that cannot run there counts as not shown.
+ * Without names, lockstep gets only the bugs that have been reproduced there.
  * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/reference/known-bugs.md.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -21,18 +22,17 @@ const { values, positionals } = parseArgs({
     save: { type: 'boolean', default: false },
   },
 })
-if (values.save && values.cluster) {
-  console.error('--save stores the results of the recorded backend. Leave out --cluster or --save.')
+const isLockstep = values.cluster === 'lockstep'
+if (values.save && values.cluster && !isLockstep) {
+  console.error(`--save --cluster ${values.cluster}: expected lockstep, or no --cluster`)
   process.exit(254)
 }
-const commonArgs = [
-  '--seeds',
-  `1..${values.runs}`,
-  ...(values.cluster ? ['--cluster', values.cluster] : []),
-]
 
 const folder = join(root, 'corpus', 'known-bugs')
-const all = readdirSync(folder).map((file) => file.replace(/\.json$/, ''))
+const readBug = (name) => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
+const all = readdirSync(folder)
+  .map((file) => file.replace(/\.json$/, ''))
+  .filter((name) => !isLockstep || readBug(name).lockstep !== undefined)
 
 /**
  * Returns when a violation happened, in seconds: the invocation of the last operation in its proof (`ops`), or the history's
@@ -44,8 +44,11 @@ const findViolationTimeS = (run, ops) => {
   return Math.round(time / 1e8) / 10
 }
 
-const replay = async (name, anomaly, ...more) => {
-  const { results } = await runSchismAsJson('replay', name, ...commonArgs, ...more)
+const replay = async (name, { anomaly, lockstep }, ...more) => {
+  const first = (isLockstep && lockstep?.seed) || 1
+  const seeds = `${first}..${first + Number(values.runs) - 1}`
+  const cluster = values.cluster ? ['--cluster', values.cluster] : []
+  const { results } = await runSchismAsJson('replay', name, '--seeds', seeds, ...cluster, ...more)
   const reproductions = results.flatMap(({ input, anomalies }) => {
     const shown = anomalies.find(({ type }) => type === anomaly)
     return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []
@@ -69,10 +72,9 @@ const describe = ({ violations, runs, problem }) =>
   `${violations} of ${runs} runs show it${problem ? ` (${problem})` : ''}`
 
 for (const name of positionals.length > 0 ? positionals : all) {
-  const file = join(folder, `${name}.json`)
-  const { schedule, ...bug } = JSON.parse(readFileSync(file, 'utf8'))
-  const affected = await replay(name, bug.anomaly).catch(refused)
-  const control = await replay(name, bug.anomaly, '--control').catch(refused)
+  const { schedule, ...bug } = readBug(name)
+  const affected = await replay(name, bug).catch(refused)
+  const control = await replay(name, bug, '--control').catch(refused)
   const isShown = affected.violations > 0 && control.violations === 0 && !control.problem
   console.log(
     `${isShown ? 'shown' : 'WRONG'}  ${name}: ${describe(affected)}; control: ${describe(control)}`,
@@ -80,5 +82,7 @@ for (const name of positionals.length > 0 ? positionals : all) {
   if (!isShown) process.exitCode = 1
   if (!isShown || !values.save) continue
   const recorded = { on: new Date().toISOString().slice(0, 10), affected, control }
-  writeFileSync(file, `${JSON.stringify({ ...bug, recorded, schedule }, null, 2)}\n`)
+  const results = isLockstep ? { lockstep: { ...bug.lockstep, recorded } } : { recorded }
+  const text = JSON.stringify({ ...bug, ...results, schedule }, null, 2)
+  writeFileSync(join(folder, `${name}.json`), `${text}\n`)
 }

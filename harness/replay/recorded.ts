@@ -82,7 +82,7 @@ export const loadRecordedRun = async (
   if (isControl && !('knownBug' in stored))
     throw new UsageError('--control: only works with a known bug')
   const source =
-    'knownBug' in stored ? readKnownBug(stored.knownBug, isControl) : readFolder(stored)
+    'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
   requireTrust(source.place, listExternalCode(source.code), named, named.command)
   const chosen = chooseSystem(source.code, named)
   const found = await loadSystem(chosen)
@@ -170,11 +170,11 @@ interface Source {
   findDifferences?(found: ResolvedSystem): readonly string[]
 }
 
-const readKnownBug = (bug: KnownBug, isControl: boolean): Source => ({
+const readKnownBug = (bug: KnownBug, isControl: boolean, cluster?: ClusterName): Source => ({
   place: bug.title,
   code: { system: bug.system },
   anomaly: bug.anomaly,
-  specify: () => ({ cluster: 'docker', ...specifyKnownBug(bug, isControl), seed: 1 }),
+  specify: () => ({ cluster: 'docker', ...specifyKnownBug(bug, isControl, cluster) }),
 })
 
 const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
