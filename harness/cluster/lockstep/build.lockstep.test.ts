@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -17,4 +17,11 @@ test('a failed build gives the error of the compiler, and leaves nothing in the 
   const build = ensureSupervisor(['-include', 'missing.h'])
   await expect(build).rejects.toThrow(/^cannot build the supervisor: .*error/)
   expect(readdirSync(join(cache, 'schism/lockstep'))).toEqual([])
+})
+
+test('the supervisor is built again if its cache has been removed', async () => {
+  const flags = ['-O0']
+  await ensureSupervisor(flags)
+  rmSync(cache, { recursive: true })
+  expect(existsSync(await ensureSupervisor(flags))).toBe(true)
 })

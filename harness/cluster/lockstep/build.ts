@@ -20,8 +20,12 @@ const builds = new Map<string, Promise<string>>()
  */
 export const ensureSupervisor = (flags: readonly string[] = []): Promise<string> => {
   const key = flags.join(' ')
-  if (!builds.has(key)) builds.set(key, findOrBuild(flags))
-  return builds.get(key)!
+  // A long-lived process, such as a worker, must survive the removal of the cache.
+  const found =
+    builds.get(key)?.then((path) => (existsSync(path) ? path : findOrBuild(flags))) ??
+    findOrBuild(flags)
+  builds.set(key, found)
+  return found
 }
 
 const listSources = (): readonly string[] =>
