@@ -361,6 +361,12 @@ test('code that also runs in containers works on Node 18, the version in Debian 
   expect(users).toEqual([])
 })
 
+// Unit tests share their modules. A mock would have no effect after another file had loaded the module, or affect the next file.
+test('no test replaces a module', () => {
+  const users = sources.filter(({ text }) => /\bvi\.(mock|doMock|resetModules)\(/.test(text))
+  expect(users.map(({ path }) => path)).toEqual([])
+})
+
 describe('size', () => {
   test('no file is longer than 400 lines', () => {
     const long = allSources

@@ -2,28 +2,24 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { RunJudge } from './judge.ts'
 import { DEFAULT_CHECK_LIMITS } from './limits.ts'
-import { hasLoadedUserFiles } from './own-plug-ins.ts'
+import type { JudgeResult } from './worker.ts'
 
-const threads = vi.hoisted(() => ({ started: 0, running: 0 }))
-
-vi.mock('./own-plug-ins.ts', () => ({ hasLoadedUserFiles: vi.fn(() => false) }))
-vi.mock('./pool.ts', () => ({
-  JudgePool: class {
-    constructor() {
-      threads.started++
-      threads.running++
-    }
-    judge = async () => ({ verdict: {}, report: {} })
-    close = () => threads.running--
-  },
-}))
+const hasUserFiles = vi.fn(() => false)
 
 afterEach(() => vi.unstubAllEnvs())
 
 /** Checks two runs, and returns how many threads that has started. */
 const countThreads = async (between = () => {}, limits = DEFAULT_CHECK_LIMITS) => {
-  threads.started = 0
-  const judge = new RunJudge()
+  const threads = { started: 0, running: 0 }
+  const startThread = () => {
+    threads.started++
+    threads.running++
+    return {
+      judge: async () => ({ verdict: {}, report: {} }) as JudgeResult,
+      close: () => void threads.running--,
+    }
+  }
+  const judge = new RunJudge(startThread, hasUserFiles)
   await judge.judge({ path: 'first' }, DEFAULT_CHECK_LIMITS, 'report')
   between()
   await judge.judge({ path: 'second' }, limits, 'report')
@@ -45,6 +41,6 @@ test('a run gets a new thread after a secret was added to the environment', asyn
 })
 
 test("a run gets a new thread once a user's plug-in is loaded", async () => {
-  const load = () => void vi.mocked(hasLoadedUserFiles).mockReturnValueOnce(true)
+  const load = () => void hasUserFiles.mockReturnValueOnce(true)
   expect(await countThreads(load)).toBe(2)
 })

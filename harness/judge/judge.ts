@@ -27,9 +27,19 @@ export const judgeRun = async (
   }
 }
 
+type CheckerThread = Pick<JudgePool, 'judge' | 'close'>
+
+const startCheckerThread = (limits: CheckLimits, reportMode: ReportMode): CheckerThread =>
+  new JudgePool(limits, reportMode, 1)
+
 /** Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a short run. */
 export class RunJudge {
-  private idle: { readonly pool: JudgePool; readonly settings: string } | undefined
+  private idle: { readonly pool: CheckerThread; readonly settings: string } | undefined
+
+  constructor(
+    private readonly startThread = startCheckerThread,
+    private readonly hasUserFiles = hasLoadedUserFiles,
+  ) {}
 
   async judge(
     input: JudgeInput,
@@ -39,9 +49,9 @@ export class RunJudge {
     // A thread learns the secrets that it must mask from its copy of the environment.
     const settings = JSON.stringify([limits, reportMode, process.env])
     // A user's checker may keep state in its module, and a thread may load only the files that were known at its start.
-    const isReusable = !hasLoadedUserFiles()
+    const isReusable = !this.hasUserFiles()
     if (!isReusable || this.idle?.settings !== settings) this.close()
-    const pool = this.idle?.pool ?? new JudgePool(limits, reportMode, 1)
+    const pool = this.idle?.pool ?? this.startThread(limits, reportMode)
     this.idle = undefined
     const judged = await pool.judge(input).catch((error: unknown) => {
       pool.close()
