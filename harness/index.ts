@@ -19,6 +19,7 @@ export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } fro
 export { type CheckerDeclaration, defineChecker } from './judge/define-checker.ts'
 export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
 export { defineSimulation, type Simulation } from './node/simulation.ts'
+export type * from './plugin/assertions.ts'
 export type * from './plugin/capabilities/abilities.ts'
 export type * from './plugin/capabilities/breakpoints.ts'
 export type * from './plugin/capabilities/clocks.ts'

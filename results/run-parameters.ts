@@ -164,6 +164,12 @@ export const runParameters = {
     summary: 'container image to test, for all nodes or by node',
     usually: 'built from Debian packages',
   },
+  assertions: {
+    type: 'choice',
+    choices: ['on', 'off'],
+    summary: 'whether to check the assertions inside the system',
+    usually: 'on',
+  },
   expect: {
     type: 'text',
     summary: 'violation[:ANOMALY,…]: succeed only if a run finds this, and no other anomaly',
@@ -254,6 +260,7 @@ export const formatParameters = (parameters: Partial<RunParameters>): readonly s
   parameterNames.flatMap((name) => {
     const value = parameters[name]
     if (value === undefined || value === false || name === 'expect') return []
+    if (name === 'assertions' && value === 'on') return []
     const option = `--${toOptionName(name)}`
     if (value === true) return [option]
     if (Array.isArray(value)) return value.length === 0 ? [] : [option, value.join(',')]

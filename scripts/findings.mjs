@@ -44,6 +44,8 @@ const huntBug = async (system, bug) => {
     system,
     '--bug',
     bug,
+    // These findings must prove that the checkers find the bug, without help from inside the system.
+    ...['--assertions', 'off'],
     ...options,
     '--keep',
     findings,

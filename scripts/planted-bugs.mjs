@@ -3,7 +3,7 @@
  * correct reference system. Reports which bugs are found and the size of each minimized run, and fails if fewer than 90 %
  * are found. Needs `npm run build`.
  *
- *   node scripts/planted-bugs.mjs [--budget 90s] [--store FOLDER] [NAME …]
+ *   node scripts/planted-bugs.mjs [--budget 90s] [--store FOLDER] [--assertions off] [NAME …]
  *
  * A name may be a prefix, such as `raft`. `--store` keeps the minimized runs with their reports.
  */
@@ -30,6 +30,7 @@ const { values, positionals } = parseArgs({
     budget: { type: 'string', default: '90s' },
     shrink: { type: 'string', default: '60s' },
     store: { type: 'string' },
+    assertions: { type: 'string', default: 'on' },
   },
 })
 
@@ -66,6 +67,8 @@ const hunt = async (name) => {
     values.budget,
     '--shrink',
     values.shrink,
+    '--assertions',
+    values.assertions,
     '--store',
     join(values.store ?? copy, name),
   ]

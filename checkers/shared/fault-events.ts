@@ -58,6 +58,17 @@ export interface Exit {
   readonly killedBy?: 'lack-of-memory' | 'outsider'
 }
 
+/** Records that an assertion inside the system failed. */
+export interface FailedAssertion {
+  readonly kind: 'assertion'
+  readonly node: string
+  readonly message: string
+  /** The values that the system reported with it, as JSON text that may be cut short. */
+  readonly details?: string
+  /** Set if a real process reported it through an Antithesis SDK. The event's time is then when schism read the record. */
+  readonly isFromSdk?: true
+}
+
 /**
  * The result of the liveness probe. After the final reads, clients resume the workload to test whether the system serves
  * requests.
@@ -163,6 +174,7 @@ export type Observation =
       readonly staleRead?: string
     }
   | Exit
+  | FailedAssertion
   | LivenessProbe
   /** The operation with this `index` got an answer that is malformed or contains a value that no client wrote. */
   | {

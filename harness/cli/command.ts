@@ -112,6 +112,7 @@ const parameterGroups: Readonly<Partial<Record<ParameterName, keyof typeof optio
   lenientFaults: 'faults',
   quietTimeS: 'faults',
   promise: 'expectations',
+  assertions: 'expectations',
   expect: 'expectations',
   recoveryTimeoutMs: 'expectations',
   expectLatency: 'expectations',

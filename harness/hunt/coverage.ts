@@ -1,6 +1,6 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
 import { type Outcome, outcomes } from '../../results/outcome.ts'
-import { pluralize } from '../../results/report/text.ts'
+import { pluralize, printableLine } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import type { Activity } from '../judge/activity.ts'
@@ -10,7 +10,7 @@ import { describeOutcomes } from './search.ts'
 /** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
-    Omit<Activity, 'situations' | 'calls'> {
+    Omit<Activity, 'situations' | 'assertions' | 'calls'> {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Absent for a run in real time or in the virtual machine. */
   readonly simulatedS?: number
@@ -22,6 +22,8 @@ export class Coverage {
   readonly runs: RunSummary[] = []
   /** The distinct situations seen so far. A situation is a message type together with the faults that were active. */
   readonly situations = new Set<string>()
+  /** The number of runs that reached each assertion that the system has declared. */
+  readonly assertions = new Map<string, number>()
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -29,7 +31,7 @@ export class Coverage {
 
   add({ seed, workload, nodes }: RunRecord, result: RunResult, tookMs: number): void {
     const { verdict, simulatedS, activity = NO_ACTIVITY } = result
-    const { situations, calls: _, ...numbers } = activity
+    const { situations, assertions = [], calls: _, ...numbers } = activity
     const { outcome } = verdict
     this.runs.push({
       seed,
@@ -40,6 +42,8 @@ export class Coverage {
       ...(simulatedS !== undefined && { simulatedS }),
       ...(outcome !== 'valid' && { says: describeResult(result) }),
     })
+    for (const { message, isReached } of assertions)
+      this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
     const before = this.situations.size
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
@@ -65,7 +69,8 @@ export const describeCounts = ({ runs, tookMs }: Coverage): string => {
 }
 
 /** Describes the coverage of the runs. */
-export const describeCoverage = ({ runs, situations, lastNew }: Coverage): readonly string[] => {
+export const describeCoverage = (coverage: Coverage): readonly string[] => {
+  const { runs, situations, lastNew } = coverage
   const faults = sumCounts(runs.map((run) => run.faults))
   const pairs = sumCounts(runs.map((run) => run.together))
   const kinds = new Set([...situations].map(parseMessageKind))
@@ -83,6 +88,17 @@ export const describeCoverage = ({ runs, situations, lastNew }: Coverage): reado
       : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
     `situations: ${situations.size} (combinations of ${kinds.size} ${isSimulated ? 'message types' : 'outcomes'} and the active faults); ` +
       `last new one in run ${lastNew} of ${runs.length}`,
+    ...describeAssertions(coverage),
+  ]
+}
+
+/** An assertion that no run reached marks a weak spot of the test, not a bug, so it does not affect the outcome. */
+const describeAssertions = ({ assertions }: Coverage): readonly string[] => {
+  if (assertions.size === 0) return []
+  const missed = [...assertions].flatMap(([message, runs]) => (runs === 0 ? [message] : []))
+  return [
+    `assertions: ${assertions.size - missed.length} of ${assertions.size} reached`,
+    ...missed.toSorted().map((message) => `  never reached: ${printableLine(message, 200)}`),
   ]
 }
 
@@ -104,7 +120,7 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
 /** Builds the `coverage` field of a hunt's `--json` output. */
-export const coverageToJson = ({ runs, situations, lastNew }: Coverage): object => {
+export const coverageToJson = ({ runs, situations, assertions, lastNew }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()
@@ -114,6 +130,7 @@ export const coverageToJson = ({ runs, situations, lastNew }: Coverage): object 
   return {
     situations: situations.size,
     lastNew,
+    assertions: Object.fromEntries(assertions),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
     messages: Object.fromEntries(

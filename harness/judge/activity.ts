@@ -7,6 +7,7 @@ import {
   readObservations,
   readUnnoticedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
+import type { ExpectedAssertion } from '../../results/assertions.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
@@ -25,13 +26,20 @@ export interface Activity {
   readonly leaderChanges?: number
   /** The distinct combinations of active faults and message types (see `situations.ts`). */
   readonly situations: readonly string[]
+  /** The assertions that the run was expected to reach. Absent if the system reported none. */
+  readonly assertions?: readonly ExpectedAssertion[]
   /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
   readonly calls: readonly RecordedCall[]
 }
 
+interface JudgedRun extends Pick<Activity, 'assertions'> {
+  readonly run: RunRecord
+  readonly verdict: VerdictRecord
+}
+
 /** Summarizes the operations, faults and leader changes of a run. Costs O(events + episodes²). */
 export const measureActivity = (
-  { run, verdict }: { readonly run: RunRecord; readonly verdict: VerdictRecord },
+  { run, verdict, assertions = [] }: JudgedRun,
   history: History,
   situations: readonly string[],
 ): Activity => {
@@ -46,6 +54,7 @@ export const measureActivity = (
     together: Object.fromEntries(tally(listOverlaps(installed))),
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
     situations,
+    ...(assertions.length > 0 && { assertions }),
     calls: verdict.valid === false ? listCalls(run, history) : [],
   }
 }

@@ -2,6 +2,7 @@
 
 import type { Checker } from '../../checkers/core/checker.ts'
 import { answersChecker } from '../../checkers/run/answers.ts'
+import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
@@ -109,7 +110,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
 
 /**
  * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because these
- * often cause the other anomalies, and reports headline the first anomaly.
+ * often cause the other anomalies, and reports headline the first anomaly. Assertions come last, because harm
+ * that clients have seen is the stronger proof.
  */
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const { schedule, lenientFaults, cluster } = run
@@ -127,6 +129,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
       isLenient: lenientFaults,
       mustBeNoticed: hasServers,
     }),
+    ...(run.assertions === 'on' && { 'run-assertions': excuseForcedDataLoss(assertionChecker) }),
   }
   return { ...first, ...own, ...last }
 }

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
+import { readExpectedAssertions } from '../../results/assertions.ts'
 import { defined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { consoleReport } from '../../results/report/console.ts'
@@ -61,7 +62,9 @@ export const reportVerdict = async (
   const report = { text, ...summarizeVerdict(run, verdict, history) }
   if (!withActivity) return { verdict, report }
   const lines = logs.flatMap((log) => log.lines)
-  const activity = measureActivity({ run, verdict }, history, listSituations(history, lines))
+  const assertions = readExpectedAssertions(join(folder, files.logs))
+  const situations = listSituations(history, lines, assertions)
+  const activity = measureActivity({ run, verdict, assertions }, history, situations)
   return { verdict, report, activity }
 }
 

@@ -3,11 +3,18 @@
  * different situation than one without faults. A hunt that finds no new situations has exhausted its random choices.
  */
 import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
-import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
+import {
+  type FaultRecord,
+  findObservations,
+  type Observation,
+} from '../../checkers/shared/fault-events.ts'
+import type { ExpectedAssertion } from '../../results/assertions.ts'
 import type { LogLine } from '../../results/report/log-excerpt.ts'
 
 /** Separates the sorted names of active faults from the message type. */
 const SEPARATOR = ': '
+
+const kindOfAssertion = (message: string): string => `assertion, ${message}`
 
 export class Situations {
   private readonly activeFaults = new Map<number, string>()
@@ -32,6 +39,11 @@ export class Situations {
   /** Records that a node received a message of this type. */
   recordMessage(kind: string): void {
     this.current.add(kind)
+  }
+
+  /** Records that a node reached a `sometimes` or `reachable` assertion. */
+  recordAssertion(message: string): void {
+    this.current.add(kindOfAssertion(message))
   }
 
   /** All situations, as `kill+partition: request-vote`. */
@@ -61,17 +73,26 @@ export const parseActiveFaults = (situation: string): readonly string[] => {
 
 /**
  * Lists the situations of a real system. schism cannot see its messages, so it uses operation outcomes, error types, leader
- * changes and log warnings instead.
+ * changes, log warnings and reached assertions instead.
  */
-export const listSituations = (history: History, lines: readonly LogLine[]): readonly string[] => {
+export const listSituations = (
+  history: History,
+  lines: readonly LogLine[],
+  assertions: readonly ExpectedAssertion[] = [],
+): readonly string[] => {
   const situations = new Situations()
-  const warnings = lines
-    .filter(({ trouble, at }) => trouble && at !== undefined)
-    .toSorted((a, b) => b.at! - a.at!)
+  const begun = findObservations(history, 'phase')[0]?.time ?? 0
+  const warnings = lines.flatMap((line) =>
+    line.trouble && line.at !== undefined ? [{ at: line.at, kind: kindOfLine(line) }] : [],
+  )
+  const reached = assertions.flatMap(({ message, atMs }) =>
+    atMs === undefined ? [] : [{ at: begun + atMs * 1e6, kind: kindOfAssertion(message) }],
+  )
+  const marks = [...warnings, ...reached].toSorted((a, b) => b.at - a.at)
   let leaders: string | undefined
   for (const event of history) {
-    while (warnings.length > 0 && warnings.at(-1)!.at! <= event.time)
-      situations.recordMessage(kindOfLine(warnings.pop()!))
+    while (marks.length > 0 && marks.at(-1)!.at <= event.time)
+      situations.recordMessage(marks.pop()!.kind)
     situations.handleEvent(event)
     const primaries = readPrimaries(event)
     if (primaries === undefined) {
@@ -82,6 +103,8 @@ export const listSituations = (history: History, lines: readonly LogLine[]): rea
       leaders = primaries
     }
   }
+  // The last records of an SDK are read after the last event.
+  for (const mark of marks) if (reached.includes(mark)) situations.recordMessage(mark.kind)
   return situations.list()
 }
 

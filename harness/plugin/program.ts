@@ -7,6 +7,8 @@
  * A program is deterministic: its behaviour follows only from messages, timers, its disk and its `random`. It uses no
  * promises and no other source of time or randomness.
  */
+import type { Assertions } from './assertions.ts'
+
 /**
  * A message's content. `msg_id` identifies a request; `in_reply_to` is the request that this message answers. When
  * adding a field to a copied body, write the field before the spread: after it, V8 takes twenty times as long.
@@ -51,6 +53,8 @@ export interface World {
   /** All nodes of the system, including this one, in the same order on every node. */
   readonly nodes: readonly string[]
   readonly storage: Storage
+  /** Assertions about the program's own state, and invariants across nodes. */
+  readonly assert: Assertions
   /** Sends a message, which may be lost, delayed, duplicated or reordered. */
   send(dest: string, body: Body): void
   /** Calls back after `ms` of the node's monotonic time. Returns a function that cancels it. */

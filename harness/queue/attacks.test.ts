@@ -44,7 +44,13 @@ const listMarks = () => readdirSync(cwd).filter((name) => name.startsWith('ran-'
 const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
   const load = { workload: 'echo', nodes: 1, seed: 1, timeLimitS: 1, concurrency: 1, rate: 1 }
   const spec = { ...load, system: 'x', cluster: 'sim', options: {}, schedule: { episodes: [] } }
-  const faults = { faults: [], lenientFaults: false, operationTimeoutMs: 500, placement: 'spread' }
+  const faults = {
+    faults: [],
+    lenientFaults: false,
+    assertions: 'on',
+    operationTimeoutMs: 500,
+    placement: 'spread',
+  }
   return { spec: { ...spec, ...faults, ...fields } as Job['spec'], keep: 'never', ...more }
 }
 

@@ -101,6 +101,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...(checkers.length > 0 && { checkers }),
     ...(Object.keys(variables).length > 0 && { variables }),
     ...parsed.data,
+    assertions: request.assertions ?? 'on',
     cluster,
     ...(cluster === 'vm' && machine && { machine }),
     systemVersion: describeVersions(

@@ -3,6 +3,7 @@
  * record. Nothing is written to disk, which allows thousands of runs a minute.
  */
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { ExpectedAssertion } from '../../results/assertions.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
@@ -28,6 +29,8 @@ export interface SimulatedRun {
   readonly steps: number
   /** Combinations of active faults and message types, each once. */
   readonly situations: readonly string[]
+  /** The assertions that the run was expected to reach. */
+  readonly assertions: readonly ExpectedAssertion[]
 }
 
 class MemoryLog implements EventLog {
@@ -49,6 +52,8 @@ export const runInMemory = async (
 ): Promise<SimulatedRun> => {
   const situations = new Situations()
   const environment = simulatedEnvironment(run, ({ body }) => situations.recordMessage(body.type))
+  const { assertions } = environment
+  if (assertions) assertions.onReached = (message) => situations.recordAssertion(message)
   const log = new MemoryLog()
   const problems: Reason[] = []
   // Never aborted. Each run needs its own signal, because a signal keeps references to all its listeners.
@@ -77,5 +82,6 @@ export const runInMemory = async (
     simulatedS: environment.clock.now() / 1e9,
     steps: environment.clock.steps,
     situations: situations.list(),
+    assertions: assertions?.list() ?? [],
   }
 }

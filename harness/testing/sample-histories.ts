@@ -75,6 +75,7 @@ const observations: readonly Observation[] = [
   { kind: 'exit', node: 'n1', exitCode: 1, upMs: 1, logLine: 'panic' },
   { kind: 'malformed-answer', operation: 0, f: 'read', node: 'n1', message: 'a text' },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },
+  { kind: 'assertion', node: 'n1', message: 'one leader', details: '{}', isFromSdk: true },
   { kind: 'logged-error', node: 'n1', logLine: 'error' },
   { kind: 'host', lateShare: 0, loadPerCore: 1 },
   { kind: 'outage', forMs: 1, isFinal: true },

@@ -19,6 +19,8 @@ export const huntFactory =
     cluster: 'sim',
     options,
     timeLimitS,
+    // The tests of seeded bugs must prove that the checkers find them, without help from inside the system.
+    assertions: (options.bug ?? 'none') === 'none' ? 'on' : 'off',
     ...focus,
   })
 

@@ -105,6 +105,9 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
       ),
       lastNew: count.describe('number of runs after which the last new situation occurred'),
+      assertions: z
+        .record(z.string(), count)
+        .describe('assertion inside the system → number of runs that reached it'),
       faults: z.record(z.string(), count).describe('episodes by fault'),
       together: z.record(z.string(), count).describe('overlapping episodes by pair of faults'),
       messages: z

@@ -162,6 +162,7 @@ const describeViolation = (findings: ReportInput): string => {
 
 /** The headline's verb for each anomaly that is not about consistency, such as a crash. */
 const misbehaviours: ReadonlyMap<string, string> = new Map([
+  ['assertion', 'broke an assertion'],
   ['crash', 'crashed'],
   ['malformed-answer', 'answered garbage'],
   ['protocol-error', 'broke the protocol'],

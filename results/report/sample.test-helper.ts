@@ -220,6 +220,7 @@ const sampleRecord = (workload: 'set' | 'register', cuts: readonly number[]): Ru
       operationTimeoutMs: 1000,
     }),
     system,
+    assertions: 'off',
     cluster: 'docker',
     systemVersion: workload === 'set' ? '7.0.15' : '3.4.23',
     options: workload === 'set' ? {} : { reads: 'linearizable' },

@@ -19,6 +19,7 @@ import type { OptionValues } from '../../plugin/options.ts'
 import type { Body, Message, Program, World } from '../../plugin/program.ts'
 import type { System } from '../../plugin/system.ts'
 import { random } from '../../random.ts'
+import { ignoredAssertions } from '../assertions/calls.ts'
 import { SimClients } from '../sim/clients.ts'
 import { SimDisk } from '../sim/disk.ts'
 
@@ -102,6 +103,7 @@ export class ReferenceNode {
       self,
       after,
       steady: monotonicMs,
+      assert: ignoredAssertions,
       nodes: this.members.map(({ name }) => name),
       storage: folder ? new Journal(folder) : new SimDisk().storage(setImmediate),
       send: (dest, body) => this.send({ src: self, dest, body }),

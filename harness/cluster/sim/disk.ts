@@ -10,6 +10,8 @@ import type { Random } from '../../plugin/random.ts'
 type Delay = (then: () => void) => void
 
 export class SimDisk {
+  /** How often the disk has been wiped. */
+  wipes = 0
   /** The content that programs read, including unsynced writes. */
   private visible = new DiskContent()
   /** The content that survives a power failure. */
@@ -69,6 +71,7 @@ export class SimDisk {
 
   wipe(): void {
     this.report?.('is wiped')
+    this.wipes++
     this.visible = new DiskContent()
     this.durable = new DiskContent()
     this.unsynced = []

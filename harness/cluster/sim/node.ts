@@ -6,6 +6,8 @@ import { UsageError } from '../../errors.ts'
 import type { Skew } from '../../plugin/capabilities/clocks.ts'
 import type { Body, Message, Program, StartProgram, World } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
+import { ignoredAssertions } from '../assertions/calls.ts'
+import type { SimulatedAssertions } from '../assertions/simulated.ts'
 import type { MessageLog } from '../message-log.ts'
 import { SimDisk } from './disk.ts'
 import type { Scheduler } from './scheduler.ts'
@@ -16,6 +18,8 @@ export interface NodeContext {
   readonly nodes: readonly string[]
   readonly random: Random
   readonly log?: MessageLog | undefined
+  /** Absent if the run has turned assertions off. */
+  readonly assertions?: SimulatedAssertions | undefined
   send(message: Message): void
   printed(node: string, text: string): void
   /** The program threw an error, which is a bug. */
@@ -148,6 +152,7 @@ export class SimNode {
     return {
       self: name,
       nodes,
+      assert: this.context.assertions?.start(name, this.disk.wipes) ?? ignoredAssertions,
       storage: this.disk.storage((then) => {
         if (this.disk.atRisk === 0) {
           then()

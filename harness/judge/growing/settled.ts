@@ -35,6 +35,7 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ...Object.entries<Rule>({
     'run-processes': 'all',
     'run-answers': 'all',
+    'run-assertions': 'all',
     linearizable: 'all',
     'linearizable-writes': 'all',
     set: 'all',

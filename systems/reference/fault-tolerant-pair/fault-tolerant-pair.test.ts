@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { ignoredAssertions } from '../../../harness/cluster/assertions/calls.ts'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Body } from '../../../harness/index.ts'
 import {
@@ -82,6 +83,7 @@ describe('the shared storage', () => {
         after: () => () => {},
         now: () => 0,
         steady: () => 0,
+        assert: ignoredAssertions,
         random: () => 0,
         log: () => {},
       }

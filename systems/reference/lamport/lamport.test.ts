@@ -1,5 +1,6 @@
 /** @module-tag slow */
 import { describe, expect, test } from 'vitest'
+import { ignoredAssertions } from '../../../harness/cluster/assertions/calls.ts'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Body, World } from '../../../harness/index.ts'
 import {
@@ -95,6 +96,7 @@ describe('a channel', () => {
       },
       now: () => 0,
       steady: () => 0,
+      assert: ignoredAssertions,
       random: () => 0,
       log: () => {},
     }

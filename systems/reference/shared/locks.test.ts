@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { ignoredAssertions } from '../../../harness/cluster/assertions/calls.ts'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { World } from '../../../harness/index.ts'
 import { LockLeases, type LockOrStoreRequest, Locks, StoreWithLocks } from './locks.ts'
@@ -109,6 +110,7 @@ describe('the lease of a replicated lock', () => {
       },
       now: () => 0,
       steady: () => 0,
+      assert: ignoredAssertions,
       random: () => 0,
       log: () => {},
     }

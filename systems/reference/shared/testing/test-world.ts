@@ -1,9 +1,11 @@
+import { ignoredAssertions } from '../../../../harness/cluster/assertions/calls.ts'
 import { SimDisk } from '../../../../harness/cluster/sim/disk.ts'
 import type { Body, Storage, World } from '../../../../harness/index.ts'
 
 /** A `World` in which the test controls time and the wall clock. It records the messages that the node sends. */
 export class TestWorld implements World {
   readonly nodes = ['n1', 'n2', 'n3']
+  readonly assert = ignoredAssertions
   readonly disk = new SimDisk()
   readonly storage: Storage
   sent: (readonly [dest: string, body: Body])[] = []

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest'
+import { unlimited } from '../core/checker.ts'
+import type { FailedAssertion } from '../shared/fault-events.ts'
+import {
+  buildRunHistory,
+  type Events,
+  episode,
+  observationEvents,
+} from '../testing/run-histories.ts'
+import { assertionChecker } from './assertions.ts'
+
+const failure = (at: number, fields: Partial<FailedAssertion> = {}) =>
+  observationEvents(at, { kind: 'assertion', node: 'n1', message: 'one leader', ...fields })
+const ofSdk = (at: number, message: string, fields: Partial<FailedAssertion> = {}) =>
+  failure(at, { message, isFromSdk: true, ...fields })
+
+const judge = (...parts: readonly Events[]) =>
+  assertionChecker(buildRunHistory(...parts), unlimited)
+
+const diskFull = episode(10, 20, { harm: 'may-end-targets' })
+
+test('each failed assertion is one anomaly with its node, time, message and details', () => {
+  const first = failure(2, { details: '{"term":3}' })
+  expect(judge(first, failure(3, { node: 'n2' }), ofSdk(4, 'no gap'))).toMatchObject({
+    valid: false,
+    anomalies: [
+      {
+        type: 'assertion',
+        summary: '"one leader" failed on n1 at 2.000 s: {"term":3} (and 1 later failure)',
+        node: 'n1',
+        time: 2e9,
+      },
+      { summary: '"no gap" failed on n1 by 4.000 s' },
+    ],
+  })
+})
+
+test.each([
+  ['about a write error after a disk fault', [diskFull, ofSdk(60, 'WAL write error')]],
+  [
+    'with an I/O error in its details',
+    [diskFull, ofSdk(15, 'flushed', { details: '{"err":"no space left on device"}' })],
+  ],
+  ['on a node with damaged files', [episode(10, 20, { harm: 'damages-data' }), ofSdk(30, 'gap')]],
+])('a failed assertion %s is only a note', (_, parts) => {
+  expect(judge(...parts)).toMatchObject({ valid: true, notes: [expect.any(String)] })
+})
+
+test.each([
+  ['about lost commits after a disk fault', [diskFull, ofSdk(15, 'WAL truncate lost commits')]],
+  ['about a write error before the disk fault', [diskFull, ofSdk(5, 'write error')]],
+  ['about a write error on another node', [diskFull, ofSdk(15, 'write error', { node: 'n2' })]],
+  ['about a write error during a partition', [episode(10, 20), ofSdk(15, 'write error')]],
+  ['of a simulated program', [diskFull, failure(15, { message: 'write error' })]],
+])('a failed assertion %s is a violation', (_, parts) => {
+  expect(judge(...parts).valid).toBe(false)
+})

@@ -1,0 +1,69 @@
+/**
+ * Reports an `assertion` anomaly for each assertion that failed inside the system: a false `always`, a reached
+ * `unreachable`, or a broken invariant of a simulation.
+ *
+ * Real servers also assert that their disks work. The following failures are reported as notes, not as anomalies:
+ * - The assertion is about an I/O error, and the node has met a fault that causes such errors.
+ * - A fault has damaged the node's files. The node may then even crash (`processes.ts`).
+ */
+import type { Anomaly, Checker } from '../core/checker.ts'
+import {
+  type Episode,
+  findObservations,
+  nameEpisode,
+  readEpisodes,
+  type TimedObservation,
+} from '../shared/fault-events.ts'
+import { formatTime, pluralize } from '../shared/format.ts'
+
+type Failure = TimedObservation<'assertion'>
+
+/** Matches the operating system's errors for a failed or full disk and for a lack of resources, and reports of failed I/O. */
+const IO_ERROR =
+  /\b(EIO|ENOSPC|EROFS|EDQUOT|EMFILE|ENOMEM)\b|no space left|input\/output error|read-only file system|too many open files|cannot allocate memory|\b(write|read|f?sync|flush|disk|i\/o) (error|fail)|\b(error|failed|unable)( to)? (writ|f?sync|flush)/i
+
+export const assertionChecker: Checker = (history) => {
+  const failures = findObservations(history, 'assertion')
+  if (failures.length === 0) return { valid: true }
+  const episodes = readEpisodes(history)
+  const notes = new Map<string, string>()
+  const byMessage = new Map<string, Failure[]>()
+  for (const failure of failures) {
+    const { message } = failure
+    const excuse = episodes.findLast((episode) => isExcusedBy(episode, failure))
+    if (excuse === undefined) byMessage.set(message, [...(byMessage.get(message) ?? []), failure])
+    else if (!notes.has(message))
+      notes.set(message, `${describe(failure)}. The fault ${nameEpisode(excuse)} explains this`)
+  }
+  const [first, ...rest] = [...byMessage.values()].map(toAnomaly)
+  const found = { stats: { failures: failures.length }, notes: [...notes.values()] }
+  return first === undefined
+    ? { valid: true, ...found }
+    : { valid: false, anomalies: [first, ...rest], ...found }
+}
+
+const isExcusedBy = ({ harm, targets, requestedAt }: Episode, failure: Failure): boolean => {
+  const { node, time, message, details = '', isFromSdk } = failure
+  // An injection that failed halfway records no targets, so assume that it may have hit any node.
+  const isHit = requestedAt <= time && (targets.length === 0 || targets.includes(node))
+  if (isFromSdk !== true || !isHit) return false
+  if (harm === 'damages-data') return true
+  return (
+    (harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(`${message} ${details}`)
+  )
+}
+
+/** Describes the first failure of an assertion and only counts the others, because they are often its consequences. */
+const toAnomaly = (failures: readonly Failure[]): Anomaly => {
+  const first = failures[0]!
+  const others = failures.length - 1
+  const more = others === 0 ? '' : ` (and ${pluralize(others, 'later failure')})`
+  const { node, time } = first
+  return { type: 'assertion', summary: describe(first) + more, ops: [], node, time }
+}
+
+const describe = ({ node, time, message, details, isFromSdk }: Failure): string => {
+  // An SDK's records have no time, so schism knows only when it read them.
+  const when = `${isFromSdk ? 'by' : 'at'} ${formatTime(time)}`
+  return `"${message}" failed on ${node} ${when}${details === undefined ? '' : `: ${details}`}`
+}
