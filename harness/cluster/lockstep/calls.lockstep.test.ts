@@ -37,6 +37,7 @@ describe.each(subjects)('the cases in %s', (subject) => {
 describe('the supervisor gives up, and says why, on a job that would', () => {
   test.each([
     ['spin', /^computed for 0.2 s without a system call/],
+    ['poll_for_file', /^computed or used files for 0.6 s while less than 0.1 s of virtual time/],
     [
       'open_fifo_without_writer',
       /^sleeps in system call 257, which the supervisor does not emulate/,
@@ -49,7 +50,9 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
     ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
   ])('%s', async (job, reason) => {
     // On a busy host, a short limit could also catch the other jobs.
-    const spinLimitMs = ['spin', 'open_fifo_without_writer'].includes(job) ? 200 : 10_000
+    const spinLimitMs = ['spin', 'poll_for_file', 'open_fifo_without_writer'].includes(job)
+      ? 200
+      : 10_000
     const { stuck, exit, ns } = await runCases(['job', job], { spinLimitMs })
     expect(stuck).toMatch(reason)
     expect(exit).toBe('SIGKILL')

@@ -6,6 +6,9 @@
 #include <sys/time.h>
 
 #define TICK_US 250000
+/* A thread may use this many times the spin limit while the virtual clock advances by one window. */
+#define SPINS_PER_WINDOW 3
+#define WINDOW (100 * MILLISECOND)
 
 long spin_limit;
 
@@ -17,6 +20,12 @@ void start_watchdog(void) {
   struct itimerval period = {{0, TICK_US}, {0, TICK_US}};
   if (sigaction(SIGALRM, &action, NULL) || setitimer(ITIMER_REAL, &period, NULL))
     fail("cannot start the watchdog");
+}
+
+/* Computing and calls on files are free. So a loop of them all but stops the clock, even if it takes a step now and then. */
+static bool starves_clock(Thread *thread, long used) {
+  if (now() >= thread->window.end) thread->window = (typeof(thread->window)){now() + WINDOW, used};
+  return used - thread->window.used >= SPINS_PER_WINDOW * spin_limit;
 }
 
 /* Called at each tick while the supervisor waits for a thread. Gives up its job if it is stuck. */
@@ -42,6 +51,10 @@ void check_progress(Thread *thread) {
     since.step = -1;
     give_up(thread, "computed for %g s without a system call, so no other thread could run",
             (double)spin_limit / SECOND);
+  } else if (starves_clock(thread, used)) {
+    thread->window.end = 0;
+    give_up(thread, "computed or used files for %g s while less than %g s of virtual time passed",
+            (double)SPINS_PER_WINDOW * spin_limit / SECOND, (double)WINDOW / SECOND);
   } else if (since.sleeping_ticks * TICK_US * MICROSECOND > spin_limit) {
     /* No handled call sleeps in the kernel, but a slow network file system looks the same for a while. */
     since.step = -1;

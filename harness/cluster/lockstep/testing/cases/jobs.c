@@ -31,6 +31,12 @@ JOB(spin) {
   for (;;) continue;
 }
 
+JOB(poll_for_file) {
+  struct stat file;
+  for (long polls = 1; stat("missing", &file); polls++)
+    if (polls % 1000 == 0) sched_getaffinity(0, sizeof(cpu_set_t), &(cpu_set_t){0});
+}
+
 JOB(open_fifo_without_writer) {
   mkfifo("fifo", 0600);
   open("fifo", O_RDONLY);
