@@ -1,6 +1,7 @@
 /** Starts the job that runs a system's clients (`guest.ts`), and stands in for them outside. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { serialize } from 'node:v8'
 import { defined } from '../../results/defined.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
 import { FIXED_VARIABLES, listHostFolders } from '../cluster/lockstep/program-sandbox.ts'
@@ -14,6 +15,8 @@ import { Rpc } from './rpc.ts'
 
 const PROGRAM = '/schism/clients.mjs'
 const QUOTED_LINES = 12
+/** Each line of `Rpc` is a serialized object, so it starts with these characters. */
+const CALL_PREFIX = serialize({}).toString('base64', 0, 3)
 const NODE_FLAGS = [
   // Without helper threads, Node makes fewer system calls, each of which costs a stop.
   '--single-threaded',
@@ -26,6 +29,8 @@ export class GuestClients {
   readonly rpc: Rpc<GuestMethods>
   readonly log: NodeLog
   private opened = 0
+  /** Whether the last output was the unfinished part of a long call. */
+  private isInCall = false
   private readonly sessions = new WeakMap<Session, number>()
   private readonly servedBy = new Map<number, string | undefined>()
 
@@ -46,8 +51,7 @@ export class GuestClients {
     const job = supervisor.startJob(
       { node, argv, env: FIXED_VARIABLES, folder: '/' },
       {
-        onOutput: (fd, bytes) =>
-          fd === 1 ? this.rpc.receive(bytes.toString('latin1')) : this.log.add(fd, bytes),
+        onOutput: (fd, bytes) => this.receive(fd, bytes),
         onStuck: (reason) => giveUp(`a client ${reason}`),
         onExit: (code, signal) => {
           const output = this.log.readLast(QUOTED_LINES).join('; ')
@@ -64,6 +68,15 @@ export class GuestClients {
   replace(clients: Clients): Clients {
     const types = Object.keys(clients) as DataType[]
     return Object.fromEntries(types.map((type) => [type, this.createOpener(type)]))
+  }
+
+  /** A driver's logger may print to the standard output, which also carries the calls. The supervisor reports each write by itself. */
+  private receive(fd: 1 | 2, bytes: Buffer): void {
+    const text = bytes.toString('latin1')
+    if (fd === 1 && (this.isInCall || text.startsWith(CALL_PREFIX))) {
+      this.isInCall = !text.endsWith('\n')
+      this.rpc.receive(text)
+    } else this.log.add(fd, bytes)
   }
 
   private createOpener(type: DataType): OpenClient {
