@@ -43,7 +43,7 @@ export const openLockstepShell = async (
         await createStopFolder(join(store, 'stopped'), stopped)
         progress.printLine(`stopped at ${says}`)
         if (command === undefined) progress.printLine(HELP)
-        exitCode = await runShell(command, join(store, 'stopped'))
+        exitCode = await runShell(command, join(store, 'stopped'), signal)
         ended.abort()
       }
       const { verdict } = await executor.run(

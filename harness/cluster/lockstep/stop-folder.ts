@@ -30,13 +30,22 @@ export const createStopFolder = async (
   writeFileSync(join(folder, 'processes'), rows.join(''))
 }
 
-/** Runs the command, or else an interactive shell, and returns its exit code. */
-export const runShell = async (command: string | undefined, cwd: string): Promise<number> => {
+/** Runs the command, or else an interactive shell, and returns its exit code. An abort hangs the shell up. */
+export const runShell = async (
+  command: string | undefined,
+  cwd: string,
+  signal: AbortSignal,
+): Promise<number> => {
   const options = { cwd, env: { ...process.env, SCHISM_CWD: process.cwd() } }
   const shell =
     command === undefined
       ? spawn(process.env.SHELL ?? '/bin/sh', ['-i'], { ...options, stdio: 'inherit' })
       : spawn('/bin/sh', ['-c', command], { ...options, stdio: ['ignore', 'inherit', 'inherit'] })
+  // An interactive shell ignores SIGTERM.
+  const hangUp = (): void => void shell.kill('SIGHUP')
+  if (signal.aborted) hangUp()
+  signal.addEventListener('abort', hangUp)
   const [code] = await once(shell, 'close')
+  signal.removeEventListener('abort', hangUp)
   return code ?? 1
 }
