@@ -17,6 +17,8 @@ import { encodeStrings, Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
 const OVERTIME_S = 1800
+/** The supervisor has 254 addresses, and a real system also needs some for its helpers and its clients. */
+const MAX_NODES = 200
 /** A virtual second with more events would take minutes. */
 const MAX_EVENTS_PER_SECOND = 2_000_000
 
@@ -70,6 +72,10 @@ export const lockstepEnvironment = async (
         throw loss.signal.reason ?? error
       }),
     up: async (request) => {
+      if (request.nodes > MAX_NODES) {
+        const message = `--cluster lockstep runs at most ${MAX_NODES} nodes; use --cluster ${fallback}`
+        throw new EnvironmentError(message, 'unsupported')
+      }
       const { traceFile, branch, stop } = controls
       const options = { executable, seed, traceFile }
       const supervisor = await clock.standStill(Supervisor.start(clock, options))
