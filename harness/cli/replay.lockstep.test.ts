@@ -99,15 +99,23 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--cluster programs/)])
 })
 
-test('a program that later crashes for lack of a file has no verdict', async () => {
-  const { stdout, exitCode } = await schism(
+test.each([
+  ['a file', 'cat ../lib'],
+  ['a variable', 'echo SSH_KEY_FILE is not set >&2'],
+])('a program that later crashes for lack of %s has no verdict', async (_, command) => {
+  const { stdout, exitCode } = await commandIn({ cwd, env: { SSH_KEY_FILE: 'key' } })(
     'test',
-    ...writeScript('(sleep 0.1; cat ../lib; kill $$) &'),
+    ...writeScript(`(sleep 0.1; ${command}; kill $$) &`),
   )
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
     /^UNKNOWN.*the sandbox may have caused that; use --cluster programs/,
   )
   expect(exitCode).toBe(2)
+})
+
+test('more nodes than the supervisor has are refused', async () => {
+  const { stdout } = await schism('test', '--program=./once.mjs', '-w', 'echo', '--nodes=300')
+  expect(stdout).toContain('at most 200 nodes; use --cluster programs')
 })
 
 test('a program can be a relative link out of its project', async () => {

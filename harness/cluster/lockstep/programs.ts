@@ -11,6 +11,7 @@ import type { LockstepDisks } from './disks.ts'
 import { type Lockstep, lockstepEnvironment } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
+import { blamesSandbox } from './sandbox-crashes.ts'
 
 /**
  * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer each
@@ -58,6 +59,11 @@ class LockstepHost implements ProgramHost {
   readonly contact: ContactMonitor
   readonly facts: ProgramHost['facts']
   readonly giveUp = (reason: string): void => this.lockstep.giveUp(reason)
+  readonly blamesSandbox = (message: string): boolean =>
+    blamesSandbox(
+      message,
+      Object.keys(process.env).filter((name) => !(name in this.sandbox.env)),
+    )
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
     'if it needs more, use --cluster programs'

@@ -44,6 +44,8 @@ export interface ProgramHost {
   readonly contact?: ContactMonitor
   /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
   readonly sandboxHint?: string
+  /** Whether the message about a node's failure mentions something that programs lack on this host. */
+  readonly blamesSandbox?: (message: string) => boolean
   /** Ends the run without a verdict. Absent if programs see the whole machine. */
   readonly giveUp?: (reason: string) => void
   /** The listener gets a new seed if the run branches. */

@@ -45,9 +45,6 @@ export interface ProgramRun {
 
 /** How long a node may take to end after SIGTERM, ms. */
 const GRACE_MS = 2000
-/** How runtimes report a missing file, module or network. A program may need one only after its start. */
-const MISSING_RESOURCE =
-  /no such file|ENOENT|no module named|cannot (find module|load such file)|network is unreachable/i
 
 /** Starts the nodes of a program on a host. `down` closes the host. */
 export const createProgramCluster = (
@@ -152,15 +149,11 @@ class ProcessCluster {
   }
 
   private reportFailure(observation: Observation, message: string): void {
-    const { sandboxHint, giveUp } = this.host
+    const { sandboxHint, giveUp, blamesSandbox } = this.host
     const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
     if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
     // A correct program would crash in the same way if the sandbox hides what it needs.
-    else if (
-      giveUp !== undefined &&
-      MISSING_RESOURCE.test(message) &&
-      !message.includes('/schism/data/')
-    )
+    else if (giveUp !== undefined && blamesSandbox?.(message))
       giveUp(`${message}; the sandbox may have caused that`)
     else this.observe(observation)
   }
