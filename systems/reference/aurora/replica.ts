@@ -54,6 +54,7 @@ export class Replica {
     this.epoch = epoch
     this.writer = src
     if (vdl <= this.vdl) return true
+    this.world.assert.sometimes(after !== this.vdl, 'a read replica misses records')
     // After a gap in the stream, cached pages may be out of date.
     if (after !== this.vdl) this.cache.clear()
     else for (const record of records) this.cache.apply(record)

@@ -106,6 +106,7 @@ export class StorageNode implements Program {
   private receiveRedo(message: Message): void {
     const { epoch, number, records } = message.body
     const current = this.stored.volume.epoch
+    this.world.assert.sometimes(this.isStale(epoch as number), 'a fenced writer sends records')
     if (this.isStale(epoch as number)) this.refuse(message)
     else if (this.has('AU5') ? current > 0 : current === epoch) {
       this.segment.add(records as readonly LogRecord[])

@@ -130,7 +130,12 @@ describe('the order layers', () => {
     const delivered: unknown[] = []
     const unstable: (() => void)[] = []
     const order: TotalOrder = new TotalOrder({
-      world: { self, nodes: ['a', 'b', 'c'], after: () => () => {} },
+      world: {
+        assert: new TestWorld('n1').assert,
+        self,
+        nodes: ['a', 'b', 'c'],
+        after: () => () => {},
+      },
       incarnation: `${self}.1`,
       bug: 'none',
       deliver: ({ message }) => void delivered.push(message),

@@ -20,6 +20,7 @@ import {
 } from './dissemination.ts'
 import { Gossip } from './gossip.ts'
 import { HeartbeatDetector } from './heartbeats.ts'
+import { getItemId } from './item.ts'
 import { JoinProtocol } from './joining.ts'
 import { PerfectLinks } from './links.ts'
 import { FifoOrder, NoOrder, type OrderLayer } from './order.ts'
@@ -147,7 +148,14 @@ export class BroadcastNode implements Program {
   private createOrder(name: Guarantee, channel: Channel): OrderLayer {
     const { world, incarnation, stability } = this
     const { bug } = this.options
-    const deliver = channel.deliver.bind(channel)
+    const deliver: Channel['deliver'] = (item) => {
+      world.assert.cluster.unique(
+        'all nodes deliver a message as it was sent',
+        `${name}/${getItemId(item)}`,
+        item,
+      )
+      channel.deliver(item)
+    }
     if (name === 'fifo') return new FifoOrder(incarnation, deliver)
     if (name === 'causal') return new CausalOrder({ incarnation, bug, deliver })
     if (name !== 'total') return new NoOrder(deliver)

@@ -30,7 +30,7 @@ type Epoch = readonly [incarnation: string, last: number]
 const GO6_WAIT_MS = 300
 
 export interface TotalOptions {
-  readonly world: Pick<World, 'self' | 'nodes' | 'after'>
+  readonly world: Pick<World, 'self' | 'nodes' | 'after' | 'assert'>
   readonly incarnation: string
   readonly bug: Bug | 'none'
   readonly deliver: DeliverCallback
@@ -123,6 +123,13 @@ export class TotalOrder implements OrderLayer {
       const message = this.messageOf(sequence)
       if (sequence === undefined || message === undefined) return
       this.lastDelivered++
+      const { assert } = this.options.world
+      assert.cluster.unique(
+        'a sequence number names one message',
+        `${incarnation}/${this.lastDelivered}`,
+        message,
+      )
+      assert.sometimes(this.currentEpoch > 0, 'a sequencer continues after it has lost its disk')
       this.deliverOnce(message)
       this.options.finish(sequence)
     }

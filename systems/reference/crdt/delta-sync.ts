@@ -90,6 +90,10 @@ export class DeltaSync {
     const firstKept = this.changes[0]?.number ?? this.lastChange + 1
     const isFullState = (acknowledged + 1 < firstKept || acknowledged === 0) && bug !== 'CD8'
     const objects = isFullState ? allObjects() : this.changesAfter(acknowledged)
+    this.world.assert.sometimes(
+      isFullState && acknowledged > 0,
+      'a peer lags behind the kept deltas',
+    )
     const meantFor = isFullState ? null : receiver
     const message = { type: 'changes', incarnation, run, meantFor, upTo: this.lastChange }
     this.world.send(name, { objects, ...message })

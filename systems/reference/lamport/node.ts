@@ -39,6 +39,7 @@ export class LamportNode implements Program {
     this.clock = new LamportClock(storage, options.bug)
     this.requests = new RequestQueue(storage, nodes, this.machine.snapshot())
     this.machine.restore(this.requests.state)
+    world.assert.sometimes(this.requests.first(isBefore) !== undefined, 'a node replays its log')
     this.channels = new FifoChannels(world, this.requests, options.bug)
     this.leases = new LockLeases(world, this.machine, (request) => this.makeRequest(request))
     this.leases.startLeases()
@@ -95,6 +96,8 @@ export class LamportNode implements Program {
       if (!(isOwn && this.has('LC1')) && !channels.isAcknowledged(stamped.node, number)) break
       const result = machine.apply(stamped.request)
       requests.noteExecuted(stamped.node)
+      const position = this.world.nodes.reduce((sum, name) => sum + requests.executedOf(name), 0)
+      this.world.assert.cluster.unique('all nodes execute requests in one order', position, stamped)
       this.leases.startLeases()
       if (isOwn) this.waiting.answer(number, result)
     }

@@ -26,6 +26,8 @@ import {
 /** A server counts as failed after this many ticks without a ping. */
 const FAILED_TICKS = 4
 
+const DISJOINT = 'the leases of a lock do not overlap'
+
 interface Lease {
   readonly lock: string
   readonly owner: string
@@ -117,7 +119,21 @@ export class LockService implements Program {
     const lease = { ...wanted, token: ++this.lastToken }
     this.start(lease)
     this.store()
-    this.world.storage.sync(() => then(lease))
+    const endsAt = this.world.steady() + lease.ttlMs
+    this.world.storage.sync(() => {
+      this.assertGranted(lease, endsAt)
+      then(lease)
+    })
+  }
+
+  private assertGranted(lease: Lease, endsAt: number): void {
+    const { assert, steady } = this.world
+    const { lock, owner, token } = lease
+    const ms = endsAt - steady()
+    assert.cluster.unique('a fencing token is granted once', token, lease)
+    assert.sometimes(ms <= 0, 'a lease expires before its grant is durable')
+    if (ms > 0 && this.leases.get(lock)?.lease === lease)
+      assert.cluster.exclusive(DISJOINT, lock, owner, ms)
   }
 
   private store(): void {
@@ -160,6 +176,7 @@ export class LockService implements Program {
     running.cancelExpiry()
     this.leases.delete(lock)
     this.released.set(lock, token)
+    this.world.assert.cluster.exclusive(DISJOINT, lock, running.lease.owner, 0)
     this.store()
     confirm()
   }

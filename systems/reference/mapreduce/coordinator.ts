@@ -76,6 +76,8 @@ export class Coordinator implements Program {
     if (!(yield* this.service.confirm())) return undefined
     const job = this.jobs.byName.get(name)
     if (job === undefined || !isDone(job)) return { value: { state: job ? 'running' : 'unknown' } }
+    const files = job.reduced.map((partition) => job.files[outputFile(partition)])
+    this.world.assert.cluster.unique('the output of a finished job never changes', name, files)
     return {
       value: {
         state: 'done',
@@ -93,6 +95,7 @@ export class Coordinator implements Program {
     const work = olderThan(FAILED_MS) ?? olderThan(BACKUP_MS)
     if (work === undefined) return {}
     const times = this.assigned.get(getTaskId(work))?.times ?? 0
+    this.world.assert.sometimes(times > 0, 'a task is assigned again')
     this.assigned.set(getTaskId(work), { at: now, times: times + 1 })
     return { work, earlierAttempts: times }
   }

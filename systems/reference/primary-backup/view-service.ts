@@ -79,6 +79,8 @@ export class ViewService implements Program {
     const backup = preferred.find((name) => others.includes(name ?? '')) ?? null
     const isBackupEmpty = this.decision?.acknowledged === true && this.empty.has(backup ?? '')
     if (view?.primary === primary && view.backup === backup && !isBackupEmpty) return
+    this.world.assert.sometimes(this.decision?.acknowledged === false, 'a view is abandoned')
+    this.world.assert.sometimes(trusted !== null && backup === null, 'a primary has no backup')
     const number = (view?.number ?? 0) + 1
     // Only with PB2 can an empty server become primary after data was stored.
     const isFirst = trusted === null || this.empty.has(primary)

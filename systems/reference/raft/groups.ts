@@ -3,7 +3,7 @@
  * (Corbett and others, "Spanner", 2012, section 2.1). Each group gets its own `World`, which tags its messages and files
  * with the group's name.
  */
-import type { Message, Storage, World } from '../../../harness/index.ts'
+import type { Invariants, Message, Storage, World } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
 import type { LeadershipListener, RaftOptions } from './interfaces.ts'
 import { RaftNode } from './node.ts'
@@ -45,8 +45,20 @@ const createGroupWorld = (world: World, group: string, nodes: readonly string[])
   ...world,
   nodes,
   storage: createGroupStorage(world.storage, group),
+  assert: {
+    ...world.assert,
+    cluster: createGroupInvariants(world.assert.cluster, group),
+    node: createGroupInvariants(world.assert.node, group),
+  },
   send: (dest, body) => world.send(dest, { group, ...body }),
   log: (line) => world.log(`${group}: ${line}`),
+})
+
+const createGroupInvariants = (all: Invariants, group: string): Invariants => ({
+  unique: (message, key, value) => all.unique(message, `${group}/${key}`, value),
+  raise: (message, key, value) => all.raise(message, `${group}/${key}`, value),
+  atLeast: (message, key, value) => all.atLeast(message, `${group}/${key}`, value),
+  exclusive: (message, key, holder, ms) => all.exclusive(message, `${group}/${key}`, holder, ms),
 })
 
 const createGroupStorage = (storage: Storage, group: string): Storage => ({

@@ -1,5 +1,5 @@
 /** A state machine with its log on disk. */
-import type { Storage } from '../../../harness/index.ts'
+import type { Assertions, Storage } from '../../../harness/index.ts'
 
 export interface Snapshot {
   /** The last entry that the state includes. */
@@ -123,6 +123,12 @@ export class LoggedMachine<Entry, Result> {
       this.synced = Math.max(this.synced, lastIndex)
       then()
     })
+  }
+
+  /** Asserts that every server commits the same entries at the indexes up to `index`. Call it before `applyUpTo`. */
+  assertCommitted({ cluster }: Assertions, index: number): void {
+    for (let at = this.applied + 1; at <= index; at++)
+      cluster.unique('all servers commit one update at an index', at, this.log.at(at))
   }
 
   applyUpTo(index: number): void {

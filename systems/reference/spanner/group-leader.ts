@@ -30,6 +30,8 @@ export interface LeadingReplica {
   has(bug: Bug): boolean
 }
 
+const DISJOINT = 'no leader serves after the leader of a later term has'
+
 export class GroupLeader implements LeaderContext {
   readonly world: World
   readonly group: string
@@ -67,6 +69,8 @@ export class GroupLeader implements LeaderContext {
   }
 
   serve(request: GroupRequest, requester: Requester): void {
+    this.world.assert.cluster.atLeast(DISJOINT, this.group, this.term)
+    this.world.assert.cluster.raise(DISJOINT, this.group, this.term)
     if (request.f === 'snapshot-read') this.reads.add(request, requester)
     else if (request.f === 'locking-read') this.read(request, requester)
     else if (request.f === 'vote') this.coordinator.vote(request, requester)

@@ -81,6 +81,7 @@ export class Replica implements LeadingReplica {
 
   private checkUncertainty(): void {
     const { leader, raft } = this
+    this.world.assert.sometimes(leader?.serves === false, 'a leader has no valid lease')
     const successor = this.peers.find((name) => raft.isUpToDate(name))
     if (leader?.serves === true && successor !== undefined) {
       const now = this.time.now()

@@ -24,6 +24,8 @@ export interface AssignedTimestamp {
   readonly writes: readonly Write[]
 }
 
+const EXTERNAL = 'a new timestamp follows every commit that has become visible'
+
 export class Timestamps {
   /** The largest timestamp used: s_max (section 4.1.1). */
   private largest = Number.NEGATIVE_INFINITY
@@ -50,6 +52,7 @@ export class Timestamps {
     if (!this.leases.covers(stamp)) return undefined
     this.largest = stamp
     this.unapplied.set(transaction, { stamp, writes })
+    this.world.assert.cluster.atLeast(EXTERNAL, '', stamp)
     return stamp
   }
 
@@ -73,8 +76,10 @@ export class Timestamps {
 
   /** Commit wait (section 4.1.2): calls back when a commit may be seen. */
   commitWait(stamp: number, then: () => void): void {
-    if (this.isVisible(stamp)) then()
-    else this.waitFor(stamp, () => this.commitWait(stamp, then))
+    if (this.isVisible(stamp)) {
+      this.world.assert.cluster.raise(EXTERNAL, '', stamp)
+      then()
+    } else this.waitFor(stamp, () => this.commitWait(stamp, then))
   }
 
   /**

@@ -21,6 +21,8 @@ export const isLater = (a: HistoryPosition, b: HistoryPosition): boolean =>
 export const TIMEOUT_MS = 300
 const BATCH = 200
 
+export const HAS_INITIAL_HISTORY = 'a server in an epoch has the initial history of its leader'
+
 /** The server on which a leader runs. */
 export interface Replica<Txn> {
   readonly world: World
@@ -127,6 +129,7 @@ export class ZabLeader<Txn> {
     if (this.phase !== 'discovery') this.update(src)
     else if (followers.size >= this.quorum) {
       this.phase = 'synchronization'
+      world.assert.cluster.raise(HAS_INITIAL_HISTORY, this.epoch, replica.history.length)
       replica.setEpochs({ currentEpoch: this.epoch })
       this.flush()
       this.tick()
@@ -162,6 +165,7 @@ export class ZabLeader<Txn> {
     const committed = lengths.sort((a, b) => b - a)[this.quorum - 1]
     if (committed === undefined || (this.isEstablished && committed <= replica.delivered)) return
     if (!this.isEstablished) world.log(`leads in epoch ${this.epoch}`)
+    world.assert.cluster.unique('an epoch has one leader', this.epoch, world.self)
     this.phase = 'broadcast'
     replica.deliverUpTo(committed)
     for (const peer of peersOf(world)) this.send(peer, 'COMMIT', 0, 0)
