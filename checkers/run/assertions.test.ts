@@ -35,6 +35,11 @@ test('each failed assertion is one anomaly with its node, time, message and deta
   })
 })
 
+test('the verdict is unknown if the assertions of a node could not be read', () => {
+  const unread = observationEvents(9, { kind: 'unread-assertions', node: 'n1', reason: 'a link' })
+  expect(judge(unread).valid).toBe('unknown')
+})
+
 test.each([
   ['about a write error after a disk fault', [diskFull, ofSdk(60, 'WAL write error')]],
   [

@@ -6,7 +6,7 @@
  * - The assertion is about an I/O error, and the node has met a fault that causes such errors.
  * - A fault has damaged the node's files. The node may then even crash (`processes.ts`).
  */
-import type { Anomaly, Checker } from '../core/checker.ts'
+import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import {
   type Episode,
   findObservations,
@@ -22,9 +22,19 @@ type Failure = TimedObservation<'assertion'>
 const IO_ERROR =
   /\b(EIO|ENOSPC|EROFS|EDQUOT|EMFILE|ENOMEM)\b|no space left|input\/output error|read-only file system|too many open files|cannot allocate memory|\b(write|read|f?sync|flush|disk|i\/o) (error|fail)|\b(error|failed|unable)( to)? (writ|f?sync|flush)/i
 
+/** Details often have a whole stack trace, which is too much for a failure that needs no attention. */
+const NOTE_LENGTH = 240
+
 export const assertionChecker: Checker = (history) => {
   const failures = findObservations(history, 'assertion')
-  if (failures.length === 0) return { valid: true }
+  const [unread] = findObservations(history, 'unread-assertions')
+  const otherwise: Verdict = unread
+    ? {
+        valid: 'unknown',
+        reason: `the assertions of ${unread.node} could not be read: ${unread.reason}`,
+      }
+    : { valid: true }
+  if (failures.length === 0) return otherwise
   const episodes = readEpisodes(history)
   const notes = new Map<string, string>()
   const byMessage = new Map<string, Failure[]>()
@@ -33,12 +43,15 @@ export const assertionChecker: Checker = (history) => {
     const excuse = episodes.findLast((episode) => isExcusedBy(episode, failure))
     if (excuse === undefined) byMessage.set(message, [...(byMessage.get(message) ?? []), failure])
     else if (!notes.has(message))
-      notes.set(message, `${describe(failure)}. The fault ${nameEpisode(excuse)} explains this`)
+      notes.set(
+        message,
+        `${describe(failure).slice(0, NOTE_LENGTH)}. The fault ${nameEpisode(excuse)} explains this`,
+      )
   }
   const [first, ...rest] = [...byMessage.values()].map(toAnomaly)
   const found = { stats: { failures: failures.length }, notes: [...notes.values()] }
   return first === undefined
-    ? { valid: true, ...found }
+    ? { ...otherwise, ...found }
     : { valid: false, anomalies: [first, ...rest], ...found }
 }
 

@@ -175,6 +175,8 @@ export type Observation =
     }
   | Exit
   | FailedAssertion
+  /** The file with the records of a node's Antithesis SDK could not be read completely. */
+  | { readonly kind: 'unread-assertions'; readonly node: string; readonly reason: string }
   | LivenessProbe
   /** The operation with this `index` got an answer that is malformed or contains a value that no client wrote. */
   | {

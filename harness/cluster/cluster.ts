@@ -25,6 +25,8 @@ export interface ClusterRequest {
   readonly options: OptionValues
   /** Maps each planned fault to the abilities that it needs. If this machine lacks one, `up` fails before any node starts. */
   readonly needs?: Readonly<Record<string, readonly Ability[]>>
+  /** Whether to read the assertions that real processes report through an Antithesis SDK. */
+  readonly hasAssertions?: boolean
   /** Shows a progress message to the user. */
   readonly progress: (line: string) => void
   /** Aborts the start. Everything created so far is removed before `up` rejects. */

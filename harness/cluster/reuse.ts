@@ -17,8 +17,8 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
   constructor(private readonly kind: Pick<ClusterKind, 'up'>) {}
 
   async up(request: ClusterRequest): Promise<RunningCluster> {
-    const { systemName, nodes, options, version, image } = request
-    const key = JSON.stringify([systemName, nodes, options, version, image])
+    const { systemName, nodes, options, version, image, hasAssertions } = request
+    const key = JSON.stringify([systemName, nodes, options, version, image, hasAssertions])
     const needs = new Set(Object.values(request.needs ?? {}).flat())
     const kept = this.free.find(
       (one) => one.key === key && [...needs].every((n) => one.needs.has(n)),

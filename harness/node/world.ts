@@ -5,10 +5,10 @@
 import { randomInt } from 'node:crypto'
 import { createServer, type Server, type Socket } from 'node:net'
 import { monotonicMs, wallTime } from '../clock.ts'
-import { ignoredAssertions } from '../cluster/assertions/calls.ts'
 import type { Message, Program, StartProgram, World } from '../plugin/program.ts'
 import { Journal } from './journal.ts'
 import { Link } from './link.ts'
+import { createSdkAssertions } from './sdk-writer.ts'
 import { acknowledge, encodeMessage, readMessages } from './wire.ts'
 
 export interface NodeOptions {
@@ -61,7 +61,7 @@ export class NodeProcess {
       self,
       nodes: nodes.map(({ name }) => name),
       storage: this.journal,
-      assert: ignoredAssertions,
+      assert: createSdkAssertions(),
       send: (dest, body) => this.send({ src: self, dest, body }),
       after: (ms, callback) => this.after(ms, callback),
       now: () => wallTime().getTime(),

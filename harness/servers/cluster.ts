@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds, sleep } from '../clock.ts'
+import { AssertionLog } from '../cluster/assertions/log.ts'
+import { readSdkFile, SDK_FILE } from '../cluster/assertions/sdk-records.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster/cluster.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../cluster/lockstep/faults.ts'
@@ -17,7 +19,7 @@ import { GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
 import { Links } from './links.ts'
 import { START } from './log.ts'
-import { createMachine, type MachinePlan } from './machine.ts'
+import { createMachine, type Machine, type MachinePlan } from './machine.ts'
 import { ServerNode } from './node.ts'
 import { startInOrder } from './start-order.ts'
 
@@ -36,7 +38,7 @@ export const createServerCluster = (
   lockstep: Lockstep,
   request: ClusterRequest,
   plan: ClusterPlan,
-): RunningCluster => new ServerCluster(lockstep, request, plan).describe()
+): RunningCluster => new ServerCluster(lockstep, request, plan).describeWithAssertions()
 
 class ServerCluster {
   private readonly all: readonly ServerNode[]
@@ -48,6 +50,7 @@ class ServerCluster {
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
   private hasStarted = false
+  private readonly assertions = new AssertionLog()
 
   constructor(
     private readonly lockstep: Lockstep,
@@ -58,6 +61,7 @@ class ServerCluster {
       (plan) =>
         new ServerNode(plan, createMachine(lockstep.supervisor, plan, machines), {
           ...lockstep,
+          onStart: (machine) => this.readAssertions(plan.peer.name, machine),
           onLine: (line) => {
             for (const listener of this.listeners) listener(line)
           },
@@ -87,7 +91,17 @@ class ServerCluster {
     )
   }
 
-  describe(): RunningCluster {
+  describeWithAssertions(): RunningCluster {
+    return this.assertions.attach(this.describe(), () => {
+      for (const { name, machine } of this.nodes) this.readAssertions(name, machine)
+    })
+  }
+
+  private readAssertions(node: string, { root }: Machine): void {
+    if (this.request.hasAssertions) readSdkFile(this.assertions, node, root + SDK_FILE)
+  }
+
+  private describe(): RunningCluster {
     const { all, nodes, helpers, clients, listeners } = this
     const { supervisor, clock, contact } = this.lockstep
     const { system } = this.request

@@ -5,6 +5,7 @@
 import { extname, join } from 'node:path'
 import type { RunRecord } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'
+import { withSdkOutput } from '../cluster/assertions/sdk-records.ts'
 import type { ClusterRequest, Environment } from '../cluster/cluster.ts'
 import { openEngine } from '../cluster/docker/engine.ts'
 import type { LockstepControls } from '../cluster/lockstep/controls.ts'
@@ -67,7 +68,7 @@ const planMachines = async (request: ClusterRequest): Promise<readonly MachinePl
   }))
   const machines: MachinePlan[] = []
   for (const peer of peers) {
-    const spec = system.spec(peer, peers, options)
+    const spec = withSdkOutput(request).system.spec(peer, peers, options)
     requireSettings(peer.name, spec.settings)
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,

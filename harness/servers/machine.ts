@@ -36,6 +36,8 @@ export interface MachinePlan {
 export interface Machine {
   /** Starts the node. With another `argv`, it runs a command beside the node. */
   readonly job: JobSpec
+  /** The node's root folder, as a path for this process. */
+  readonly root: string
   /** The node's data folder, as a path for this process. */
   readonly dataFolder: string | undefined
   /** Returns the same folder as the node's processes reach it, as a path in the sandbox. @throws EnvironmentError */
@@ -233,6 +235,7 @@ export const createMachine = (
   const owner = { name: peer.name, folder: locateData(peer) }
   return {
     job: { node, argv: chooseArgv(plan), env, folder, owner },
+    root: supervisor.toHostPath(locateRoot(node)),
     dataFolder: data && supervisor.toHostPath(locateData(peer)),
     locateDisk: () => resolve(locateRoot(node), `./${requireDisk(plan, all)}`),
     boot: () => {

@@ -15,6 +15,8 @@ import { emptyFolder, type Machine, type MachinePlan, NO_DATA_FOLDER } from './m
 
 export interface NodeContext extends Lockstep {
   onLine(line: PrintedLine): void
+  /** Is called before each process starts. */
+  onStart(machine: Machine): void
   /** Reports an exit that schism has not asked for. */
   onExit(exit: Exit): void
 }
@@ -53,6 +55,7 @@ export class ServerNode implements StartingNode {
     if (this.job !== undefined) return
     const { supervisor, clock, giveUp } = this.context
     const begun = clock.now()
+    this.context.onStart(this.machine)
     this.machine.boot()
     this.exitCode = undefined
     this.firstLine = this.log.count

@@ -11,12 +11,13 @@
 //   no-write       serves 20 requests, and then everything but plain writes
 //   mute-n1        n0 is correct, and n1 ignores all clients
 //   crash          throws an uncaught TypeError at the 21st request
+//   assertion      reports a failed assertion at its first write, as an Antithesis SDK would
 //   garbage        answers every third read without a value
 //   garbage-code   answers every third read with an error whose code is a string
 //   print-garbage  prints a line that is not a message at the 21st request
 //
 // An argument that starts with "@" names a file that contains the mode, so that one command can change its behaviour.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 
 const [argument = 'correct'] = process.argv.slice(2)
@@ -50,6 +51,12 @@ const handlers = {
   },
 }
 
+const failAssertion = () => {
+  const kind = { assert_type: 'always', must_hit: true, hit: true, condition: false }
+  const line = JSON.stringify({ antithesis_assert: { message: 'nobody writes', ...kind } })
+  writeFileSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT, `${line}\n`)
+}
+
 /** @returns the fields of the answer; undefined for no answer */
 const answer = (body) => {
   if (body.type === 'init') return {}
@@ -63,6 +70,7 @@ const answer = (body) => {
     if (mode === 'crash') throw new TypeError('the log has a hole')
     if (mode === 'print-garbage') console.log('debug: here')
   }
+  if (mode === 'assertion' && body.type === 'write' && counts.writes++ === 0) failAssertion()
   return handlers[body.type](body)
 }
 

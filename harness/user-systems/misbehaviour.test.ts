@@ -40,6 +40,7 @@ test.each([
   ['no-write', 2, undefined],
   ['lose-writes', 1, expect.any(String)],
   ['crash', 1, 'crash'],
+  ['assertion', 1, 'assertion'],
   ['garbage', 1, 'malformed-answer'],
   ['garbage-code', 1, 'malformed-answer'],
   ['print-garbage', 1, 'protocol-error'],

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { FailedAssertion } from '../../../checkers/shared/fault-events.ts'
+import type { FailedAssertion, Observation } from '../../../checkers/shared/fault-events.ts'
 import { ASSERTIONS_FILE, type ExpectedAssertion } from '../../../results/assertions.ts'
 import { cleanText } from '../../foreign-text.ts'
 import type { RunningCluster } from '../cluster.ts'
@@ -28,8 +28,8 @@ export class AssertionLog {
   private readonly failed = new Map<string, Set<string>>()
   private failures = 0
   /** Failures that occurred while the history was not being watched. */
-  private pending: FailedAssertion[] = []
-  private observe: ((failure: FailedAssertion) => void) | undefined
+  private pending: Observation[] = []
+  private observe: ((failure: Observation) => void) | undefined
   private uptimeMs = (): number => 0
 
   /** Notes that an assertion exists, and that some run should reach it. */
@@ -68,6 +68,11 @@ export class AssertionLog {
     }
     if (this.observe === undefined) this.pending.push(failure)
     else this.observe(failure)
+  }
+
+  /** Records that a node's assertions could not be read, so that the run is not taken for valid. */
+  noteUnread(node: string, reason: string): void {
+    this.pending.push({ kind: 'unread-assertions', node, reason })
   }
 
   /** Forgets the run, so that the next one can reuse the cluster. */
@@ -115,7 +120,7 @@ export class AssertionLog {
     })
   }
 
-  private watch(observe: (failure: FailedAssertion) => void): void {
+  private watch(observe: (failure: Observation) => void): void {
     this.observe = observe
     for (const failure of this.pending.splice(0)) observe(failure)
   }

@@ -1,8 +1,8 @@
 /** The assertions of simulated nodes. All nodes share one process and one true clock, so invariants can span them. */
 import { isDeepStrictEqual } from 'node:util'
 import { defined } from '../../../results/defined.ts'
+import { type AssertionSink, createAssertions, formatDetails } from '../../node/assertions.ts'
 import type { Assertions, Invariants } from '../../plugin/assertions.ts'
-import { type AssertionSink, createAssertions, formatDetails } from './calls.ts'
 import type { AssertionLog } from './log.ts'
 
 type Key = string | number

@@ -7,6 +7,7 @@ import { monotonicMs } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
+import { withSdkOutput } from '../assertions/sdk-records.ts'
 import type { ClusterKind, ClusterRequest, RunningCluster } from '../cluster.ts'
 import { readVersions } from '../versions.ts'
 import { requireAbilities } from './abilities.ts'
@@ -100,9 +101,10 @@ export const startContainers = async (
   engine: Engine,
   info: EngineInfo,
   images: RunImages,
-  request: ClusterRequest,
+  asked: ClusterRequest,
   others: readonly OtherEngine[] = [],
 ): Promise<RunningCluster> => {
+  const request = withSdkOutput(asked)
   const { runId, signal } = request
   const labels = createRunLabels(runId)
   const { helpers = [] } = request.system

@@ -306,7 +306,10 @@ const putFiles = async (
 }
 
 /** Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing folders. */
-const putTexts = async (container: Container, texts: readonly OwnedText[]): Promise<void> => {
+export const putTexts = async (
+  container: Container,
+  texts: readonly OwnedText[],
+): Promise<void> => {
   const archive = pack()
   for (const { to, text, ...owned } of texts)
     archive.entry({ name: to.replace(/^\/+/, ''), ...owned }, text)

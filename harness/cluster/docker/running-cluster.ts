@@ -10,6 +10,7 @@ import { clusterMembership, restrictToMembers } from '../membership.ts'
 import { ContactedNodeTracker } from '../ready.ts'
 import { createContainerAccess, execInNode } from './access.ts'
 import type { Agent } from './agent.ts'
+import { ContainerAssertions } from './assertions.ts'
 import { createNodeClocks } from './clocks/clocks.ts'
 import { EngineContact } from './contact.ts'
 import { inspectNode } from './containers.ts'
@@ -77,7 +78,8 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
   const joined = new Set<string>()
   const exits = new ExitWatcher()
-  const processes = restrictToMembers(createProcesses(parts, exits), outside, system)
+  const assertions = request.hasAssertions ? new ContainerAssertions(parts.nodes) : undefined
+  const processes = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
@@ -107,9 +109,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
     logs: createNodeLogs(nodes),
     messages: createTcpMessages(peers),
     ...createMembership(parts, own, processes, outside, joined),
-    ...(system.upgrades === undefined
-      ? {}
-      : { versions: createNodeVersions(system.upgrades, parts, () => running) }),
+    ...(system.upgrades && { versions: createNodeVersions(system.upgrades, parts, () => running) }),
     uptimeMs: monotonicMs,
     sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
     exec: async (node, argv) => execInNode(findNode(containers, node), argv),
@@ -133,6 +133,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
             if (joined.size > 0) throw new EnvironmentError('the members have changed')
             await processes.kill(names)
             await processes.wipe(names)
+            await assertions?.clear()
             for (const name of names) outside.delete(name)
             synced = undefined
             begun = wallTime()
@@ -142,7 +143,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
       : {}),
     ...createTeardown(parts, nodes, clocks, contact),
   }
-  return running
+  return assertions?.attach(running) ?? running
 }
 
 const createClocks = (
@@ -206,8 +207,12 @@ const createTeardown = (
   }
 }
 
-const createProcesses = ({ hosts, nodes, tunnel }: ClusterParts, exits: ExitWatcher): Processes =>
-  closeForwardsOnStop(
+const createProcesses = (
+  { hosts, nodes, tunnel }: ClusterParts,
+  exits: ExitWatcher,
+  assertions: ContainerAssertions | undefined,
+): Processes => {
+  const processes = closeForwardsOnStop(
     joinProcesses(
       onHosts(hosts, nodes, (engine, agent, hostNodes) =>
         createNodeProcesses(engine, agent, hostNodes, exits),
@@ -216,6 +221,8 @@ const createProcesses = ({ hosts, nodes, tunnel }: ClusterParts, exits: ExitWatc
     nodes,
     tunnel,
   )
+  return assertions?.readBeforeStart(processes) ?? processes
+}
 
 const createOutputReaders = (
   nodes: readonly DockerNode[],

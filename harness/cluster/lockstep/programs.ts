@@ -1,6 +1,7 @@
 /** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../clock.ts'
+import { SDK_VARIABLE } from '../../node/sdk-writer.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterRequest, ContactMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../processes/host.ts'
@@ -32,6 +33,9 @@ export const lockstepProgramEnvironment = (
 
 const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
 
+/** The file is outside the node's data folder, so that disk faults do not affect it. */
+const locateSdkFile = (node: string): string => `/tmp/${node}.assertions.jsonl`
+
 const createCluster = (
   program: ProgramRun,
   lockstep: Lockstep,
@@ -44,7 +48,14 @@ const createCluster = (
     { ...request, seed: program.seed, locateData: locateInSandbox },
   )
   const sandbox = planProgramSandbox(program.argv)
-  const host = new LockstepHost(lockstep, sandbox, program.argv[0]!, names, faults.disks)
+  const host = new LockstepHost(
+    lockstep,
+    sandbox,
+    program.argv[0]!,
+    names,
+    faults.disks,
+    request.hasAssertions === true,
+  )
   const cluster = createProgramCluster(program, request, host)
   const processes = cluster.processes!
   const wipe: Processes['wipe'] = (wiped) => {
@@ -75,6 +86,7 @@ class LockstepHost implements ProgramHost {
     private readonly command: string,
     private readonly names: readonly string[],
     private readonly disks: LockstepDisks | undefined,
+    private readonly hasAssertions: boolean,
   ) {
     this.clock = lockstep.clock
     this.contact = lockstep.contact
@@ -97,6 +109,10 @@ class LockstepHost implements ProgramHost {
     return this.lockstep.supervisor.toHostPath(locateInSandbox(node))
   }
 
+  locateAssertions(node: string): string {
+    return this.lockstep.supervisor.toHostPath(locateSdkFile(node))
+  }
+
   start(node: string, listener: ProgramListener): ProgramProcess {
     const { argv, env, folder } = this.sandbox
     const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
@@ -112,7 +128,11 @@ class LockstepHost implements ProgramHost {
       {
         node: this.names.indexOf(node),
         argv,
-        env: { ...env, SCHISM_DATA: owner.folder },
+        env: {
+          ...env,
+          SCHISM_DATA: owner.folder,
+          ...(this.hasAssertions && { [SDK_VARIABLE]: locateSdkFile(node) }),
+        },
         folder,
         owner,
       },

@@ -56,6 +56,8 @@ export interface ProgramHost {
   setAlarm(ns: number, callback: () => void): () => void
   /** The folder in which a node may keep data across restarts, as a path for this process. */
   locateData(node: string): string
+  /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
+  locateAssertions(node: string): string
   start(node: string, listener: ProgramListener): ProgramProcess
   /** Kills the programs, and removes their data. */
   close(): Promise<void>

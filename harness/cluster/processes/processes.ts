@@ -14,6 +14,8 @@ import type { NodeConnection } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
+import { AssertionLog } from '../assertions/log.ts'
+import { readSdkFile } from '../assertions/sdk-records.ts'
 import type { ClusterRequest, NodeWatch, RunningCluster } from '../cluster.ts'
 import { createSimLinks, createSimTraffic } from '../sim/capabilities.ts'
 import type { ProgramHost } from './host.ts'
@@ -51,11 +53,12 @@ export const createProgramCluster = (
   program: ProgramRun,
   request: ClusterRequest,
   host: ProgramHost,
-): RunningCluster => new ProcessCluster(program, request, host).describe()
+): RunningCluster => new ProcessCluster(program, request, host).describeWithAssertions()
 
 class ProcessCluster {
   private readonly nodes: ReadonlyMap<string, ProgramNode>
   private readonly router: Router
+  private readonly assertions = new AssertionLog()
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private readonly conversations = new Set<NodeConnection>()
   /** For each node, a promise that resolves when its latest start has succeeded or failed. */
@@ -104,7 +107,18 @@ class ProcessCluster {
     return [...this.nodes.values()]
   }
 
-  describe(): RunningCluster {
+  describeWithAssertions(): RunningCluster {
+    return this.assertions.attach(this.describe(), () => {
+      for (const node of this.all) this.readAssertions(node)
+    })
+  }
+
+  private readAssertions({ name }: ProgramNode): void {
+    if (this.request.hasAssertions)
+      readSdkFile(this.assertions, name, this.host.locateAssertions(name))
+  }
+
+  private describe(): RunningCluster {
     const { router, host, request, listeners } = this
     const { clock, facts, contact } = host
     const refuse = (): never => {
@@ -204,6 +218,7 @@ class ProcessCluster {
   /** Starts a node unless it runs, and waits until it is ready. Never throws: a node that fails ends the run by itself. */
   private async start(node: ProgramNode): Promise<void> {
     if (node.pid !== undefined || this.failure !== undefined) return
+    this.readAssertions(node)
     node.start()
     this.router.log.addEvent(node.name, 'process starts')
     this.starts.set(node.name, this.initialize(node))

@@ -4,6 +4,7 @@ import { mkdtempSync } from 'node:fs'
 import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, realClock, wallTime } from '../../clock.ts'
+import { SDK_VARIABLE } from '../../node/sdk-writer.ts'
 import {
   countMemoryKills,
   isPaused,
@@ -29,7 +30,11 @@ export const realTimeProgramEnvironment = (program: ProgramRun): Environment => 
     origin: wallTime(),
     drive: (work) => work,
     up: async (request) =>
-      createProgramCluster(program, request, new RealTimeHost(program.argv, clock)),
+      createProgramCluster(
+        program,
+        request,
+        new RealTimeHost(program.argv, clock, request.hasAssertions === true),
+      ),
   }
 }
 
@@ -44,6 +49,7 @@ class RealTimeHost implements ProgramHost {
   constructor(
     private readonly argv: readonly string[],
     readonly clock: Clock,
+    private readonly hasAssertions: boolean,
   ) {}
 
   readLoad(): number {
@@ -54,8 +60,16 @@ class RealTimeHost implements ProgramHost {
     return join(this.folder, node)
   }
 
+  locateAssertions(node: string): string {
+    return join(this.folder, `${node}.assertions.jsonl`)
+  }
+
   start(node: string, listener: ProgramListener): ProgramProcess {
-    const child = spawnProgram(this.argv, { ...process.env, SCHISM_DATA: this.locateData(node) })
+    const child = spawnProgram(this.argv, {
+      ...process.env,
+      SCHISM_DATA: this.locateData(node),
+      ...(this.hasAssertions && { [SDK_VARIABLE]: this.locateAssertions(node) }),
+    })
     const memoryKills = countMemoryKills()
     // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
     child.stdin.on('error', () => {})

@@ -11,6 +11,7 @@ import { monotonicMs, realClock, wallTime } from '../../clock.ts'
 import { DefiniteError, messageOf, Refused, UsageError } from '../../errors.ts'
 import { Journal } from '../../node/journal.ts'
 import { refusal } from '../../node/message-errors.ts'
+import { createSdkAssertions } from '../../node/sdk-writer.ts'
 import type { Client, OpenClient } from '../../plugin/client.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { DataType } from '../../plugin/data-types.ts'
@@ -19,7 +20,6 @@ import type { OptionValues } from '../../plugin/options.ts'
 import type { Body, Message, Program, World } from '../../plugin/program.ts'
 import type { System } from '../../plugin/system.ts'
 import { random } from '../../random.ts'
-import { ignoredAssertions } from '../assertions/calls.ts'
 import { SimClients } from '../sim/clients.ts'
 import { SimDisk } from '../sim/disk.ts'
 
@@ -103,7 +103,7 @@ export class ReferenceNode {
       self,
       after,
       steady: monotonicMs,
-      assert: ignoredAssertions,
+      assert: createSdkAssertions(),
       nodes: this.members.map(({ name }) => name),
       storage: folder ? new Journal(folder) : new SimDisk().storage(setImmediate),
       send: (dest, body) => this.send({ src: self, dest, body }),

@@ -3,10 +3,10 @@
  * one run of the program. A pause defers them until the node resumes, and a kill discards them.
  */
 import { UsageError } from '../../errors.ts'
+import { ignoredAssertions } from '../../node/assertions.ts'
 import type { Skew } from '../../plugin/capabilities/clocks.ts'
 import type { Body, Message, Program, StartProgram, World } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
-import { ignoredAssertions } from '../assertions/calls.ts'
 import type { SimulatedAssertions } from '../assertions/simulated.ts'
 import type { MessageLog } from '../message-log.ts'
 import { SimDisk } from './disk.ts'

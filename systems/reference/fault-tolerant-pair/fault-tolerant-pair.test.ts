@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { ignoredAssertions } from '../../../harness/cluster/assertions/calls.ts'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Body } from '../../../harness/index.ts'
+import { ignoredAssertions } from '../../../harness/node/assertions.ts'
 import {
   drawRun,
   huntFactory,

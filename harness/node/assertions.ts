@@ -1,5 +1,5 @@
 /** Implements `World.assert`. It draws no random numbers and sets no timers, so it cannot change a run. */
-import type { Assertions, Invariants } from '../../plugin/assertions.ts'
+import type { Assertions, Invariants } from '../plugin/assertions.ts'
 
 /** Receives the results of one node's assertions. */
 export interface AssertionSink {
@@ -48,6 +48,6 @@ export const formatDetails = (details: unknown): string | undefined => {
     const text = JSON.stringify(details)
     return text === 'null' || text === '{}' ? undefined : text
   } catch {
-    return '(not JSON)'
+    return '"not JSON"'
   }
 }
