@@ -65,6 +65,8 @@ describe('messages', () => {
   test('that are held arrive exactly once, when they are released', async () => {
     const { arrived, network } = await arrivals((one) => one.shape(link, { kind: 'hold' }), 50)
     expect(arrived).toEqual([])
+    // A partition with `hold` has no evidence without this count.
+    expect(network.counts('hold')[0]!.touched).toBeGreaterThan(0)
     network.clear('hold')
     expect(arrived).toHaveLength(50)
     network.clear('hold')

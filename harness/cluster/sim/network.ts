@@ -126,7 +126,7 @@ export class SimNetwork {
       for (const at of times) for (let copy = this.copies(one); copy > 0; copy--) copies.push(at)
       return copies
         .filter(() => !this.isCut(one.src, one.dest) && !this.isLost(one))
-        .filter(() => this.findShaping('hold', one) === undefined)
+        .filter(() => !this.isHeld(one))
         .map((at) => at + this.travelNs(one, at, bits))
     }
     const replies: EchoReply[] = []
@@ -212,8 +212,14 @@ export class SimNetwork {
 
   /** Delivers a message, unless its link holds messages. */
   private deliverOrHold(message: Message, sentAt: number): void {
-    if (this.findShaping('hold', message) === undefined) this.arrive(message, sentAt)
-    else this.shaped.get('hold')!.held.push([message, sentAt])
+    if (this.isHeld(message)) this.shaped.get('hold')!.held.push([message, sentAt])
+    else this.arrive(message, sentAt)
+  }
+
+  private isHeld(message: Message): boolean {
+    const hold = this.findShaping('hold', message)
+    if (hold !== undefined) hold.on.touched++
+    return hold !== undefined
   }
 
   private arrive(message: Message, sentAt: number): void {
