@@ -37,6 +37,19 @@ export const trigger = z.union([
         role: z.string().exactOptional(),
         ...triggerTiming,
       }),
+      /** A node sends a message, or has handled one, for the nth time (default 1). The other fields select the messages that count. */
+      z.strictObject({
+        on: z.enum(['send', 'receive']),
+        type: z.string().min(1).exactOptional(),
+        /** Between nodes only: the process has not sent (or received) this type for half a second, or ever. */
+        rare: z.literal(true).exactOptional(),
+        /** The node sends while a sync is in progress, or the received message has caused unsynced writes. */
+        unsynced: z.literal(true).exactOptional(),
+        nth: count.exactOptional(),
+        node: z.string().exactOptional(),
+        role: z.string().exactOptional(),
+        ...triggerTiming,
+      }),
       /** Another episode, given by its name or its index (from 0), was installed or healed. */
       z.strictObject({
         on: z.enum(['installed', 'healed']),
@@ -46,10 +59,25 @@ export const trigger = z.union([
         ...triggerTiming,
       }),
     ],
-    { error: 'expected one of leader-change, log, installed, healed' },
+    { error: 'expected one of leader-change, log, send, receive, installed, healed' },
   ),
 ])
 export type Trigger = z.infer<typeof trigger>
+export type MessageTrigger = Extract<Trigger, { on: 'send' | 'receive' }>
+
+/** Names the event, as in `the receipt of a rare message by n1 with unsynced writes`. */
+export const describeMessageTrigger = (wanted: MessageTrigger): string =>
+  [
+    wanted.on === 'send' ? 'the sending of' : 'the receipt of',
+    wanted.nth === undefined ? 'a' : undefined,
+    wanted.rare && 'rare',
+    wanted.type,
+    wanted.nth === undefined ? 'message' : `message number ${wanted.nth}`,
+    (wanted.node ?? wanted.role) && `by ${wanted.node ?? wanted.role}`,
+    wanted.unsynced && 'with unsynced writes',
+  ]
+    .filter(Boolean)
+    .join(' ')
 
 /** One planned fault. It begins at `at` (seconds from the start of the main phase) or on the trigger `when`. */
 export const plannedEpisode = z
@@ -62,8 +90,21 @@ export const plannedEpisode = z
     for: z.number().positive(),
     /** A trigger that ends the episode early. It counts only events after the fault was injected. */
     until: trigger.exactOptional(),
+    /**
+     * Aims the fault at an event. It then begins at the first such event after `at`, and still ends at `at` + `for`. The plan may
+     * target `$node`, where the event happened, and `$peer`, the other end of its message.
+     */
+    aim: trigger.exactOptional(),
+    /** The maximum duration of an aimed fault, in seconds from its injection. */
+    lasts: z.number().positive().exactOptional(),
     fault: z.string(),
     plan: json,
+  })
+  .refine(({ at, aim }) => aim === undefined || at !== undefined, {
+    error: 'found "aim" without "at": expected the time (s) from which to wait for the event',
+  })
+  .refine(({ aim, lasts }) => lasts === undefined || aim !== undefined, {
+    error: 'found "lasts" without "aim": expected only "for"',
   })
   .refine(({ at, when }) => (at === undefined) !== (when === undefined), {
     error: 'expected exactly one of "at" (s) and "when" (a trigger)',
@@ -104,6 +145,17 @@ const evidence: z.ZodType<Evidence> = z.object({
   changesNothing: z.literal(true).exactOptional(),
 })
 
+/** The event that has fired a trigger, as far as it is known. */
+const firedTrigger = z.object({
+  node: z.string().exactOptional(),
+  peer: z.string().exactOptional(),
+  /** The type of the message. */
+  type: z.string().exactOptional(),
+  /** The number of unsynced writes. */
+  unsynced: z.number().exactOptional(),
+})
+export type FiredTrigger = z.infer<typeof firedTrigger>
+
 const common = {
   /** The episode's index in the planned schedule, from 0. */
   episode: z.number().int().nonnegative(),
@@ -120,6 +172,8 @@ export const executedEpisode = z.union([
     for: z.number(),
     /** The fault's settings, with roles such as `leader` replaced by node names. */
     plan: json,
+    /** The event that an aimed fault has hit. */
+    event: firedTrigger.exactOptional(),
     targets: z.array(z.string()),
     done: json,
     installMs: z.number(),
@@ -143,12 +197,16 @@ export const executedSchedule = z.object({
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
 
-/** A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted. */
+/**
+ * A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted.
+ * Aimed episodes stay as they were planned, because a rounded time would miss the event.
+ */
 export const toReplaySchedule = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
   system,
   episodes: executed.flatMap((episode) => {
     if ('skipped' in episode || !episode.evidence.held) return []
     const { at, fault, plan, planned } = episode
+    if (planned.aim !== undefined) return [planned]
     // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
     const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100)
     const name = planned.name === undefined ? {} : { name: planned.name }

@@ -130,7 +130,7 @@ describe('schism exits with 254 and a one-line error when given', () => {
     [
       'a trigger that is none',
       ['test', 'etcd', '--plan', moon],
-      /moon\.json: episodes\.0\.when\.on: expected one of leader-change, log, installed, healed/,
+      /moon\.json: episodes\.0\.when\.on: expected one of leader-change, log, send, receive, installed, healed/,
     ],
     [
       'a model nobody knows',

@@ -24,6 +24,7 @@ import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.
 import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
 import { hasPossiblePlan, listRequiredAbilities } from '../schedule/generate.ts'
 import { buildTopology } from '../schedule/topology.ts'
+import { generateEventSchedule } from './event-schedules.ts'
 import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts'
 import {
   generateHuntSchedule,
@@ -49,6 +50,9 @@ export interface Hunt
 }
 
 const MAX_FAULTS = 4
+
+/** The share of the simulation's overlapping schedules that also get faults aimed at messages. */
+const AIMED_SHARE = 0.5
 
 const SMALLER = 3
 /** Operations per second of smaller runs. */
@@ -136,7 +140,8 @@ const drawFaults = (
   // Do not rename the label: existing seeds would then give different runs.
   const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
   // Overlapping schedules choose their own faults from all possible ones.
-  const all = hunt.faults === undefined && typeof kind === 'string' && kind !== 'turns'
+  const overlaps = typeof kind === 'string' && kind !== 'turns'
+  const all = hunt.faults === undefined && overlaps
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
     .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
@@ -144,7 +149,7 @@ const drawFaults = (
   const isProgram = testsProgram(hunt)
   const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
   if (plain) return { schedule: plain, lenientFaults: true }
-  const drawn = generateHuntSchedule({
+  const request = {
     kind,
     faults: new Map(possible),
     templates: catalog.templates,
@@ -155,7 +160,9 @@ const drawFaults = (
     }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
-  })
+  }
+  const isAimed = !isReal && overlaps && chance.fork('aim').float() < AIMED_SHARE
+  const drawn = (isAimed && generateEventSchedule(request)) || generateHuntSchedule(request)
   return {
     schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
     // Tolerate faults that have no effect, because overlapping faults may cancel each other.

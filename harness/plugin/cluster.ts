@@ -5,6 +5,7 @@ import type { Clocks } from './capabilities/clocks.ts'
 import type { Disks } from './capabilities/disks.ts'
 import type { Logs } from './capabilities/logs.ts'
 import type { Membership } from './capabilities/membership.ts'
+import type { MessageEvents } from './capabilities/message-events.ts'
 import type { Messages } from './capabilities/messages.ts'
 import type { Network } from './capabilities/network.ts'
 import type { Processes } from './capabilities/processes.ts'
@@ -45,6 +46,7 @@ export interface Cluster {
   readonly spareDisks?: number
   readonly versions?: Versions
   readonly logs?: Logs
+  readonly messageEvents?: MessageEvents
   /** Client connections to nodes of a reference system. */
   readonly messages?: Messages
   /** Absent if every program on this machine reaches the nodes directly. */

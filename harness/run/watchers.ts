@@ -5,7 +5,7 @@ import { EnvironmentError } from '../errors.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Recorder } from '../recorder.ts'
-import { type Triggers, waitsForLogs } from '../schedule/triggers.ts'
+import { type Triggers, waitsFor } from '../schedule/triggers.ts'
 
 /** Interval for asking the system for its leader; ms. */
 const LEADERS_MS = 250
@@ -21,16 +21,28 @@ export interface WatchContext {
   readonly signal: AbortSignal
 }
 
-/** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */
-export const followLogs = async (
-  { logs }: Cluster,
+/** Passes the nodes' output and messages to the triggers that wait for them. @returns a function that stops it */
+export const followNodes = async (
+  { logs, messageEvents }: Cluster,
   schedule: RunRecord['schedule'],
   triggers: Triggers,
 ): Promise<() => void> => {
-  if (!waitsForLogs(schedule)) return () => {}
-  if (logs === undefined)
-    throw new EnvironmentError('triggers on log lines do not work on this kind of cluster')
-  return logs.follow((line) => triggers.handleLine(line))
+  const stops: (() => void)[] = []
+  if (waitsFor(schedule, 'send', 'receive')) {
+    if (messageEvents === undefined)
+      throw new EnvironmentError(
+        'triggers on messages need --cluster sim; elsewhere, use a trigger on a log line or the fault crash-at-call',
+      )
+    stops.push(messageEvents.follow((event) => triggers.handleMessage(event)))
+  }
+  if (waitsFor(schedule, 'log')) {
+    if (logs === undefined)
+      throw new EnvironmentError('triggers on log lines do not work on this kind of cluster')
+    stops.push(await logs.follow((line) => triggers.handleLine(line)))
+  }
+  return () => {
+    for (const stop of stops) stop()
+  }
 }
 
 /** Records every change of leader. */

@@ -9,6 +9,7 @@ import { findPatternProblem } from '../patterns.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { suggestion } from '../suggestion.ts'
+import { EVENT_NODE, EVENT_PEER, fillEventNodes, mentions } from './aim.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import {
   earliestStarts,
@@ -38,12 +39,33 @@ export const checkSchedule = (
     const where = `${source}: episodes.${place}`
     checkTrigger(`${where}.when`, episode.when, schedule.episodes, context)
     checkTrigger(`${where}.until`, episode.until, schedule.episodes, context)
-    return { ...episode, plan: checkPlan(where, episode, context) }
+    checkTrigger(`${where}.aim`, episode.aim, schedule.episodes, context)
+    return { ...episode, plan: checkEpisodePlan(where, episode, context) }
   })
   checkUniqueNames(source, episodes)
   checkTimes(source, episodes, schedule.quiet ?? [], context)
   checkOverlaps(source, episodes)
   return { ...schedule, episodes }
+}
+
+/** Like `checkPlan`. A plan that targets the nodes of its event is checked with example nodes, and keeps its placeholders. */
+const checkEpisodePlan = (
+  where: string,
+  episode: PlannedEpisode,
+  context: ScheduleContext,
+): PlannedEpisode['plan'] => {
+  const { plan, aim } = episode
+  const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) => mentions(plan, placeholder))
+  if (used.length === 0) return checkPlan(where, episode, context)
+  const on = aim !== undefined && 'on' in aim ? aim.on : ''
+  const kinds = ['send', 'receive', ...(used.includes(EVENT_PEER) ? [] : ['log', 'leader-change'])]
+  if (!kinds.includes(on))
+    throw new UsageError(
+      `${where}.plan: found ${used.at(-1)}: expected an "aim" on ${kinds.join(' or ')}`,
+    )
+  const [node = '', peer = node] = context.topology.members.map(({ name }) => name)
+  checkPlan(where, { ...episode, plan: fillEventNodes(plan, { node, peer }) }, context)
+  return plan
 }
 
 /** Returns the plan as its fault parses it. @throws UsageError that begins with `where` */
@@ -84,9 +106,11 @@ const checkTrigger = (
   if (trigger.on === 'leader-change' && !topology.hasPrimaries)
     refuse('.on: this system does not report its leader, so `leader-change` cannot be a trigger')
   if (trigger.on === 'log') {
-    const { pattern, node, role } = trigger
-    const problem = findPatternProblem(pattern)
+    const problem = findPatternProblem(trigger.pattern)
     if (problem !== undefined) refuse(`.pattern: ${problem}`)
+  }
+  if ('node' in trigger || 'role' in trigger) {
+    const { node, role } = trigger
     const { members } = topology
     const unknown = [
       ...(node === undefined || members.some(({ name }) => name === node) ? [] : [node]),

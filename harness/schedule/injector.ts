@@ -7,9 +7,10 @@
  */
 import { setMaxListeners } from 'node:events'
 import { pluralize } from '../../checkers/shared/format.ts'
-import type { ExecutedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
+import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
 import { EnvironmentError, FaultWithoutEffect } from '../errors.ts'
+import { EVENT_PEER, mentions } from './aim.ts'
 import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
 import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
@@ -41,6 +42,8 @@ export class Injector {
   private readonly ends: readonly Deferred[]
   /** Episodes whose trigger has fired. */
   private readonly triggered = new Set<number>()
+  /** The events that aimed episodes have hit. */
+  private readonly events = new Map<number, FiredTrigger>()
   private readonly start: number
 
   /** All times in the schedule count from the moment when the injector is created. */
@@ -108,7 +111,8 @@ export class Injector {
   private willBegin(number: number): boolean {
     if (this.performer.hasBegun(number)) return true
     if (this.performer.isOver(number)) return false
-    const { when } = this.episode(number)
+    const { when, aim } = this.episode(number)
+    if (aim !== undefined) return this.events.has(number)
     if (when === undefined || this.triggered.has(number)) return true
     const awaited = findAwaitedEpisode(when, this.options.schedule.episodes)
     return awaited !== undefined && this.willBegin(awaited)
@@ -163,7 +167,7 @@ export class Injector {
     let failure: string | undefined
     for (const number of chain) {
       if (signal.aborted) break
-      const next = await performer.inject(number)
+      const next = await performer.inject(number, this.events.get(number))
       if (active !== undefined) {
         performer.recordReplacement(active, next)
         this.ends[active.number]!.resolve()
@@ -195,16 +199,48 @@ export class Injector {
 
   /** Waits for the start of an episode. @returns whether it should start */
   private async waitForStart(number: number, signal: AbortSignal): Promise<boolean> {
-    const { at, when } = this.episode(number)
+    const { at, when, aim } = this.episode(number)
     if (at !== undefined) {
       await this.sleepUntil(this.start + seconds(at), signal)
       await Promise.all(this.plannedBefore(at).map((other) => this.ends[other]!.promise))
     }
+    if (aim !== undefined && !signal.aborted) return this.waitForAim(number, aim, signal)
     if (when === undefined) return !signal.aborted
     if (!(await this.waitForTrigger(number, when, signal))) return false
     await this.sleepUntil(this.options.clock.now() + seconds(when.plus ?? 0), signal)
     await this.sleepUntil(this.endOfQuiet(), signal)
     return !signal.aborted
+  }
+
+  /** Waits for the event of an aimed episode, at most until the episode's planned end. @returns whether it should start */
+  private async waitForAim(number: number, aim: Trigger, signal: AbortSignal): Promise<boolean> {
+    const { clock, triggers, cluster } = this.options
+    const { at = 0, for: length, plan } = this.episode(number)
+    const withinS = Math.min(length - (aim.plus ?? 0), aim.within ?? length)
+    const late = new AbortController()
+    const leftNs = this.start + seconds(at + withinS) - clock.now()
+    if (leftNs <= 0) late.abort()
+    const cancel = clock.after(Math.max(0, leftNs), () => late.abort())
+    const event = await triggers.waitFor(aim, cluster.nodes, AbortSignal.any([signal, late.signal]))
+    cancel()
+    if (event === undefined) {
+      if (!signal.aborted)
+        this.recordSkipped(number, `${describeTrigger(aim)} did not happen in time`)
+      return false
+    }
+    if (mentions(plan, EVENT_PEER) && !(await this.isRunningNode(event.peer))) {
+      this.recordSkipped(number, `the other end of the message, ${event.peer}, is no running node`)
+      return false
+    }
+    this.events.set(number, event)
+    await this.sleepUntil(clock.now() + seconds(aim.plus ?? 0), signal)
+    return !signal.aborted
+  }
+
+  private async isRunningNode(name = ''): Promise<boolean> {
+    const { nodes, processes } = this.options.cluster
+    if (!nodes.some((node) => node.name === name)) return false
+    return (await processes?.state(name))?.state !== 'gone'
   }
 
   /** Episodes that are planned to end before a time, s. */
@@ -249,7 +285,8 @@ export class Injector {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, triggers, cluster } = this.options
-    const { for: length, until } = this.episode(number)
+    const { at = 0, for: length, until, aim, lasts = length } = this.episode(number)
+    const latest = aim === undefined ? Number.POSITIVE_INFINITY : this.start + seconds(at + length)
     const over = new AbortController()
     const either = AbortSignal.any([signal, over.signal])
     const early = async (trigger: Trigger): Promise<void> => {
@@ -258,7 +295,8 @@ export class Injector {
       over.abort()
     }
     const ending = until === undefined ? undefined : early(until)
-    await this.sleepUntil(Math.min(startedAt + seconds(length), this.nextQuiet(startedAt)), either)
+    const due = Math.min(startedAt + seconds(lasts), latest, this.nextQuiet(startedAt))
+    await this.sleepUntil(due, either)
     over.abort()
     await ending
   }

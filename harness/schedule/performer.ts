@@ -4,14 +4,21 @@
  */
 import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
-import type { ExecutedEpisode, PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import type {
+  ExecutedEpisode,
+  FiredTrigger,
+  PlannedEpisode,
+  Schedule,
+} from '../../results/schedule.ts'
 import { type Clock, milliseconds, sleep, withDeadline } from '../clock.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault, Injection } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Recorder } from '../recorder.ts'
+import { fillEventNodes } from './aim.ts'
 import { roundSeconds } from './times.ts'
+import { describeFiredTrigger } from './triggers.ts'
 
 /** Default deadlines for each step of a fault, ms. */
 export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
@@ -47,6 +54,8 @@ export interface ActiveEpisode {
   readonly startedAt: number
   /** Absent if the injection failed, for example because no target was found. */
   readonly injection?: Injection
+  /** The event that an aimed fault has hit. */
+  readonly event?: FiredTrigger
   readonly installMs: number
   readonly evidence: Evidence
 }
@@ -84,9 +93,10 @@ export class EpisodeRunner {
   }
 
   /** Injects an episode and verifies that it took effect. Never throws because of the fault. */
-  async inject(number: number): Promise<ActiveEpisode> {
+  async inject(number: number, event?: FiredTrigger): Promise<ActiveEpisode> {
     const { clock, recorder, random } = this.options
-    const { fault: name, plan } = this.episode(number)
+    const { fault: name, plan: planned, aim } = this.episode(number)
+    const plan = event === undefined ? planned : fillEventNodes(planned, event)
     const fault = this.options.faults.get(name)!
     const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
     recorder.recordFault(name, 'invoke', {
@@ -111,6 +121,10 @@ export class EpisodeRunner {
     } catch (error) {
       evidence = { held: false, summary: messageOf(error) }
     }
+    if (aim !== undefined && event !== undefined) {
+      const summary = `aimed at: ${describeFiredTrigger(aim, event)}; ${evidence.summary}`
+      evidence = { ...evidence, summary }
+    }
     const installMs = toMs((installed ?? clock.now()) - startedAt)
     const { targets, done } = injection ?? NO_INJECTION
     const observeMs = toMs(clock.now() - (installed ?? clock.now()))
@@ -123,7 +137,7 @@ export class EpisodeRunner {
     return {
       number,
       startedAt,
-      ...(injection === undefined ? {} : { injection }),
+      ...defined({ injection, event }),
       installMs,
       evidence,
     }
@@ -223,7 +237,7 @@ export class EpisodeRunner {
     evidence: Evidence,
   ): void {
     const { clock, recorder, faults } = this.options
-    const { number, startedAt, injection = NO_INJECTION, installMs } = active
+    const { number, startedAt, injection = NO_INJECTION, installMs, event } = active
     const { targets, done } = injection
     const planned = this.episode(number)
     const { fault } = planned
@@ -243,7 +257,8 @@ export class EpisodeRunner {
       planned,
       at,
       for: roundSeconds(roundSeconds((begun - this.start) / 1e9) - at),
-      plan: resolvePlan(planned.plan, injection, faults.get(fault)!),
+      plan: resolvePlan(fillEventNodes(planned.plan, event ?? {}), injection, faults.get(fault)!),
+      ...defined({ event }),
       targets: [...targets],
       done,
       installMs,

@@ -190,7 +190,7 @@ describe('a schedule from a file', () => {
     [
       'an unknown trigger',
       { episodes: [waiting({ on: 'full-moon' })] },
-      /when\.on: expected one of leader-change, log, installed, healed/,
+      /when\.on: expected one of leader-change, log, send, receive, installed, healed/,
     ],
     [
       'a trigger of the wrong shape',

@@ -36,9 +36,9 @@ export const earliestStarts = (
     if (before !== undefined) {
       start = startOf(before)
       // An episode with `until` may end early, so its heal can come as soon as it starts.
-      const { for: length, until } = episodes[before]!
+      const { for: length, until, lasts } = episodes[before]!
       const healed = when !== undefined && 'on' in when && when.on === 'healed'
-      if (start !== undefined && healed && until === undefined) start += length
+      if (start !== undefined && healed && (until ?? lasts) === undefined) start += length
     }
     const found = start === undefined ? undefined : start + (when?.plus ?? 0)
     known.set(place, found)
@@ -58,7 +58,7 @@ export const startsWhenPreviousEnds = (
 ): boolean => {
   const next = episodes[place]!
   const last = episodes[before]!
-  if (next.fault !== last.fault) return false
+  if (next.fault !== last.fault || (next.aim ?? last.aim) !== undefined) return false
   if (next.at !== undefined) {
     if (last.at === undefined || last.until !== undefined) return false
     const end = last.at + last.for

@@ -1,24 +1,37 @@
 /**
- * Detects the events that episodes wait for, in the run's history and in the nodes' output. A wait counts only events
- * after its start. Handling a client operation costs one comparison, because there are thousands a second.
+ * Detects the events that episodes wait for, in the run's history and in the nodes' output and messages. A wait counts only
+ * events after its start. Handling a client operation costs one comparison, because there are thousands a second.
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
+import { pluralize } from '../../checkers/shared/format.ts'
+import {
+  describeMessageTrigger,
+  type FiredTrigger,
+  type MessageTrigger,
+  type PlannedEpisode,
+  type Schedule,
+  type Trigger,
+} from '../../results/schedule.ts'
 import { compilePattern } from '../patterns.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
+import type { MessageEvent } from '../plugin/capabilities/message-events.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import { belongsTo } from './targets.ts'
 import { findAwaitedEpisode } from './times.ts'
 
 /** Callbacks of a waiting episode. */
 interface Wait {
-  readonly leaderChange?: () => void
+  readonly leaderChange?: (leader: string) => void
+  /** @returns whether the trigger has fired */
+  readonly message?: (event: MessageEvent) => boolean
   readonly printed?: (line: PrintedLine) => void
   /** Called when an episode was installed or healed. */
   readonly episode?: (phase: 'installed' | 'healed', number: number) => void
 }
+
+type OnFired = (event?: FiredTrigger) => void
 
 export class Triggers {
   private oks = 0
@@ -44,51 +57,63 @@ export class Triggers {
     for (const { printed } of this.waits) printed?.(line)
   }
 
+  /** Handles a message that a node has sent or received. @returns whether a trigger has fired */
+  handleMessage(event: MessageEvent): boolean {
+    let hasFired = false
+    for (const { message } of this.waits) if (message?.(event)) hasFired = true
+    return hasFired
+  }
+
   /**
-   * Waits for a trigger from now on. Resolves with true when it fires, with false if the signal aborts first. `nodes`
+   * Waits for a trigger from now on. Resolves with the event when it fires, with undefined if the signal aborts first. `nodes`
    * are all nodes of the cluster.
    */
   async waitFor(
     trigger: Trigger,
     nodes: readonly ClusterNode[],
     signal: AbortSignal,
-  ): Promise<boolean> {
-    if (signal.aborted) return false
+  ): Promise<FiredTrigger | undefined> {
+    if (signal.aborted) return undefined
     return new Promise((resolve) => {
       let forget = (): void => {}
-      const end = (onFired: boolean): void => {
+      const end = (event: FiredTrigger | undefined): void => {
         forget()
         signal.removeEventListener('abort', missed)
-        resolve(onFired)
+        resolve(event)
       }
-      const missed = (): void => end(false)
+      const missed = (): void => end(undefined)
       signal.addEventListener('abort', missed)
-      forget = this.addWait(trigger, nodes, () => end(true))
+      forget = this.addWait(trigger, nodes, (event = {}) => end(event))
     })
   }
 
   /** Registers a callback for a trigger. @returns a function that cancels the wait */
-  private addWait(
-    trigger: Trigger,
-    nodes: readonly ClusterNode[],
-    onFired: () => void,
-  ): () => void {
+  private addWait(trigger: Trigger, nodes: readonly ClusterNode[], onFired: OnFired): () => void {
     if ('after' in trigger) return this.waitForOks(this.oks + trigger.after.ok, onFired)
     switch (trigger.on) {
       case 'leader-change': {
         const heard = nth(trigger.nth, onFired)
-        return this.add({ leaderChange: heard })
+        return this.add({ leaderChange: (node) => heard({ node }) })
       }
       case 'log': {
-        const { pattern, node, role } = trigger
-        const expression = compilePattern(pattern)
+        const expression = compilePattern(trigger.pattern)
         const heard = nth(trigger.nth, onFired)
-        const names = nodes
-          .filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role))
-          .map(({ name }) => name)
+        const names = selectNodes(trigger, nodes)
         return this.add({
-          printed: (line) => {
-            if (names.includes(line.node) && expression.test(line.text)) heard()
+          printed: ({ node, text }) => {
+            if (names.includes(node) && expression.test(text)) heard({ node })
+          },
+        })
+      }
+      case 'send':
+      case 'receive': {
+        const heard = nth(trigger.nth, onFired)
+        const names = selectNodes(trigger, nodes)
+        return this.add({
+          message: (event) => {
+            if (!matchesMessage(trigger, event) || !names.includes(event.node)) return false
+            const { node, peer, type, unsynced } = event
+            return heard({ node, peer, type, unsynced })
           },
         })
       }
@@ -135,8 +160,9 @@ export class Triggers {
     if (value.kind !== 'primaries' || value.primaries.length === 0) return
     const before = this.leaders
     this.leaders = value.primaries
-    if (before === undefined || value.primaries.every((name) => before.includes(name))) return
-    for (const { leaderChange } of [...this.waits]) leaderChange?.()
+    const leader = before && value.primaries.find((name) => !before.includes(name))
+    if (leader === undefined) return
+    for (const { leaderChange } of [...this.waits]) leaderChange?.(leader)
   }
 
   private handleFaultRecord(value: FaultRecord): void {
@@ -147,19 +173,44 @@ export class Triggers {
   }
 }
 
-/** Returns a function that counts its calls, and runs the callback on call number `wanted` (default 1). */
-const nth = (wanted: number | undefined, onFired: () => void): (() => void) => {
+/** Returns a function that counts its calls. On call number `wanted` (default 1), it runs the callback and returns true. */
+const nth = (wanted: number | undefined, onFired: OnFired): ((event: FiredTrigger) => boolean) => {
   let seen = 0
-  return () => {
-    if (++seen === (wanted ?? 1)) onFired()
+  return (event) => {
+    const isDue = ++seen === (wanted ?? 1)
+    if (isDue) onFired(event)
+    return isDue
   }
 }
 
-/** Whether an episode waits for a log line. */
-export const waitsForLogs = ({ episodes }: Schedule): boolean =>
-  episodes.some(({ when, until }) =>
-    [when, until].some((one) => one !== undefined && 'on' in one && one.on === 'log'),
+const selectNodes = (
+  { node, role }: { readonly node?: string; readonly role?: string },
+  nodes: readonly ClusterNode[],
+): readonly string[] =>
+  nodes
+    .filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role))
+    .map(({ name }) => name)
+
+const matchesMessage = (wanted: MessageTrigger, event: MessageEvent): boolean =>
+  wanted.on === event.on &&
+  (wanted.type === undefined || wanted.type === event.type) &&
+  (wanted.rare === undefined || event.isRare) &&
+  (wanted.unsynced === undefined || event.unsynced > 0)
+
+/** Whether an episode waits for one of these kinds of event. */
+export const waitsFor = ({ episodes }: Schedule, ...kinds: readonly string[]): boolean =>
+  episodes.some(({ when, until, aim }) =>
+    [when, until, aim].some((one) => one !== undefined && 'on' in one && kinds.includes(one.on)),
   )
+
+/** Describes the event that an aimed fault has hit, as in `n1 received vote from n2 (2 unsynced writes)`. */
+export const describeFiredTrigger = (trigger: Trigger, event: FiredTrigger): string => {
+  const { node, peer, type, unsynced = 0 } = event
+  if (type === undefined) return `${describeTrigger(trigger)}${node ? ` (${node})` : ''}`
+  const action =
+    'on' in trigger && trigger.on === 'send' ? `sent ${type} to` : `received ${type} from`
+  return `${node} ${action} ${peer}${unsynced === 0 ? '' : ` (${pluralize(unsynced, 'unsynced write')})`}`
+}
 
 /** Describes a trigger. */
 export const describeTrigger = (trigger: Trigger): string => {
@@ -171,6 +222,9 @@ export const describeTrigger = (trigger: Trigger): string => {
       const source = trigger.node ?? trigger.role
       return `a log line /${trigger.pattern}/${source === undefined ? '' : ` on ${source}`}`
     }
+    case 'send':
+    case 'receive':
+      return describeMessageTrigger(trigger)
     case 'installed':
     case 'healed':
       return `episode ${trigger.episode} ${trigger.on}`

@@ -1,7 +1,7 @@
 /** Describes a run's configuration for the page: its fault schedule, settings and environment. */
 
 import type { RunRecord } from '../run.ts'
-import type { Trigger } from '../schedule.ts'
+import { describeMessageTrigger, type PlannedEpisode, type Trigger } from '../schedule.ts'
 import { describeSystem } from './findings.ts'
 import { formatCount, formatValue, pluralize, printableLine } from './text.ts'
 
@@ -27,13 +27,13 @@ export const buildPlanView = (run: RunRecord | undefined) => {
       heads: ['#', 'name', 'begins', 'lasts', 'fault', 'plan'],
       rows: episodes
         .slice(0, EPISODES_MAX)
-        .map(({ name = '', at, when, for: lasts, until, fault, plan }, place) => [
+        .map((episode, place) => [
           String(place + 1),
-          printableLine(name, 60),
-          at === undefined ? (when ? `when ${describeTrigger(when)}` : '') : `${at} s`,
-          until === undefined ? `${lasts} s` : `${lasts} s, or until ${describeTrigger(until)}`,
-          printableLine(fault, 60),
-          formatValue(plan, 200),
+          printableLine(episode.name ?? '', 60),
+          describeStart(episode),
+          describeLength(episode),
+          printableLine(episode.fault, 60),
+          formatValue(episode.plan, 200),
         ]),
     },
     /** Notes below the table: omitted episodes, fault-free periods and planned client calls. */
@@ -43,6 +43,18 @@ export const buildPlanView = (run: RunRecord | undefined) => {
       ...(calls.length === 0 ? [] : [`clients make ${pluralize(calls.length, 'planned call')}`]),
     ],
   }
+}
+
+const describeStart = ({ at, when, aim }: PlannedEpisode): string => {
+  if (aim !== undefined) return `after ${at} s, when ${describeTrigger(aim)}`
+  return when === undefined ? `${at} s` : `when ${describeTrigger(when)}`
+}
+
+const describeLength = ({ at = 0, for: length, until, aim, lasts }: PlannedEpisode): string => {
+  const end = `until ${Number((at + length).toFixed(4))} s`
+  const aimed = lasts === undefined ? end : `${lasts} s, at most ${end}`
+  const planned = aim === undefined ? `${length} s` : aimed
+  return until === undefined ? planned : `${planned}, or until ${describeTrigger(until)}`
 }
 
 const describeTrigger = (trigger: Trigger): string =>
@@ -60,6 +72,9 @@ const describeEvent = (trigger: Trigger): string => {
       return `the leader changes${nth}`
     case 'log':
       return `${printableLine(trigger.node ?? trigger.role ?? 'a node', 60)} prints /${printableLine(trigger.pattern, 120)}/${nth}`
+    case 'send':
+    case 'receive':
+      return `${printableLine(describeMessageTrigger(trigger), 200)} happens`
     case 'installed':
     case 'healed':
       return `${printableLine(String(trigger.episode), 60)} is ${trigger.on}`

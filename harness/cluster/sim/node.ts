@@ -9,6 +9,7 @@ import type { Body, Message, Program, StartProgram, World } from '../../plugin/p
 import type { Random } from '../../plugin/random.ts'
 import type { SimulatedAssertions } from '../assertions/simulated.ts'
 import type { MessageLog } from '../message-log.ts'
+import type { MessageWatch } from '../message-watch.ts'
 import { SimDisk } from './disk.ts'
 import type { Scheduler } from './scheduler.ts'
 import { sumSkewsMs } from './skews.ts'
@@ -20,6 +21,7 @@ export interface NodeContext {
   readonly log?: MessageLog | undefined
   /** Absent if the run has turned assertions off. */
   readonly assertions?: SimulatedAssertions | undefined
+  readonly watch?: MessageWatch
   send(message: Message): void
   printed(node: string, text: string): void
   /** The program threw an error, which is a bug. */
@@ -72,6 +74,7 @@ export class SimNode {
     if (this.state !== 'gone') return
     this.state = 'running'
     this.context.log?.addEvent(this.name, 'process starts')
+    this.context.watch?.forget(this.name)
     this.run++
     this.waiting = []
     this.guard(() => {
@@ -131,6 +134,7 @@ export class SimNode {
     if (this.state === 'paused') this.waiting.push(() => this.receive(message))
     if (this.state !== 'running') return
     this.work++
+    const unsynced = this.disk.atRisk
     let result: unknown
     try {
       result = this.program!.receive(message)
@@ -138,6 +142,7 @@ export class SimNode {
       this.fail(error)
     }
     if (result instanceof Promise) refusePromise(this.name, result)
+    this.context.watch?.report('receive', message, this.disk.atRisk - unsynced)
   }
 
   /** How far the wall clock is ahead. */
@@ -146,7 +151,7 @@ export class SimNode {
   }
 
   private world(): World {
-    const { scheduler, nodes, send, printed } = this.context
+    const { scheduler, nodes, send, printed, watch } = this.context
     const { name, run } = this
     const random = this.context.random.fork(`${name}/${run}`)
     return {
@@ -174,7 +179,12 @@ export class SimNode {
         const sync = { at, end, step: scheduler.at(at, end) }
         this.syncs.add(sync)
       }),
-      send: (dest: string, body: Body) => send({ src: name, dest, body }),
+      send: (dest: string, body: Body) => {
+        const message = { src: name, dest, body }
+        send(message)
+        const isSyncing = this.syncs.size > 0 || this.stalled.length > 0
+        watch?.report('send', message, isSyncing ? this.disk.atRisk : 0)
+      },
       after: (ms, callback) => {
         let isCancelled = false
         // After a pause, an earlier deferred callback may still cancel this timer.
