@@ -39,7 +39,7 @@ export const replayCommand = defineCommand({
   },
   options,
   examples: [
-    ['replay latest', 'in a simulation or the vm, the same history byte for byte'],
+    ['replay latest', 'on virtual time or in the vm, the same history byte for byte'],
     ['replay valkey-torn-log', 'a known bug: acknowledged writes are lost after a power failure'],
     [
       'replay corpus/findings/raft/RA3 --cluster docker --runs 5',
@@ -49,7 +49,7 @@ export const replayCommand = defineCommand({
       'replay corpus/findings/raft/RA3 --bug none --seeds 1..100',
       'is it gone in the correct build?',
     ],
-    ['replay latest --stop-at 8.06s', 'a shell in the vm, with all nodes stopped'],
+    ['replay latest --stop-at 8.06s', 'a shell, with all nodes stopped (lockstep or vm)'],
     ['replay latest --branch --budget 10m', 'the moment after which every branch fails'],
   ],
   async run(args, signal) {
