@@ -99,6 +99,8 @@ export const plannedEpisode = z
     lasts: z.number().positive().exactOptional(),
     fault: z.string(),
     plan: json,
+    /** The clients of the targets make no new calls until this many seconds after the start of the episode. */
+    idleClients: z.number().positive().exactOptional(),
   })
   .refine(({ at, aim }) => aim === undefined || at !== undefined, {
     error: 'found "aim" without "at": expected the time (s) from which to wait for the event',
@@ -210,6 +212,7 @@ export const toReplaySchedule = ({ system, timeLimitS, executed }: ExecutedSched
     // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
     const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100)
     const name = planned.name === undefined ? {} : { name: planned.name }
-    return length > 0 ? [{ ...name, at, for: length, fault, plan }] : []
+    const idle = planned.idleClients === undefined ? {} : { idleClients: planned.idleClients }
+    return length > 0 ? [{ ...name, at, for: length, fault, plan, ...idle }] : []
   }),
 })

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
+import { placeClient } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { type Clock, seconds, sleep } from '../clock.ts'
 import { script, stagger, stream } from '../generators/index.ts'
@@ -40,12 +41,35 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   }
   const until = clock.now() + seconds(run.timeLimitS)
   const chance = stream(random(run.seed).fork('rate').seed)
-  const generator = stagger(seconds(1 / run.rate), chance, plan.generator)
+  const paced = stagger(seconds(1 / run.rate), chance, plan.generator)
+  const hasIdleClients = run.schedule.episodes.some(({ idleClients }) => idleClients !== undefined)
+  const serving = run.members.filter(({ serves }) => serves)
+  const idleUntil = (thread: number): number => {
+    const node = serving[placeClient(thread, run.placement, serving.length)]!
+    // The final phase goes on with this generator, and needs all clients.
+    return signal.aborted ? 0 : (injector.idleUntil.get(node.name) ?? 0)
+  }
+  const generator = hasIdleClients ? withIdleThreads(paced, idleUntil) : paced
   const rest = await interpreter.run(generator, signal, { until })
   // Keep the clients running for late fault episodes, unless the workload ran out of calls before the time limit.
   const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined
   return late === undefined ? rest : interpreter.run(rest, late)
 }
+
+/** Hides each thread from the generator until the time `idleUntil(thread)`, ns. */
+const withIdleThreads = (inner: Generator, idleUntil: (thread: number) => number): Generator => ({
+  step(context) {
+    const free = context.free.filter((thread) => idleUntil(thread) <= context.time)
+    const step = inner.step({ ...context, free })
+    if (step.kind === 'done') return step
+    const until = Math.min(...context.free.map(idleUntil).filter((time) => time > context.time))
+    const next = withIdleThreads(step.next, idleUntil)
+    if (step.kind === 'pending')
+      return { ...step, until: Math.min(until, step.until ?? until), next }
+    return step.at <= until ? { ...step, next } : { kind: 'pending', until, next: this }
+  },
+  update: (context, event) => withIdleThreads(inner.update(context, event), idleUntil),
+})
 
 const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {
   const { run, clock, interpreter, injector, signal } = context

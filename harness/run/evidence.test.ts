@@ -206,3 +206,19 @@ describe('planned faults', () => {
     },
   )
 })
+
+test('idle clients make no call at the target until their time is over, while the others go on', async () => {
+  const plan = { links: { of: ['n2'] }, ms: 5, jitterMs: 0, distribution: 'uniform' }
+  const episodes = [{ at: 0.5, for: 0.5, fault: 'slow', plan, idleClients: 2 }]
+  const { history } = await judge({ workload: 'set', schedule: { episodes } })
+  const begun = findObservations(history, 'phase')[0]!.time
+  const listNodes = (fromS: number, toS: number) => {
+    const calls = [...history.operations()].map(({ invoke }) => invoke)
+    const during = calls.filter(
+      ({ time }) => time > begun + fromS * 1e9 && time < begun + toS * 1e9,
+    )
+    return [...new Set(during.map(({ node }) => node))].toSorted()
+  }
+  expect(listNodes(1.2, 2.49)).toEqual(['n1', 'n3'])
+  expect(listNodes(2.49, 2.6)).toContain('n2')
+})

@@ -45,6 +45,8 @@ export class Injector {
   /** The events that aimed episodes have hit. */
   private readonly events = new Map<number, FiredTrigger>()
   private readonly start: number
+  /** Node → the time until which its clients make no new calls; ns on the clock. */
+  readonly idleUntil = new Map<string, number>()
 
   /** All times in the schedule count from the moment when the injector is created. */
   constructor(private readonly options: InjectorOptions) {
@@ -177,6 +179,7 @@ export class Injector {
         failure = `${performer.formatName(number)} had no effect: ${next.evidence.summary}`
         break
       }
+      this.idleClients(active)
       await this.waitForEnd(active, signal)
       // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt needs
       // exact timing.
@@ -190,6 +193,13 @@ export class Injector {
     } finally {
       if (failure !== undefined) this.reportFailure(failure)
     }
+  }
+
+  private idleClients({ number, startedAt, injection }: ActiveEpisode): void {
+    const { idleClients } = this.episode(number)
+    if (idleClients === undefined) return
+    for (const node of injection?.targets ?? [])
+      this.idleUntil.set(node, startedAt + seconds(idleClients))
   }
 
   private reportFailure(message: string): void {
