@@ -11,6 +11,8 @@ interface Described<Value> {
   readonly usually?: string
   /** The values that a hunt chooses from if the user sets none. */
   readonly drawn?: readonly Value[]
+  /** The oldest version of the system that accepts the `drawn` values. A hunt of an older one keeps the default. */
+  readonly drawnSince?: string
 }
 
 /** A numeric option with an inclusive range. */

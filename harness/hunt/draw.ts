@@ -32,6 +32,7 @@ import {
   type ScheduleKind,
   withoutConflicts,
 } from './schedules.ts'
+import { isAtLeast } from './version.ts'
 
 /** The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
@@ -71,7 +72,7 @@ const CONTAINER_STORM_S = { from: 0.5, to: 6 }
  * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
  * version's bugs. File damage is left out if the system cannot restore the files from another node.
  */
-const possibleFaults = (
+export const possibleFaults = (
   { abilities: given, nodes }: Hunt,
   system: System,
   catalog: Catalog,
@@ -280,17 +281,18 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
 
 /** The user's options, and random values for the others that a hunt varies. */
 const drawOptions = (
-  { system, options }: Hunt,
+  hunt: Hunt,
   workload: string,
   chance: Random,
   catalog: Catalog,
 ): OptionTexts => {
+  const { system, options } = hunt
   const known = {
     ...requirePlugIn('workload', catalog.workloads, workload).options,
     ...requirePlugIn('system', catalog.systems, system).options,
   }
   const drawn = Object.entries(known).flatMap(([name, option]) => {
-    if (option.drawn === undefined) return []
+    if (option.drawn === undefined || !isAtLeast(hunt, option.drawnSince, catalog)) return []
     return [
       [name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const,
     ]

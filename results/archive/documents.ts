@@ -56,6 +56,7 @@ const option = z.object({
   default: optionValue.exactOptional(),
   usually: z.string().exactOptional().describe('what applies if there is no default'),
   drawn: z.array(optionValue).exactOptional().describe('values that a hunt chooses from'),
+  drawnSince: z.string().exactOptional().describe('oldest version for which a hunt chooses'),
 })
 const plugIn = { name: z.string(), summary: z.string() }
 const unavailable = z.string().exactOptional().describe('reason why this machine cannot run it')

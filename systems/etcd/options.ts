@@ -25,6 +25,8 @@ export const etcdOptions = {
     min: 1,
     max: 1_000_000,
     default: 1000,
+    drawn: [1000, 50],
+    drawnSince: '3.4',
   },
   'commit-ms': {
     type: 'integer',
@@ -35,6 +37,8 @@ export const etcdOptions = {
     min: 1,
     max: 3_600_000,
     default: 100,
+    drawn: [100, 100, 10, 2000],
+    drawnSince: '3.4',
   },
   set: {
     type: 'choice',

@@ -10,6 +10,7 @@ export const zookeeperOptions = {
       'persistent: one persistent watch for each session; mixed: also a one-time watch of the same znode',
     choices: ['persistent', 'mixed'],
     default: 'persistent',
+    drawn: ['persistent', 'mixed'],
   },
   'tick-time-ms': {
     type: 'integer',

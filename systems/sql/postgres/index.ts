@@ -44,9 +44,10 @@ export default defineSystem({
       choices: ['on', 'off'],
       default: 'on',
     },
-    isolation,
-    writes: writesOption,
-    lists: listsOption,
+    // Each isolation level has its own claim, so a hunt may choose any of them.
+    isolation: { ...isolation, drawn: isolation.choices },
+    writes: { ...writesOption, drawn: writesOption.choices, drawnSince: '15' },
+    lists: { ...listsOption, drawn: listsOption.choices },
   },
   members: servers('p'),
   spec,
