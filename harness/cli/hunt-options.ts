@@ -26,7 +26,7 @@ export const huntParameters = {
   placement: DRAWN,
   faultIntervalS: DRAWN,
   cluster: 'sim for reference systems, otherwise docker',
-  timeLimitS: '10s; in containers and for programs 20s',
+  timeLimitS: '10s; in containers and for programs 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
   seed: '1',

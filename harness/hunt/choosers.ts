@@ -1,7 +1,6 @@
 /** The ways in which a hunt chooses its runs. A campaign has its own, in `seed-chooser.ts`. */
 
 import { MAX_SEED } from '../../results/run-parameters.ts'
-import { testsProgram } from '../../results/user-system.ts'
 import type { Catalog } from '../catalog.ts'
 import { backends } from '../run/backends.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
@@ -26,22 +25,22 @@ export const createSeedOrderChooser = (
 
 /**
  * Plans runs with feedback. If a run reaches new coverage in the simulation, later runs reuse that run's configuration.
- * On other backends, later runs mutate that run's fault schedule.
+ * On other backends, `guide.ts` plans the runs.
+ * @param isTimeLimitOpen whether runs may get longer than `hunt.timeLimitS`, because the user has set no time limit
  */
 export const createGuidedChooser = (
   hunt: Hunt,
   firstSeed: number,
   catalog: Catalog,
+  isTimeLimitOpen = false,
 ): RunChooser => {
-  // Use no feedback for a fixed schedule, or for Maelstrom programs, which need many similar runs (`program-schedules.ts`).
-  if (hasOwnSchedule(hunt) || testsProgram(hunt))
-    return createSeedOrderChooser(hunt, firstSeed, catalog)
+  if (hasOwnSchedule(hunt)) return createSeedOrderChooser(hunt, firstSeed, catalog)
   const nextSeed = countFrom(firstSeed)
   if (!backends[hunt.cluster].isInMemory) {
-    const guide = new CoverageGuide(hunt, catalog)
+    const guide = new CoverageGuide(hunt, catalog, isTimeLimitOpen)
     return {
       next: () => guide.planNext(nextSeed()),
-      learn: (run, { activity }) => guide.learn(run, activity?.situations ?? []),
+      learn: (run, { activity }) => guide.learn(run, activity ?? { situations: [] }),
     }
   }
   const focus = new FocusChooser()

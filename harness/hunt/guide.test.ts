@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import { supportedWorkloads } from '../run/choose-workload.ts'
-import type { Hunt } from './draw.ts'
+import { serverAbilities } from '../servers/support.ts'
+import { drawRun, type Hunt, possibleFaults } from './draw.ts'
 import { CoverageGuide } from './guide.ts'
 
 const catalog = await loadCatalog()
@@ -13,6 +14,7 @@ const target: Hunt = {
   timeLimitS: 20,
   abilities: ['partition', 'processes', 'reset'],
 }
+const etcd = catalog.systems.get('etcd')!
 const seeds = Array.from({ length: 30 }, (_, nth) => nth + 1)
 
 test('a hunt in containers draws only faults that the machine supports', () => {
@@ -39,30 +41,105 @@ test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]
     const guide = new CoverageGuide(
       { ...target, system, abilities: Object.keys(abilities) },
       catalog,
+      system.length % 2 === 0,
     )
-    for (let seed = 1; seed <= 100; seed++) expect(guide.planNext(seed).seed).toBe(seed)
+    for (let seed = 1; seed <= 100; seed++) {
+      const run = guide.planNext(seed)
+      expect(run.seed).toBe(seed)
+      const reactions = { failoversS: [seed / 7], phrases: { [`phrase ${seed % 5}`]: 1 } }
+      guide.learn(run, { situations: [`kill: ${seed % 40}`], operations: 100, reactions })
+    }
   },
 )
 
-test('half of the runs mutate the schedule of an earlier run that reached new coverage', () => {
+/** Plans runs until the first ones, which try each fault, are over. */
+const skipSurvey = (guide: CoverageGuide): void => {
+  for (let seed = 101; seed <= 112; seed++) guide.planNext(seed)
+}
+
+test('some runs mutate the schedule of an earlier run that reached new coverage', () => {
   const guide = new CoverageGuide(target, catalog)
-  const [dull, telling] = [guide.planNext(1), guide.planNext(2)]
-  guide.learn(telling, ['kill: fail', 'kill: leader change'])
-  guide.learn(dull, ['kill: fail'])
-  const runs = seeds.map((seed) => guide.planNext(seed))
-  const { workload, nodes, rate, concurrency } = telling
-  for (const run of runs.filter((_, nth) => nth % 2 === 1)) {
-    expect(run).toMatchObject({ workload, nodes, rate, concurrency })
-    expect(run.schedule).not.toEqual(telling.schedule)
+  const [dull, telling] = [guide.planNext(1), { ...guide.planNext(2), rate: 77 }]
+  guide.learn(telling, { situations: ['kill: fail', 'kill: leader change'] })
+  guide.learn({ ...dull, rate: 78 }, { situations: ['kill: fail'] })
+  skipSurvey(guide)
+  const timed = seeds
+    .map((seed) => guide.planNext(seed))
+    .filter(({ schedule }) => schedule.episodes.every(({ when }) => when === undefined))
+  const variants = timed.filter(({ rate }) => rate === 77)
+  expect(variants).toHaveLength(5)
+  for (const { schedule } of variants) expect(schedule).not.toEqual(telling.schedule)
+  expect(timed.map(({ rate }) => rate)).not.toContain(78)
+})
+
+const onVirtualTime: Hunt = { ...target, cluster: 'lockstep', abilities: serverAbilities }
+
+test('the first runs try each fault once with the default workload, and go through all workloads', () => {
+  const guide = new CoverageGuide(onVirtualTime, catalog)
+  const runs = seeds.slice(0, 12).map((seed) => guide.planNext(seed))
+  const all = possibleFaults(onVirtualTime, etcd, catalog)
+  const surveys = runs.filter((_, nth) => nth % 2 === 0)
+  const episodes = surveys.flatMap(({ schedule }) => schedule.episodes).slice(0, all.length)
+  expect(episodes.map(({ fault }) => fault).toSorted()).toEqual(all.toSorted())
+  expect(all).toEqual(expect.arrayContaining(['crash-at-call', 'hold-thread']))
+  expect(episodes.find(({ fault }) => fault === 'lose-unsynced')?.plan).toEqual({ targets: 'all' })
+  expect(surveys.slice(0, 4).map(({ workload }) => workload)).toEqual(Array(4).fill('register'))
+  expect(new Set(runs.map(({ workload }) => workload)).size).toBeGreaterThanOrEqual(6)
+})
+
+test.each([true, false])('a slow failover makes faults longer (open time limit: %s)', (isOpen) => {
+  const planSecond = (failoversS: number[]) => {
+    const guide = new CoverageGuide(target, catalog, isOpen)
+    guide.learn(guide.planNext(1), { situations: [], reactions: { failoversS, phrases: {} } })
+    return guide.planNext(2)
   }
-  const others = runs.filter((_, nth) => nth % 2 === 0)
-  expect(new Set(others.map((run) => run.workload)).size).toBeGreaterThan(3)
+  const [quick, slow] = [planSecond([1]), planSecond([8])]
+  expect(slow.schedule.episodes[0]!.for).toBeCloseTo(3 * quick.schedule.episodes[0]!.for)
+  expect([quick.timeLimitS, slow.timeLimitS]).toEqual([22, isOpen ? 62 : 22])
+})
+
+test('a run aims at the node that logs the rarest phrase', () => {
+  const guide = new CoverageGuide(target, catalog)
+  const phrases = { 'sent heartbeat': 900, 'applying snapshot': 1, 'became leader': 3 }
+  guide.learn(guide.planNext(1), { situations: [], reactions: { failoversS: [], phrases } })
+  const aimed = seeds
+    .flatMap((seed) => guide.planNext(seed).schedule.episodes)
+    .flatMap(({ when, plan }) => (when && 'pattern' in when ? [{ ...when, plan }] : []))
+  expect(aimed[0]).toMatchObject({
+    pattern: 'applying snapshot',
+    plan: { targets: [aimed[0]!.node] },
+  })
+  expect(new Set(aimed.map(({ pattern }) => pattern))).toEqual(
+    new Set(['applying snapshot', 'became leader']),
+  )
+})
+
+test('some runs pause the leader for longer than a failover, while its clients are idle', () => {
+  const guide = new CoverageGuide(onVirtualTime, catalog, true)
+  guide.learn(guide.planNext(1), { situations: [], reactions: { failoversS: [5], phrases: {} } })
+  const { episodes } = seeds
+    .map((seed) => guide.planNext(seed).schedule)
+    .find(({ episodes: [first] }) => first?.idleClients !== undefined)!
+  const [first, pause] = [episodes[0]!, episodes.find(({ fault }) => fault === 'pause')!]
+  expect(pause.for).toBeGreaterThan(5)
+  expect(pause.at! + pause.for - first.at! - first.idleClients!).toBeCloseTo(0.3, 1)
+})
+
+test('an option is drawn only for versions that accept its values', () => {
+  const drawBatches = (systemVersion: string) =>
+    new Set(
+      seeds.map(
+        (seed) => drawRun({ ...target, systemVersion }, seed, catalog).options['compaction-batch'],
+      ),
+    )
+  expect(drawBatches('3.3.25')).toEqual(new Set(['1000']))
+  expect(drawBatches('3.5')).toEqual(new Set(['1000', '50']))
 })
 
 test('all runs use the chosen system version, and change it only if the user asks for that fault', () => {
   const chosen = { ...target, abilities: ['processes', 'versions'], systemVersion: '3.5' }
   const guide = new CoverageGuide(chosen, catalog)
-  guide.learn(guide.planNext(1), ['kill: fail'])
+  guide.learn(guide.planNext(1), { situations: ['kill: fail'] })
   for (const { systemVersion, faults } of seeds.map((seed) => guide.planNext(seed)))
     expect([systemVersion, faults.includes('downgrade')]).toEqual(['3.5.30', false])
   const back = new CoverageGuide({ ...chosen, faults: ['downgrade'] }, catalog)

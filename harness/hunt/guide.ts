@@ -1,60 +1,214 @@
 /**
- * Chooses the runs of a hunt in containers, like a coverage-guided fuzzer. Each run takes half a minute, so every second run
- * mutates the schedule of an earlier run that showed something new: an error, a log warning or a leader change that had not
- * been seen under that combination of faults.
+ * Chooses the runs of a hunt of a real system or a program. Each run takes many seconds, so luck is not enough:
+ *
+ * - The first runs try each fault once (`survey.ts`), and alternate with random runs that go through the workloads.
+ * - Later runs also aim at situations that random faults rarely produce (`scenarios.ts`), and at events that earlier runs
+ *   have shown (`event-faults.ts`).
+ * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an error, a log
+ *   warning or a leader change that had not been seen under that combination of faults.
+ * - Faults get longer if the system is slow to fail over (`failover.ts`).
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
+import { testsProgram } from '../../results/user-system.ts'
 import { type Catalog, requirePlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
+import type { Activity } from '../judge/activity.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import type { Random } from '../plugin/random.ts'
+import type { System } from '../plugin/system.ts'
 import { random } from '../random.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun } from '../run/plan.ts'
+import { hasPossiblePlan } from '../schedule/generate.ts'
 import { roundSeconds } from '../schedule/times.ts'
-import { drawRun, type Hunt } from './draw.ts'
+import { buildTopology } from '../schedule/topology.ts'
+import { drawRun, type Hunt, possibleFaults } from './draw.ts'
+import { EventFaults } from './event-faults.ts'
+import { FailoverTime, stretchEpisodes } from './failover.ts'
+import { type ScenarioRequest, scenarios } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
+import { FaultSurvey } from './survey.ts'
+
+/** The kinds of runs after the first ones, in turn. A kind that is not possible gives way to a random run. */
+const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] as const
+
+/** Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second. */
+const PLANNED_RATE = 30
+const CLIENTS_PER_NODE = 3
 
 export class CoverageGuide {
   /** The runs that reached new coverage. Later runs mutate their schedules. */
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()
-  private planned = 0
-  private drawn = 0
+  private readonly failover = new FailoverTime()
+  private readonly survey = new FaultSurvey()
+  private readonly events = new EventFaults()
+  private readonly system: System
+  /** The default workload comes first. */
+  private readonly workloads: readonly string[]
+  private readonly counts = { runs: 0, turns: 0, workloads: 0, scenarios: 0 }
 
+  /** @param isTimeLimitOpen whether runs may get longer than `hunt.timeLimitS` */
   constructor(
     private readonly hunt: Hunt,
     private readonly catalog: Catalog,
-  ) {}
+    private readonly isTimeLimitOpen = false,
+  ) {
+    this.system = requirePlugIn('system', catalog.systems, hunt.system)
+    const first = hunt.workload ?? findDefaultWorkload(hunt.system, this.system, catalog, hunt)
+    const others = hunt.workload === undefined ? supportedWorkloads(this.system, catalog, hunt) : []
+    this.workloads = [...new Set([first, ...others])]
+  }
 
   /** Plans the next run. */
   planNext(seed: number): RunRecord {
-    const isVaried = this.planned++ % 2 === 1 && this.parents.length > 0
-    const parent = isVaried ? random(seed).fork('parent').pick(this.parents) : undefined
-    return (
-      (parent && varyFaults(parent, seed, this.hunt, this.catalog)) ??
-      drawRun(this.chooseWorkload(), seed, this.catalog)
+    const { hunt, catalog, counts } = this
+    const isEven = counts.runs++ % 2 === 0
+    // Maelstrom programs need many similar runs (`program-schedules.ts`).
+    if (testsProgram(hunt)) return this.stretch(drawRun(hunt, seed, catalog))
+    // Runs in the virtual machine are too short for a scenario, and share a snapshot only if their size is the same.
+    if (hunt.cluster === 'vm')
+      return (
+        (isEven ? undefined : this.planVariant(seed)) ??
+        drawRun({ ...hunt, workload: this.nextWorkload() }, seed, catalog)
+      )
+    if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
+    return (isEven ? this.planSurvey(seed) : undefined) ?? this.planRandom(seed)
+  }
+
+  /** Remembers how the system reacted to a run, and the run itself if it showed new situations. */
+  learn(run: RunRecord, activity: Pick<Activity, 'situations'> & Partial<Activity>): void {
+    const fresh = activity.situations.filter((situation) => !this.seen.has(situation))
+    for (const situation of fresh) this.seen.add(situation)
+    if (fresh.length > 0) this.parents.push(run)
+    this.failover.add(activity.reactions?.failoversS ?? [])
+    this.events.learn(run, activity, this.catalog.faults)
+  }
+
+  private planTurn(seed: number): RunRecord | undefined {
+    const turn = TURNS[this.counts.turns++ % TURNS.length]
+    if (turn === 'scenario') return this.planScenario(seed)
+    if (turn === 'events') return this.planEventFaults(seed)
+    return turn === 'variant' ? this.planVariant(seed) : undefined
+  }
+
+  private nextWorkload(): string {
+    return this.workloads[this.counts.workloads++ % this.workloads.length]!
+  }
+
+  private planRandom(seed: number): RunRecord {
+    const nodes = this.chooseSize(random(seed).fork('size'))
+    const run = drawRun({ ...this.hunt, nodes, workload: this.nextWorkload() }, seed, this.catalog)
+    return this.stretch(run)
+  }
+
+  private planSurvey(seed: number): RunRecord | undefined {
+    const nodes = this.chooseSize(random(seed).fork('size'))
+    const episodes = this.survey.planNext(this.describeRun(seed, nodes))
+    if (episodes.length === 0) return undefined
+    // This run has the default workload, so the random runs begin with the next one.
+    this.counts.workloads ||= 1
+    return this.planWith(episodes, { workload: this.workloads[0]!, nodes, seed })
+  }
+
+  private planScenario(seed: number): RunRecord | undefined {
+    const chance = random(seed).fork('scenario')
+    for (const _ of scenarios) {
+      const scenario = scenarios[this.counts.scenarios++ % scenarios.length]!
+      const nodes = this.chooseSize(chance, scenario.suitsOneNode)
+      const episodes = scenario.generate(this.describeRun(seed, nodes))
+      if (episodes.length === 0) continue
+      const suited = this.workloads.filter((name) =>
+        scenario.dataTypes.includes(this.catalog.workloads.get(name)!.client),
+      )
+      const workload = chance.pick(
+        suited.length > 0 && chance.int(1, 4) > 1 ? suited : this.workloads,
+      )
+      return this.planWith(episodes, { workload, nodes, seed }, scenario.options)
+    }
+    return undefined
+  }
+
+  private planEventFaults(seed: number): RunRecord | undefined {
+    const found = this.events.planNext(({ nodes }) => this.describeRun(seed, nodes))
+    if (found === undefined) return undefined
+    return planRun({ ...found.parent, seed, schedule: { episodes: found.episodes } }, this.catalog)
+  }
+
+  private planVariant(seed: number): RunRecord | undefined {
+    if (this.parents.length === 0) return undefined
+    const parent = random(seed).fork('parent').pick(this.parents)
+    return varyFaults(parent, seed, this.hunt, this.catalog)
+  }
+
+  /** Prefers three nodes: they run fastest, and one more failure already costs them their majority. */
+  private chooseSize(chance: Random, suitsOneNode = false): number {
+    const { nodes, systemVersion = '', image = '' } = this.hunt
+    const { default: usual, allowed } = this.system.sizes
+    // Versions and images can be given by node, and then those nodes must exist.
+    const isFixed = ![3, 5].includes(usual) || `${systemVersion}${image}`.includes('=')
+    if (nodes !== undefined || isFixed) return nodes ?? usual
+    const sizes = suitsOneNode ? [1, 3] : [3, 3, 3, 5]
+    const possible = sizes.filter((size) => allowed.includes(size))
+    return possible.length === 0 ? usual : chance.pick(possible)
+  }
+
+  /** The length of the fault phase, s. */
+  private get faultTimeS(): number {
+    const { timeLimitS, quietTimeS = 0 } = this.hunt
+    return (timeLimitS - quietTimeS) * (this.isTimeLimitOpen ? this.failover.factor : 1)
+  }
+
+  private describeRun(seed: number, nodes: number): ScenarioRequest {
+    const { hunt, system, catalog } = this
+    const topology = buildTopology(system, nodes, hunt.systemVersion)
+    const faults = (hunt.faults ?? possibleFaults({ ...hunt, nodes }, system, catalog))
+      .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
+      .filter(([, fault]) => hasPossiblePlan(fault, topology))
+    return {
+      faults: new Map(faults),
+      abilities: hunt.abilities ?? [],
+      topology,
+      timeLimitS: this.faultTimeS,
+      failoverS: this.failover.seconds,
+      random: random(seed).fork('planned'),
+    }
+  }
+
+  /** Plans a run with these episodes, and with clients on every node unless the user has chosen otherwise. */
+  private planWith(
+    episodes: readonly PlannedEpisode[],
+    { workload, nodes, seed }: Pick<RunRecord, 'workload' | 'nodes' | 'seed'>,
+    preferred: OptionTexts = {},
+  ): RunRecord {
+    const { hunt, catalog } = this
+    const usual = {
+      rate: PLANNED_RATE,
+      placement: 'spread',
+      concurrency: Math.min(5, Math.max(3, nodes)) * CLIENTS_PER_NODE,
+    } as const
+    const known = requirePlugIn('workload', catalog.workloads, workload).options ?? {}
+    const offered = Object.entries(preferred).filter(([name]) => name in known)
+    const options = { ...Object.fromEntries(offered), ...hunt.options }
+    const run = drawRun({ ...usual, ...hunt, workload, nodes, options }, seed, catalog)
+    return this.replaceEpisodes(run, episodes)
+  }
+
+  private stretch(run: RunRecord): RunRecord {
+    const { factor } = this.failover
+    if (factor === 1) return run
+    return this.replaceEpisodes(
+      run,
+      stretchEpisodes(run.schedule.episodes, factor, this.faultTimeS),
     )
   }
 
-  /**
-   * In the virtual machine, cycles through the workloads, starting with the default. There are too few runs to choose at
-   * random.
-   */
-  private chooseWorkload(): Hunt {
-    const { hunt, catalog } = this
-    if (hunt.cluster !== 'vm' || hunt.workload !== undefined) return hunt
-    const system = requirePlugIn('system', catalog.systems, hunt.system)
-    const first = findDefaultWorkload(hunt.system, system, catalog, hunt)
-    const turns = [...new Set([first, ...supportedWorkloads(system, catalog, hunt)])]
-    return { ...hunt, workload: turns[this.drawn++ % turns.length]! }
-  }
-
-  /** Remembers a run if it showed new situations. */
-  learn(run: RunRecord, situations: readonly string[]): void {
-    const fresh = situations.filter((situation) => !this.seen.has(situation))
-    for (const situation of fresh) this.seen.add(situation)
-    if (fresh.length > 0) this.parents.push(run)
+  /** Gives a run from `drawRun` other episodes, and the time limit that they were planned for. */
+  private replaceEpisodes(run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord {
+    const { timeLimitS: asked, quietTimeS = 0 } = this.hunt
+    const timeLimitS = run.timeLimitS + this.faultTimeS - (asked - quietTimeS)
+    return planRun({ ...run, timeLimitS, schedule: { episodes: [...episodes] } }, this.catalog)
   }
 }
 

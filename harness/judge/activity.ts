@@ -12,6 +12,7 @@ import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { tally } from '../../results/tally.ts'
+import type { Reactions } from './reactions.ts'
 
 /** A client call from the main phase, with the `index` of its invocation in the history. */
 export type RecordedCall = PlannedCall & { readonly index: number }
@@ -30,6 +31,8 @@ export interface Activity {
   readonly assertions?: readonly ExpectedAssertion[]
   /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
   readonly calls: readonly RecordedCall[]
+  /** Absent for a simulation. */
+  readonly reactions?: Reactions
 }
 
 interface JudgedRun extends Pick<Activity, 'assertions'> {

@@ -14,6 +14,7 @@ import { files, StoreError, writeAtomically, writeVerdict } from '../../results/
 import { classifyError } from '../classify-error.ts'
 import { type Activity, measureActivity } from './activity.ts'
 import { findRun, type JudgeInput, type ReportMode } from './input.ts'
+import { measureReactions } from './reactions.ts'
 import { withReasons } from './record.ts'
 import { listSituations } from './situations.ts'
 
@@ -65,7 +66,7 @@ export const reportVerdict = async (
   const assertions = readExpectedAssertions(join(folder, files.logs))
   const situations = listSituations(history, lines, assertions)
   const activity = measureActivity({ run, verdict, assertions }, history, situations)
-  return { verdict, report, activity }
+  return { verdict, report, activity: { ...activity, reactions: measureReactions(history, lines) } }
 }
 
 /** Reports on a history that does not belong to a run. */

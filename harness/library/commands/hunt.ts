@@ -48,7 +48,7 @@ export const executeHunt = async (
       ...opened,
       chooser: seeds
         ? createSeedOrderChooser(hunt, seeds.first, catalog)
-        : createGuidedChooser(hunt, seed, catalog),
+        : createGuidedChooser(hunt, seed, catalog, request.parameters.timeLimitS === undefined),
       until: request.all ? 'end' : 'violation',
       expect,
       onProgress: (coverage) => {

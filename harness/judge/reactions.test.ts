@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { History } from '../../checkers/core/history/history.ts'
+import { measureReactions } from './reactions.ts'
+
+type Event = { readonly s: number; readonly [field: string]: unknown }
+
+const toHistory = (events: readonly Event[]): History =>
+  History.from(
+    events
+      .toSorted((a, b) => a.s - b.s)
+      .map(({ s, ...event }, index) => ({ index, time: s * 1e9, ...event })) as never,
+  )
+
+const nemesis = (s: number, type: string, f: string, value: object): Event => ({
+  s,
+  process: 'nemesis',
+  type,
+  f,
+  value,
+})
+const observe = (s: number, value: object): Event => nemesis(s, 'info', 'observe', value)
+const leads = (s: number, node: string): Event =>
+  observe(s, { kind: 'primaries', primaries: [node] })
+
+const pause = (node: string, fromS: number, toS: number): readonly Event[] => {
+  const common = { episode: 0, evidence: { held: true, summary: '' } }
+  return [
+    nemesis(fromS, 'invoke', 'pause', { phase: 'inject', episode: 0, planned: {} }),
+    nemesis(fromS, 'ok', 'pause', { ...common, phase: 'injected', targets: [node], installMs: 0 }),
+    nemesis(toS, 'invoke', 'pause', { phase: 'heal', episode: 0 }),
+    nemesis(toS, 'ok', 'pause', { ...common, phase: 'healed' }),
+  ]
+}
+
+const write = (s: number): readonly Event[] =>
+  ['invoke', 'ok'].map((type) => ({ s, process: 0, type, f: 'write', value: s }))
+
+test.each([
+  ['a new leader during a fault on the old one', [leads(0, 'n1'), leads(5, 'n2')], [3]],
+  ['a new leader after the heal', [leads(0, 'n1'), leads(11, 'n2')], []],
+  ['a new leader during a fault on another node', [leads(0, 'n3'), leads(5, 'n2')], []],
+  ['an outage that ends during the fault', [1, 2.5, 6.5, 7].flatMap(write), [4]],
+  ['an outage that the heal ends', [1, 2.5, 10.5].flatMap(write), []],
+])('%s gives the failover times %j', (_, events, expected) => {
+  const history = toHistory([...pause('n1', 2, 10), ...events])
+  expect(measureReactions(history, []).failoversS).toEqual(expected)
+})
+
+test('log lines of the main phase are counted by their longest series of plain words', () => {
+  const history = toHistory([observe(1, { kind: 'phase', phase: 'main' })])
+  const texts = [
+    'starting the server',
+    '12:01 id 8e9 became leader at term 3',
+    'a1f became leader at term 4',
+  ]
+  const lines = texts.map((text, number) => ({ node: 'n1', number, at: number * 2e9, text }))
+  expect(measureReactions(history, lines).phrases).toEqual({ 'became leader at term': 2 })
+})
