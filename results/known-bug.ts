@@ -59,6 +59,17 @@ export const knownBug = z.strictObject({
   workaround: options.exactOptional(),
   anomaly: z.string(),
   recorded: recording.exactOptional(),
+  /** The result of `schism hunt SYSTEM --version AFFECTED --all` with one run at a time, and no other choice than the backend. */
+  hunted: z
+    .strictObject({
+      on: z.string(),
+      cluster: z.enum(['docker', 'lockstep']),
+      isFound: z.boolean(),
+      /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
+      runs: z.int().nonnegative(),
+      tookS: z.number().nonnegative(),
+    })
+    .exactOptional(),
   /** The same bug with `--cluster lockstep`. The supervisor has other faults than containers, so it may need its own plan. */
   lockstep: z
     .strictObject({

@@ -6,7 +6,7 @@ import {
   type KnownBug,
   readKnownBugs,
 } from '../results/known-bug.ts'
-import { printableLine } from '../results/report/text.ts'
+import { pluralize, printableLine } from '../results/report/text.ts'
 import type { Schedule } from '../results/schedule.ts'
 import { formatTable } from './markdown.ts'
 
@@ -69,6 +69,15 @@ const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string
 const runsOnVirtualTime = ({ parameters, lockstep }: KnownBug): boolean =>
   parameters.cluster === 'lockstep' || lockstep?.recorded !== undefined
 
+const describeHunt = ({ hunted }: KnownBug): string => {
+  if (hunted === undefined) return 'not measured'
+  const { isFound, tookS, runs, cluster } = hunted
+  const where = cluster === 'lockstep' ? ' on virtual time' : ''
+  return isFound
+    ? `found by a default hunt (${tookS} s, run ${runs}${where})`
+    : `not found in ${tookS} s (${pluralize(runs, 'run')}${where})`
+}
+
 const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
   const { title, system, schedule, recorded } = bug
   const { affected, control } = recorded
@@ -109,13 +118,24 @@ export const describeKnownBugs = (): string => {
   )
   const quick = bugs.filter(([, { recorded }]) => recorded.affected.foundS! <= 60)
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
+  const hunted = bugs.flatMap(([, bug]) => bug.hunted ?? [])
+  const found = hunted.filter(({ isFound }) => isFound)
   return [
     `schism reproduces ${bugs.length} bugs, ${quick.length} of them within a minute of the first operation. ` +
       `Ordinary workloads find ${ordinary.length} without a plan. ` +
-      `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time.`,
+      `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time. ` +
+      `[Default hunts](#default-hunts) have found ${found.length} of the ${hunted.length} that were measured.`,
     '',
     ...formatTable(
-      ['what clients see', 'affected', 'control', 'found by', 'after', 'virtual time'],
+      [
+        'what clients see',
+        'affected',
+        'control',
+        'found by',
+        'after',
+        'virtual time',
+        'default hunt',
+      ],
       bugs.map(([name, bug]) => [
         `[${bug.title}](#${name})`,
         `${bug.system} ${bug.affected}`,
@@ -123,6 +143,7 @@ export const describeKnownBugs = (): string => {
         describeMethod(bug),
         `${bug.recorded.affected.foundS} s`,
         runsOnVirtualTime(bug) ? 'yes' : '',
+        describeHunt(bug),
       ]),
     ),
     '',

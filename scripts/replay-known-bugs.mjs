@@ -3,14 +3,17 @@
  * every bug reproduces and every control is valid. Needs Docker.
  *
  *   node scripts/replay-known-bugs.mjs [--runs 1] [--cluster BACKEND] [--save] [NAME …]
+ *   node scripts/replay-known-bugs.mjs --hunt SECONDS [--cluster lockstep] [--save] [NAME …]
  *
  * `--cluster` replays on another backend than the recorded one, such as lockstep. A bug that cannot run there counts as not shown.
  * Without names, lockstep gets only the bugs that have been reproduced there.
+ * `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug within that time.
  * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/reference/known-bugs.md.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { huntKnownBugs } from './hunt-known-bugs.mjs'
 import { runSchismAsJson } from './schism.mjs'
 import { root } from './setup.mjs'
 
@@ -19,6 +22,7 @@ const { values, positionals } = parseArgs({
   options: {
     runs: { type: 'string', default: '1' },
     cluster: { type: 'string' },
+    hunt: { type: 'string' },
     save: { type: 'boolean', default: false },
   },
 })
@@ -32,7 +36,15 @@ const folder = join(root, 'corpus', 'known-bugs')
 const readBug = (name) => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
 const all = readdirSync(folder)
   .map((file) => file.replace(/\.json$/, ''))
-  .filter((name) => !isLockstep || readBug(name).lockstep !== undefined)
+  .filter((name) => !isLockstep || values.hunt || readBug(name).lockstep !== undefined)
+const names = positionals.length > 0 ? positionals : all
+
+const saveResults = (name, results) => {
+  const { schedule, ...bug } = readBug(name)
+  const text = JSON.stringify({ ...bug, ...results, schedule }, null, 2)
+  writeFileSync(join(folder, `${name}.json`), `${text}\n`)
+}
+const today = new Date().toISOString().slice(0, 10)
 
 /**
  * Returns when a violation happened, in seconds: the invocation of the last operation in its proof (`ops`), or the history's
@@ -71,8 +83,18 @@ const refused = (error) => ({ runs: 0, violations: 0, problem: error.message })
 const describe = ({ violations, runs, problem }) =>
   `${violations} of ${runs} runs show it${problem ? ` (${problem})` : ''}`
 
-for (const name of positionals.length > 0 ? positionals : all) {
-  const { schedule, ...bug } = readBug(name)
+if (values.hunt) {
+  const bugs = new Map(names.map((name) => [name, readBug(name)]))
+  const hunts = huntKnownBugs(bugs, values.cluster ?? 'docker', Number(values.hunt))
+  for await (const [name, hunted] of hunts) {
+    const { isFound, runs, tookS } = hunted
+    console.log(`${isFound ? 'found' : 'not found'}  ${name}: ${runs} runs, ${tookS} s`)
+    if (values.save) saveResults(name, { hunted: { on: today, ...hunted } })
+  }
+}
+
+for (const name of values.hunt ? [] : names) {
+  const bug = readBug(name)
   const affected = await replay(name, bug).catch(refused)
   const control = await replay(name, bug, '--control').catch(refused)
   const isShown = affected.violations > 0 && control.violations === 0 && !control.problem
@@ -81,8 +103,6 @@ for (const name of positionals.length > 0 ? positionals : all) {
   )
   if (!isShown) process.exitCode = 1
   if (!isShown || !values.save) continue
-  const recorded = { on: new Date().toISOString().slice(0, 10), affected, control }
-  const results = isLockstep ? { lockstep: { ...bug.lockstep, recorded } } : { recorded }
-  const text = JSON.stringify({ ...bug, ...results, schedule }, null, 2)
-  writeFileSync(join(folder, `${name}.json`), `${text}\n`)
+  const recorded = { on: today, affected, control }
+  saveResults(name, isLockstep ? { lockstep: { ...bug.lockstep, recorded } } : { recorded })
 }
