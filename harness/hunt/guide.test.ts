@@ -54,7 +54,7 @@ test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]
 
 /** Plans runs until the first ones, which try each fault, are over. */
 const skipSurvey = (guide: CoverageGuide): void => {
-  for (let seed = 101; seed <= 112; seed++) guide.planNext(seed)
+  for (let seed = 101; seed <= 118; seed++) guide.planNext(seed)
 }
 
 test('some runs mutate the schedule of an earlier run that reached new coverage', () => {
@@ -76,9 +76,9 @@ const onVirtualTime: Hunt = { ...target, cluster: 'lockstep', abilities: serverA
 
 test('the first runs try each fault once with the default workload, and go through all workloads', () => {
   const guide = new CoverageGuide(onVirtualTime, catalog)
-  const runs = seeds.slice(0, 12).map((seed) => guide.planNext(seed))
+  const runs = seeds.slice(0, 18).map((seed) => guide.planNext(seed))
   const all = possibleFaults(onVirtualTime, etcd, catalog)
-  const surveys = runs.filter((_, nth) => nth % 2 === 0)
+  const surveys = runs.filter((_, nth) => nth % 3 === 0)
   const episodes = surveys.flatMap(({ schedule }) => schedule.episodes).slice(0, all.length)
   expect(episodes.map(({ fault }) => fault).toSorted()).toEqual(all.toSorted())
   expect(all).toEqual(expect.arrayContaining(['crash-at-call', 'hold-thread']))

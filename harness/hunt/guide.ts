@@ -1,9 +1,10 @@
 /**
  * Chooses the runs of a hunt of a real system or a program. Each run takes many seconds, so luck is not enough:
  *
- * - The first runs try each fault once (`survey.ts`), and alternate with random runs that go through the workloads.
- * - Later runs also aim at situations that random faults rarely produce (`scenarios.ts`), and at events that earlier runs
- *   have shown (`event-faults.ts`).
+ * - The first runs try each fault once (`survey.ts`), and take turns with scenarios and with random runs, which go
+ *   through the workloads.
+ * - Scenarios aim at situations that random faults rarely produce (`scenarios.ts`). Later runs also aim at events that earlier
+ *   runs have shown (`event-faults.ts`).
  * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an error, a log
  *   warning or a leader change that had not been seen under that combination of faults.
  * - Faults get longer if the system is slow to fail over (`failover.ts`).
@@ -74,7 +75,9 @@ export class CoverageGuide {
         drawRun({ ...hunt, workload: this.nextWorkload() }, seed, catalog)
       )
     if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
-    return (isEven ? this.planSurvey(seed) : undefined) ?? this.planRandom(seed)
+    const turn = (counts.runs - 1) % 3
+    if (turn === 1) return this.planRandom(seed)
+    return (turn === 0 ? this.planSurvey(seed) : this.planScenario(seed)) ?? this.planRandom(seed)
   }
 
   /** Remembers how the system reacted to a run, and the run itself if it showed new situations. */
