@@ -18,7 +18,7 @@ import { prepareImagesOnce } from '../vm/snapshot.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { ensureImageFiles } from './image-files.ts'
 import { START } from './log.ts'
-import { addressOf, type MachinePlan } from './machine.ts'
+import { addressOf, hasAntithesisSdk, type MachinePlan } from './machine.ts'
 import { requireFaults, requireNetwork, requireSettings } from './support.ts'
 
 /** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
@@ -68,13 +68,18 @@ const planMachines = async (request: ClusterRequest): Promise<readonly MachinePl
   }))
   const machines: MachinePlan[] = []
   for (const peer of peers) {
-    const spec = withSdkOutput(request).system.spec(peer, peers, options)
+    const spec = system.spec(peer, peers, options)
     requireSettings(peer.name, spec.settings)
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )
     const image = await ensureImageFiles(engine, images.of(peer), request)
-    machines.push({ peer, spec, image, files: await Promise.all(files) })
+    const plan = { peer, spec, image, files: await Promise.all(files) }
+    // A further variable changes a run on virtual time, so only servers with an SDK get it.
+    const hasSdk = request.hasAssertions === true && hasAntithesisSdk(plan)
+    machines.push(
+      hasSdk ? { ...plan, spec: withSdkOutput(request).system.spec(peer, peers, options) } : plan,
+    )
   }
   return machines
 }

@@ -20,6 +20,7 @@ import {
   type Supervisor,
 } from '../cluster/lockstep/supervisor.ts'
 import { EnvironmentError } from '../errors.ts'
+import { SDK_VARIABLE } from '../node/sdk-writer.ts'
 import type { NodeSpec } from '../plugin/container.ts'
 import type { Peer } from '../plugin/members.ts'
 import { readTree } from '../vm/archive.ts'
@@ -124,6 +125,28 @@ const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly 
   return settings?.entryPoint === 'image'
     ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
     : argv
+}
+
+/** Whether a file mentions the variable of Antithesis' SDKs, by its path in an unpacked image. */
+const filesWithSdk = new Map<string, boolean>()
+
+/** Whether a program that the node's command names has an Antithesis SDK compiled in, or is a script that uses one. */
+export const hasAntithesisSdk = (plan: MachinePlan): boolean => {
+  const words = chooseArgv(plan).flatMap((word) => word.split(/[\s;&|'"]+/))
+  const folders = [findWorkingFolder(plan), ...DEFAULT_PATH.split(':')]
+  const paths = words.flatMap((word) => folders.map((folder) => resolve(folder, word)))
+  const mentionsSdk = (file: string | undefined): boolean => {
+    if (file === undefined || !lstatSync(file).isFile()) return false
+    if (!filesWithSdk.has(file)) {
+      const bytes = readFileSync(file)
+      filesWithSdk.set(file, bytes.includes(SDK_VARIABLE) || bytes.includes('antithesis'))
+    }
+    return filesWithSdk.get(file)!
+  }
+  return (
+    plan.files.some(([, text]) => text.includes(SDK_VARIABLE)) ||
+    paths.some((path) => mentionsSdk(findInImage(plan.image, path)))
+  )
 }
 
 const findWorkingFolder = ({ spec, image }: MachinePlan): string =>

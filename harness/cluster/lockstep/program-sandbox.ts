@@ -55,6 +55,8 @@ export interface ProgramSandbox {
   readonly mounts: readonly (readonly [string, string])[]
   /** The names of the variables that come from the user's environment. */
   readonly passedVariables: readonly string[]
+  /** Whether the program's files mention Antithesis. Only then does it get the variable of the SDKs. */
+  readonly hasSdk: boolean
 }
 
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
@@ -78,7 +80,8 @@ export const planProgramSandbox = (
   // A relative path must stay valid, so the working folder moves only with the project.
   const hasRelativePath = argv.some((word) => !isAbsolute(word) && existsSync(resolve(cwd, word)))
   const folder = isInside(cwd, project) || hasRelativePath ? cwd : project
-  const passedVariables = listNeededVariables(listSourceFiles(program, argv, cwd), shell)
+  const contents = listSourceFiles(program, argv, cwd).map((file) => readFileSync(file))
+  const passedVariables = listNeededVariables(contents, shell)
   const passed = passedVariables.map((name) => [name, shell[name]!])
   const path = reducePath(shell.PATH ?? '', argv)
   // A relative link out of the project, as from `npm install FOLDER`, would break if it moved with the project.
@@ -100,6 +103,7 @@ export const planProgramSandbox = (
     folder: move(folder),
     mounts: [...listHostFolders(mentioned).map((one) => [one, one] as const), ...moved],
     passedVariables,
+    hasSdk: contents.some((bytes) => bytes.includes('antithesis')),
   }
 }
 
@@ -152,8 +156,7 @@ const reducePath = (path: string, argv: readonly string[]): readonly string[] =>
  * Lists the variables of runtimes, and those whose names occur in the program. Dropping `BUG=1` from
  * `BUG=1 schism test --program …` would test something else than the user thinks.
  */
-const listNeededVariables = (sources: readonly string[], shell: NodeJS.ProcessEnv) => {
-  const contents = sources.map((file) => readFileSync(file))
+const listNeededVariables = (contents: readonly Buffer[], shell: NodeJS.ProcessEnv) => {
   const isMentioned = (name: string): boolean => contents.some((bytes) => bytes.includes(name))
   const isFixed = (name: string): boolean =>
     ['PATH', ...Object.keys(FIXED_VARIABLES)].includes(name)

@@ -54,7 +54,7 @@ const createCluster = (
     program.argv[0]!,
     names,
     faults.disks,
-    request.hasAssertions === true,
+    request.hasAssertions === true && sandbox.hasSdk,
   )
   const cluster = createProgramCluster(program, request, host)
   const processes = cluster.processes!
