@@ -134,6 +134,8 @@ export type PlannedCall = z.infer<typeof plannedCall>
 export const schedule = z.strictObject({
   system: z.string().exactOptional(),
   quiet: z.array(quietWindow).exactOptional(),
+  /** In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets this. */
+  randomness: z.literal('by-time').exactOptional(),
   episodes: z.array(plannedEpisode),
   /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),

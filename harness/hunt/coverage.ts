@@ -10,7 +10,7 @@ import { describeOutcomes } from './search.ts'
 /** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
-    Omit<Activity, 'situations' | 'assertions' | 'calls' | 'reactions'> {
+    Omit<Activity, 'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes'> {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Absent for a run in real time or in the virtual machine. */
   readonly simulatedS?: number
@@ -31,7 +31,14 @@ export class Coverage {
 
   add({ seed, workload, nodes }: RunRecord, result: RunResult, tookMs: number): void {
     const { verdict, simulatedS, activity = NO_ACTIVITY } = result
-    const { situations, assertions = [], calls: _, reactions: __, ...numbers } = activity
+    const {
+      situations,
+      assertions = [],
+      calls: _,
+      reactions: __,
+      episodeTimes: ___,
+      ...numbers
+    } = activity
     const { outcome } = verdict
     this.runs.push({
       seed,

@@ -2,6 +2,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
+  type FaultRecord,
   type Json,
   readEpisodes,
   readObservations,
@@ -16,6 +17,13 @@ import type { Reactions } from './reactions.ts'
 
 /** A client call from the main phase, with the `index` of its invocation in the history. */
 export type RecordedCall = PlannedCall & { readonly index: number }
+
+/** When an episode's fault and its heal were requested; s from the start of the main phase. */
+export interface EpisodeTimes {
+  readonly episode: number
+  readonly from: number
+  readonly to: number
+}
 
 export interface Activity {
   readonly operations: number
@@ -33,6 +41,8 @@ export interface Activity {
   readonly calls: readonly RecordedCall[]
   /** Absent for a simulation. */
   readonly reactions?: Reactions
+  /** The executed schedule rounds its times to 10 ms, which is too coarse to repeat a race. Absent if there is no violation. */
+  readonly episodeTimes?: readonly EpisodeTimes[]
 }
 
 interface JudgedRun extends Pick<Activity, 'assertions'> {
@@ -59,6 +69,7 @@ export const measureActivity = (
     situations,
     ...(assertions.length > 0 && { assertions }),
     calls: verdict.valid === false ? listCalls(run, history) : [],
+    ...(verdict.valid === false && { episodeTimes: listEpisodeTimes(history) }),
   }
 }
 
@@ -74,10 +85,24 @@ const listOverlaps = (installed: readonly Episode[]): readonly string[] =>
 const isDuring = (time: number, { installedAt, healedAt }: Episode): boolean =>
   time >= installedAt! && time < (healedAt ?? Number.POSITIVE_INFINITY)
 
+const findStartOf = (history: History, phase: string): number | undefined =>
+  readObservations(history).find((one) => one.kind === 'phase' && one.phase === phase)?.time
+
+const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
+  const begun = findStartOf(history, 'main') ?? 0
+  const starts = new Map<number, number>()
+  return [...history.nemesis()].flatMap(({ time, value }) => {
+    const { phase, episode } = (value ?? {}) as FaultRecord
+    const at = (time - begun) / 1e9
+    if (phase === 'inject') starts.set(episode, at)
+    const from = starts.get(episode)
+    return phase === 'heal' && from !== undefined ? [{ episode, from, to: at }] : []
+  })
+}
+
 const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
-  const phases = readObservations(history).filter((one) => one.kind === 'phase')
-  const begun = phases.find(({ phase }) => phase === 'main')?.time ?? 0
-  const over = phases.find(({ phase }) => phase === 'recovery')?.time ?? Number.POSITIVE_INFINITY
+  const begun = findStartOf(history, 'main') ?? 0
+  const over = findStartOf(history, 'recovery') ?? Number.POSITIVE_INFINITY
   return [...history.operations()]
     .map(({ invoke }) => invoke)
     .filter(({ time }) => time >= begun && time < over)

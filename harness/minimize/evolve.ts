@@ -19,12 +19,13 @@ import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
 import { random } from '../random.ts'
 import { retarget } from '../schedule/targets.ts'
+import { drawExcerpt } from './excerpts.ts'
 import {
   fewerNodes,
   findProofCalls,
   keepCallsNearFaults,
   keepTimeSpan,
-  replaceTriggers,
+  reseed,
   roundToTenthMs,
   shorterGaps,
   smallerOptions,
@@ -34,6 +35,7 @@ import {
   withSetupCall,
 } from './reductions.ts'
 import { isSmallEnough, measureExcessSize, TARGET_SIZE } from './size.ts'
+import { isPunctual, permuteNodes, toTimeline } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 export interface EvolveOptions {
@@ -75,8 +77,10 @@ interface Variation extends Pick<EvolveOptions, 'system'> {
 type Change = (run: RunRecord, variation: Variation) => RunRecord
 
 /** Turns a run into a script: fixed times replace triggers, and the recorded calls replace the workload. */
-const fixTimes = ({ run, executed, calls }: Violation, chance: Random): RunRecord =>
-  withCalls(pickOrKeep(run, replaceTriggers(run, executed), chance), calls)
+const fixTimes = (parent: Violation, chance: Random): RunRecord =>
+  isPunctual(parent)
+    ? withCalls(parent.run, parent.calls)
+    : toTimeline(parent, chance.pick(['planned', 'actual']))
 
 /** Yields random mutations of a run forever. Each has the same size and a new seed. */
 export const generateMutations = function* (
@@ -87,11 +91,12 @@ export const generateMutations = function* (
   for (;;) {
     const changes = Array.from({ length: chance.int(1, 2) }, () => chance.pick(CHANGES))
     const apply = (run: RunRecord, change: Change) => change(run, { parent, system, chance })
-    yield { ...changes.reduce(apply, fixTimes(parent, chance)), seed: chance.int(0, MAX_SEED) }
+    yield reseed(changes.reduce(apply, fixTimes(parent, chance)), chance.int(0, MAX_SEED))
   }
 }
 
 const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions): RunRecord => {
+  if (chance.int(1, 4) === 1) return drawExcerpt(parent, options, chance)
   const variation = { ...options, parent, chance }
   const same = fixTimes(parent, chance)
   const cuts = [
@@ -107,8 +112,8 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
   const run = changes.reduce((changed, change) => change(changed, variation), same)
   // Sometimes keep the seed, so that the run stays identical up to the first change, lucky timing included. Otherwise use a
   // new seed, which favours runs that need less luck.
-  const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, MAX_SEED)
-  return { ...withSetupCall(run, options.setUp), seed }
+  const complete = withSetupCall(run, options.setUp)
+  return isCut && chance.int(0, 1) === 0 ? complete : reseed(complete, chance.int(0, MAX_SEED))
 }
 
 /** Removes a range of calls or a random subset. Usually keeps the calls of the proof. */
@@ -202,6 +207,7 @@ const CHANGES: readonly Change[] = [
     const edges = schedule.episodes.flatMap((one) => [one.at!, one.at! + one.for])
     return { at: shifted(chance.pick([at, ...edges]), drawShift(chance) / 10) }
   }),
+  (run, { chance }) => permuteNodes(run, chance),
   (run, { chance }) => pickOrKeep(run, shorterGaps(run), chance),
   (run, { system, chance }) => pickOrKeep(run, fewerNodes(run, system), chance),
   (run, { system, chance }) => pickOrKeep(run, smallerOptions(run, system), chance),

@@ -124,7 +124,7 @@ export class Minimizer {
   }
 
   /** Keeps the first of some candidates that shows the anomaly and is smaller. @returns whether there was one */
-  async keepFirst(runs: Iterable<RunRecord>): Promise<boolean> {
+  async keepFirst(runs: Iterable<RunRecord>, limitMs = this.candidateMs): Promise<boolean> {
     const before = this.improvements
     const keep = (found: Violation): boolean => {
       const { isSmaller = () => this.improvements === before } = this.strategy
@@ -133,7 +133,7 @@ export class Minimizer {
       this.improvements++
       return true
     }
-    return (await this.find(runs, keep, this.candidateMs)) !== undefined
+    return (await this.find(runs, keep, limitMs)) !== undefined
   }
 
   /**

@@ -11,6 +11,7 @@ import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../result
 import { readOwnOptions } from '../options.ts'
 import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
+import { relinkEpisodes } from './links.ts'
 import type { Violation } from './violation.ts'
 
 /** Time that a run continues after its last call, s, so that pending operations can complete. */
@@ -18,9 +19,12 @@ const AFTERWARDS_S = 1
 /** Minimum length of faults and waits, s. */
 const SHORTEST_S = 0.05
 
-/** Replaces the run's fault episodes. */
-export const withEpisodes = (run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord =>
-  fitTimeLimit({ ...run, schedule: { ...run.schedule, episodes: [...episodes] } })
+/** Replaces the run's fault episodes. If some are removed, triggers that refer to other episodes are repaired. */
+export const withEpisodes = (run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord => {
+  const before = run.schedule.episodes
+  const linked = episodes.length < before.length ? relinkEpisodes(before, episodes) : [...episodes]
+  return fitTimeLimit({ ...run, schedule: { ...run.schedule, episodes: linked } })
+}
 
 /** Variants without any episode of one fault. */
 export const withoutOneFault = (run: RunRecord): readonly RunRecord[] => {
@@ -50,6 +54,13 @@ export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRec
       })),
     },
   })
+
+/** A simulated run with another seed. Its luck is new anyway, so it gets the kind of randomness that survives removals. */
+export const reseed = (run: RunRecord, seed: number): RunRecord => ({
+  ...run,
+  seed,
+  schedule: { ...run.schedule, randomness: 'by-time' },
+})
 
 /** Returns the calls that appear in the anomaly's proof. */
 export const findProofCalls = ({ calls, anomaly }: Violation): readonly PlannedCall[] =>
@@ -279,24 +290,34 @@ export const shorterFaults = (run: RunRecord): readonly RunRecord[] =>
     return [withEpisodes(run, run.schedule.episodes.with(place, { ...episode, for: half }))]
   })
 
-/** Variants in which one idle gap is almost removed or halved, longest gap first. */
-export const shorterGaps = (run: RunRecord): readonly RunRecord[] => {
-  const { episodes, calls = [] } = run.schedule
+/** The spans of time without a call and without the start or end of an episode, in their order. */
+const listGaps = ({ schedule: { episodes, calls = [] } }: RunRecord) => {
   if (episodes.some(({ at }) => at === undefined)) return []
   const moments = [
     0,
     ...calls.map(({ at }) => at),
     ...episodes.flatMap(({ at, for: length }) => [at!, at! + length]),
   ].toSorted((a, b) => a - b)
-  const gaps = moments
-    .map((to, place) => ({ from: moments[place - 1] ?? 0, to }))
-    .map(({ from, to }) => ({ from, length: to - from }))
+  return moments.slice(1).map((to, nth) => ({ from: moments[nth]!, length: to - moments[nth]! }))
+}
+
+/** Variants in which one idle gap is almost removed or halved, longest gap first. */
+export const shorterGaps = (run: RunRecord): readonly RunRecord[] =>
+  listGaps(run)
     .filter(({ length }) => length > 4 * SHORTEST_S)
     .toSorted((a, b) => b.length - a.length)
-  return gaps.flatMap(({ from, length }) =>
-    [length - SHORTEST_S, length / 2].map((by) => startSooner(run, from, by)),
-  )
-}
+    .flatMap(({ from, length }) =>
+      [length - SHORTEST_S, length / 2].map((by) => startSooner(run, from, by)),
+    )
+
+/** Shortens each idle gap to at most `maxS` seconds. */
+export const limitGaps = (run: RunRecord, maxS: number): RunRecord =>
+  listGaps(run)
+    .filter(({ length }) => length > maxS)
+    .reduceRight(
+      (later, { from, length }) => startSooner(later, from + maxS / 2, length - maxS),
+      run,
+    )
 
 /** Removes the time before the first call or fault. */
 export const withoutInitialDelay = (run: RunRecord): RunRecord => {

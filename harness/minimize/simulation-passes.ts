@@ -7,6 +7,7 @@ import type { RunRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { random } from '../random.ts'
 import { generateMutations, minimizeByMutation } from './evolve.ts'
+import { drawExcerpt } from './excerpts.ts'
 import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   faultsOnAllPackets,
@@ -15,7 +16,7 @@ import {
   findProofCalls,
   findSetupCalls,
   keepTimeSpan,
-  replaceTriggers,
+  reseed,
   shorterFaults,
   shorterGaps,
   simplerTargets,
@@ -28,12 +29,18 @@ import {
   withoutOneFault,
   withSetupCall,
 } from './reductions.ts'
-import { isSmallEnough } from './size.ts'
+import { isSmallEnough, sizeScore } from './size.ts'
+import { isPunctual, sortByActualStart, toTimeline } from './timeline.ts'
+import type { Violation } from './violation.ts'
 
 /** Seeds per candidate: few at first, and more once the run is small. */
 const MAX_SEEDS = 32
 const MIN_SEEDS = 4
-/** Delta debugging gets this share of the time, and random variants the rest. */
+/** The first, coarse cuts get at most this share of the time. */
+const CUTTING_SHARE = 2 / 3
+/** In each round of those cuts, excerpts get at most this share of the remaining time. */
+const EXCERPTS_TIME_SHARE = 0.5
+/** Delta debugging gets this share of the remaining time, and random variants the rest. */
 const SYSTEMATIC_SHARE = 1 / 3
 /** The second round of delta debugging gets this share of the remaining time. The rest is for choosing a reliable variant. */
 const POLISH_SHARE = 0.5
@@ -41,8 +48,10 @@ const POLISH_SHARE = 0.5
 const MAX_CANDIDATE_SHARE = 1 / 12
 /** The earliest possible end of a run is searched to this precision, s. */
 const END_PRECISION_S = 0.25
-/** Tries keeping only the last part of a run, with these lengths, s. */
-const TAILS_S = [0.5, 1, 2, 4]
+/** At least this many excerpts of one run are drawn; of a larger run, one for each unit of its size. */
+const MIN_EXCERPTS = 100
+/** An excerpt is tried only if it has at most this share of the run's size. */
+const EXCERPT_SHARE = 0.7
 /** Simulated time to spend on a subset of the calls before giving up on it, over all seeds; s. */
 const PATIENCE_S = 150
 /** Subsets of at most this many calls are cheap, so they get more simulated time (s), and thus more seeds. */
@@ -64,25 +73,84 @@ const TAIL_CALL_COUNTS = [8, 16, 32, 64]
 const useRecordedCalls: MinimizerPass = async (minimizer) => {
   minimizer.seeds = MIN_SEEDS
   await minimizer.tryCandidate(withCalls(minimizer.best.run, minimizer.best.calls), MAX_SEEDS)
-  await minimizer.applyWhilePossible((run) => replaceTriggers(run, minimizer.best.executed))
+}
+
+/** Plans the episodes at the times at which they happened, and drops those without effect. */
+const useActualTimes: MinimizerPass = async (minimizer) => {
+  for (const targets of ['planned', 'actual'] as const)
+    if (!isPunctual(minimizer.best))
+      await minimizer.tryCandidate(toTimeline(minimizer.best, targets))
 }
 
 const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetupCalls(first.calls)
 
 /**
- * Finds the earliest end of the run by binary search, then cuts its beginning, so that all later candidates are fast. Ending
- * earlier changes nothing before the end, so one seed is enough for that search.
+ * Finds the last call and the last episode that the anomaly needs, by binary search. Removing the end of a run changes
+ * nothing before it, lucky timing included, so one seed is enough.
  */
-const cutTime: MinimizerPass = async (minimizer) => {
+const cutEnd: MinimizerPass = async (minimizer) => {
   let [tooEarly, end] = [0, minimizer.best.run.schedule.calls?.at(-1)?.at ?? 0]
   while (end - tooEarly > END_PRECISION_S) {
     const middle = (tooEarly + end) / 2
     if (await minimizer.tryCandidate(keepTimeSpan(minimizer.best.run, 0, middle), 1)) end = middle
     else tooEarly = middle
   }
-  for (const tailS of TAILS_S.filter((length) => length < end)) {
-    const tail = withoutInitialDelay(keepTimeSpan(minimizer.best.run, end - tailS, end))
-    if (await minimizer.tryCandidate(withSetupCall(tail, setUpOf(minimizer)), MAX_SEEDS)) return
+  for (let tooFew = -1; ; ) {
+    const { run } = minimizer.best
+    const count = Math.ceil((tooFew + run.schedule.episodes.length) / 2)
+    if (count >= run.schedule.episodes.length) return
+    const early = sortByActualStart(minimizer.best).slice(0, count)
+    const kept = run.schedule.episodes.filter((episode) => early.includes(episode))
+    if (!(await minimizer.tryCandidate(withEpisodes(run, kept), 1))) tooFew = count
+  }
+}
+
+/**
+ * Cuts the run down to the time around the cause, so that all later candidates are fast. After `cutEnd`, the last episode
+ * is part of the cause, however late the symptom appears. The beginning cannot be removed without changing all that follows,
+ * so this tries many short excerpts, each with its own seed.
+ */
+const isolateCause: MinimizerPass = async (minimizer) => {
+  const chance = random(minimizer.best.run.seed).fork('excerpts')
+  const generateExcerpts = function* (found: Violation): Generator<RunRecord> {
+    for (let nth = 0; nth < Math.max(MIN_EXCERPTS, sizeScore(found)); nth++) {
+      const run = drawExcerpt(
+        found,
+        { system: minimizer.system, setUp: setUpOf(minimizer) },
+        chance,
+      )
+      if (sizeScore({ ...found, run }) <= EXCERPT_SHARE * sizeScore(found)) yield run
+    }
+  }
+  do await cutEnd(minimizer)
+  while (
+    !isSmallEnough(minimizer.best) &&
+    (await minimizer.keepFirst(generateExcerpts(minimizer.best), Number.POSITIVE_INFINITY))
+  )
+}
+
+/**
+ * Removes episodes and calls with one seed for each candidate. That works once the run has randomness that survives
+ * removals, and a failed candidate then costs one run instead of many.
+ */
+const removeWithSameLuck: MinimizerPass = async (minimizer) => {
+  const { run } = minimizer.best
+  if (run.schedule.randomness === undefined)
+    await minimizer.tryCandidate(reseed(run, run.seed), MAX_SEEDS)
+  const { seeds } = minimizer
+  minimizer.seeds = 1
+  await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
+  await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes)
+  minimizer.seeds = seeds
+}
+
+/** Alternates between guessing and removing, because each makes the other's candidates cheaper and more likely to work. */
+const cutDown: MinimizerPass = async (minimizer) => {
+  for (let before = -1; before < minimizer.improvements && !isSmallEnough(minimizer.best); ) {
+    await minimizer.withinShare(EXCERPTS_TIME_SHARE, isolateCause)
+    before = minimizer.improvements
+    await useActualTimes(minimizer)
+    await removeWithSameLuck(minimizer)
   }
 }
 
@@ -127,6 +195,7 @@ const keepRelevantCalls: MinimizerPass = async (minimizer) => {
 const reduceUntilStable: MinimizerPass = async (minimizer) => {
   for (let before = -1; before < minimizer.improvements && !minimizer.isOver(); ) {
     before = minimizer.improvements
+    await useActualTimes(minimizer)
     // Try the largest reductions first.
     await dropLaterCalls(minimizer)
     await minimizer.applyWhilePossible(withoutOneFault)
@@ -182,7 +251,7 @@ const chooseMostReliable: MinimizerPass = async (minimizer) => {
 export const simulationStrategy: MinimizerStrategy = {
   passes: [
     useRecordedCalls,
-    cutTime,
+    (minimizer) => minimizer.withinShare(CUTTING_SHARE, cutDown),
     simplifySettings,
     (minimizer) => minimizer.withinShare(SYSTEMATIC_SHARE, reduceUntilStable),
     tryRandomVariants,
