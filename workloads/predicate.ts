@@ -11,10 +11,17 @@ import { defineWorkload, type PredicateCall } from '../harness/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */
-const listCalls = (key: number, order: string): readonly PredicateCall[] => {
+const listCalls = (key: number, order: string, search: string): readonly PredicateCall[] => {
   const insertsFirst = order === 'insert-first' || (order === 'either' && key % 2 === 1)
+  // A search of its own table takes a lock that hides whether the insert alone would have waited for the other's search.
+  const otherTableOnly = search === 'other-table' || (search === 'either' && key % 4 >= 2)
   const insert = (table: 'a' | 'b', row: number): PredicateCall => {
-    const value = { table, row, ...(insertsFirst && { insertsFirst }) }
+    const value = {
+      table,
+      row,
+      ...(insertsFirst && { insertsFirst }),
+      ...(otherTableOnly && { otherTableOnly }),
+    }
     return { f: 'insert', key, value }
   }
   return [insert('a', 2 * key), { f: 'scan', key, value: null }, insert('b', 2 * key + 1)]
@@ -34,10 +41,17 @@ export default defineWorkload({
       default: 'look-first',
       drawn: ['look-first', 'either'],
     },
+    search: {
+      type: 'choice',
+      summary: 'whether an insert searches both tables, only the other table, or either',
+      choices: ['both-tables', 'other-table', 'either'],
+      default: 'both-tables',
+      drawn: ['either'],
+    },
   },
   plan: ({ options, level }) => ({
     generator: iterate<number, PredicateCall>(0, (turn) => {
-      const steps = listCalls(Math.floor(turn / CALLS_PER_KEY), options.order)
+      const steps = listCalls(Math.floor(turn / CALLS_PER_KEY), options.order, options.search)
       return [steps[turn % CALLS_PER_KEY]!, turn + 1]
     }),
     checkers: {

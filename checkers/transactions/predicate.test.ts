@@ -103,21 +103,35 @@ describe('predicate', () => {
       key: fc.nat(1),
       f: fc.constantFrom('insert', 'scan'),
       type: fc.constantFrom('ok', 'ok', 'fail', 'info'),
+      table: fc.constantFrom('a', 'b'),
+      otherTableOnly: fc.boolean(),
       first: fc.subarray([1, 2]),
       second: fc.subarray([1, 2]),
     })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
         const history = lines(
-          ...steps.flatMap(({ key, f, type, first, second }, process) => [
-            `${process} invoke ${f}@${key}`,
+          ...steps.flatMap(({ key, f, type, first, second, table, otherTableOnly }, process) => [
+            `${process} invoke ${f}@${key} ${JSON.stringify({ table, otherTableOnly })}`,
             `${process} ${type} ${f}@${key} ${JSON.stringify(f === 'scan' ? [first, second] : null)}`,
           ]),
         )
         const ok = steps.filter(({ type }) => type === 'ok')
         const found = typesOf(predicateChecker(history, unlimited))
-        const inserted = (key: number) => ok.filter((one) => one.f === 'insert' && one.key === key)
-        expect(found.includes('G2')).toBe([0, 1].some((key) => inserted(key).length > 1))
+        const inserts = ok.filter(({ f }) => f === 'insert')
+        // Serially, an insert succeeds only if it precedes every insert whose row it would find.
+        const precedes = (one: (typeof ok)[number], other: typeof one): boolean =>
+          one !== other &&
+          one.key === other.key &&
+          !(one.otherTableOnly && one.table === other.table)
+        const hasSerialOrder = (rest: typeof ok): boolean =>
+          rest.length === 0 ||
+          rest.some(
+            (next) =>
+              !rest.some((one) => precedes(one, next)) &&
+              hasSerialOrder(rest.filter((one) => one !== next)),
+          )
+        expect(found.includes('G2')).toBe(!hasSerialOrder(inserts))
         expect(found.includes('phantom')).toBe(
           ok.some(({ f, first, second }) => f === 'scan' && first.join() !== second.join()),
         )

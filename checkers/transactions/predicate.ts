@@ -1,7 +1,8 @@
 /**
  * Checks predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` adds a row for a key unless either of two
- * tables already has one. `scan` reads the rows of a key twice in one transaction.
- * - `G2`: two inserts for one key succeeded, so each missed the other's row. No serial order allows this.
+ * tables already has one; with `otherTableOnly`, it searches only the table that it does not insert into. `scan`
+ * reads the rows of a key twice in one transaction.
+ * - `G2`: two inserts for one key succeeded, and each searched the other's table and missed its row. No serial order allows this.
  * - `phantom`: the two reads of a scan differ. ANSI repeatable read allows this; snapshot isolation does not.
  * - `G1a`: a scan returned the row of a failed insert. Read committed forbids this.
  *
@@ -16,6 +17,20 @@ import { pluralize } from '../shared/format.ts'
 import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 
 const MAX_REPORTED = 10
+
+/**
+ * Takes the successful inserts of a key, and returns some that each searched the tables of the others. It returns at least
+ * two if any two did.
+ */
+const findRivals = (history: History, positions: readonly number[]): readonly number[] => {
+  const insertAt = (position: number): { table?: unknown; otherTableOnly?: unknown } =>
+    Object(history.columns.value.at(position))
+  const searchedBoth = positions.filter((one) => insertAt(one).otherTableOnly !== true)
+  if (searchedBoth.length > 1) return searchedBoth
+  const first = positions[0]!
+  const rival = positions.find((one) => insertAt(one).table !== insertAt(first).table)
+  return rival === undefined ? [] : [first, rival]
+}
 
 const describeSkew = (history: History, key: Key, positions: readonly number[]): Anomaly => {
   const ops = positions.slice(0, 2).map((position) => history.columns.index[position]!)
@@ -112,7 +127,9 @@ export const createPredicateChecker = (level: string): Checker =>
         phantoms.push(...findPhantoms(history, position, completion))
       }
     }
-    const skews = [...inserts].filter(([, positions]) => positions.length > 1)
+    const skews = [...inserts]
+      .map(([rowKey, positions]) => [rowKey, findRivals(history, positions)] as const)
+      .filter(([, positions]) => positions.length > 1)
     const shown = skews
       .slice(0, MAX_REPORTED)
       .map(([rowKey, positions]) => describeSkew(history, rowKey, positions))

@@ -217,7 +217,7 @@ export type PredicateCall =
   /**
    * In one transaction: queries both tables for rows of the key by a predicate, and inserts this row into its table
    * if there are none. Fails if there is one. With `insertsFirst`, it inserts the row before the queries, and rolls back if
-   * there is another one.
+   * there is another one. With `otherTableOnly`, it does not query the table that it inserts into.
    */
   | {
       readonly f: 'insert'
@@ -226,6 +226,7 @@ export type PredicateCall =
         readonly table: 'a' | 'b'
         readonly row: number
         readonly insertsFirst?: true
+        readonly otherTableOnly?: true
       }
     }
   /** Invoked with null; completes with the key's rows in both tables, queried twice in one transaction. */

@@ -27,9 +27,10 @@ export const predicateInSql: SqlDataType<PredicateCall> =
         ])
       case 'insert':
         return runTransaction(writes, async () => {
-          const { table, row, insertsFirst } = call.value
+          const { table, row, insertsFirst, otherTableOnly } = call.value
           if (insertsFirst) await writes.run(insert(table), [owner, row])
-          const other = (await rowsOf(writes, owner)).find((found) => found !== row)
+          const rows = await rowsOf(writes, owner, otherTableOnly && table)
+          const other = rows.find((found) => found !== row)
           if (other !== undefined) throw new DefiniteError(`there is row ${other} already`)
           if (!insertsFirst) await writes.run(insert(table), [owner, row])
           return call.value
@@ -37,10 +38,13 @@ export const predicateInSql: SqlDataType<PredicateCall> =
     }
   }
 
-const rowsOf = async (connection: Connection, owner: number): Promise<readonly number[]> => {
-  const rows = [
-    ...(await connection.run(select('a'), [owner])),
-    ...(await connection.run(select('b'), [owner])),
-  ]
-  return rows.map(([row]) => parseInteger(row))
+const rowsOf = async (
+  connection: Connection,
+  owner: number,
+  skipped?: string,
+): Promise<readonly number[]> => {
+  const rows: number[] = []
+  for (const table of (['a', 'b'] as const).filter((one) => one !== skipped))
+    for (const [row] of await connection.run(select(table), [owner])) rows.push(parseInteger(row))
+  return rows
 }
