@@ -26,6 +26,8 @@ export interface LockHolding {
   readonly from: number
   /** The first history position at which the lock may be free again, because a release was invoked or the lease expired. */
   until: number
+  /** The first history position at which the lease has expired, unless it was renewed. */
+  readonly leaseEnd: number
   /** The position of the release that says that the lease was renewed, or NONE. */
   renewed: number
   /** The position of the first release that may have ended the holding, or infinity. */
@@ -118,6 +120,7 @@ class HoldingTracker {
     if (typeof owner === 'string') this.names.set(process[start]!, owner)
     const ownerState = this.ownerState(start, owner)
     const until = this.leaseMs === undefined ? op.until : time[start]! + this.leaseMs * 1e6
+    const leaseEnd = binarySearch(0, time.length, (position) => time[position]! >= until)
     const holding: LockHolding = {
       key: key[start]!,
       owner,
@@ -127,7 +130,8 @@ class HoldingTracker {
       token,
       renewed: NONE,
       firstRelease: Infinity,
-      until: binarySearch(0, time.length, (position) => time[position]! >= until),
+      leaseEnd,
+      until: leaseEnd,
       released: ownerState.releases.findLast(([, end]) => end < start)?.[0] ?? NONE,
     }
     const { holding: before } = ownerState

@@ -50,10 +50,18 @@ const findLongestTwo = (
   return [best, rest.find(({ owner }) => owner !== best.owner)]
 }
 
+/** A proof needs a renewal only if the lease had expired at the position of the overlap. */
+const dropNeedlessRenewal = (holding: LockHolding, overlap: number): LockHolding =>
+  overlap < holding.leaseEnd
+    ? { ...holding, renewed: NONE, until: Math.min(holding.until, holding.leaseEnd) }
+    : holding
+
 const formatTwoHolders = (
   history: History,
-  [rival, holding]: readonly [LockHolding, LockHolding],
+  [first, second]: readonly [LockHolding, LockHolding],
 ): Anomaly => {
+  const rival = dropNeedlessRenewal(first, second.from)
+  const holding = dropNeedlessRenewal(second, second.from)
   const summary =
     `${formatLockName(history, holding)} had two holders at ${history.moment(holding.from)}: process ${rival.process} ` +
     `acquired it at ${history.moment(rival.from)} and ${formatEnd(history, rival)}, and process ` +
