@@ -24,7 +24,7 @@ export interface LockSafetyOptions {
   readonly leaseMs?: number | undefined
   /**
    * With `one` (the default), two simultaneous holders are a violation. With `fenced`, they are only counted, because
-   * fencing tokens lock the old holder out.
+   * fencing tokens lock the old holder out. That needs a token from every acquire.
    */
   readonly holders?: 'one' | 'fenced' | undefined
 }
@@ -41,9 +41,14 @@ export const createLockSafetyChecker = ({ leaseMs, holders = 'one' }: LockSafety
       tokens: held.filter(({ token }) => token !== undefined).length,
       fencingOrder: fencing.count,
     }
+    const isFenced = holders === 'fenced' && stats.tokens > 0
+    const untokened = stats.acquired - stats.tokens
     return makeVerdict(
-      [holders === 'one' ? overlaps.anomaly : undefined, fencing.anomaly],
+      [isFenced ? undefined : overlaps.anomaly, fencing.anomaly],
       [
+        isFenced && overlaps.count > 0 && untokened > 0
+          ? `the lock had two holders, and ${untokened} of ${stats.acquired} acquires returned no fencing token`
+          : undefined,
         withStringToken &&
           `whether fencing tokens such as ${withStringToken.token} grow cannot be told: expected whole numbers`,
       ],

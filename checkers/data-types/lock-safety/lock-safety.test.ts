@@ -202,6 +202,19 @@ test('with fenced holders, two holders are counted but are not a violation', () 
   })
 })
 
+test('fenced holders need tokens', () => {
+  const judgeTokens = (first: string, second: string) =>
+    createLockSafetyChecker({ holders: 'fenced' })(
+      lines(...okOperation(0, 'acquire', first), ...okOperation(1, 'acquire', second)),
+      unlimited,
+    )
+  expect(found(judgeTokens('null', 'null'))).toMatchObject([{ type: 'two-holders' }])
+  expect(judgeTokens('1', 'null')).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining('1 of 2 acquires returned no fencing token'),
+  })
+})
+
 test('a process stops holding the lock when its lease expires, and leases require timestamps', () => {
   const at = (time: number, process: number, type: EventInput['type']): EventInput => ({
     time: time * 1e6,
