@@ -43,6 +43,8 @@ export interface RuleContext<C extends Call> {
   name(step: KeyOperation): string
   /** Reports an anomaly. Only the first of each type is kept. */
   report(type: string, summary: string, ...proof: readonly (KeyOperation | undefined)[]): void
+  /** Adds steps to the proof of the anomaly with this type, unless it has some. */
+  explain(type: string, listSteps: () => readonly string[]): void
 }
 
 /** For each `f`: a description of the expected value, and a predicate that validates it. */
@@ -80,6 +82,10 @@ export const defineRuleChecker = <C extends Call>(
           const positions = proof.flatMap((step) => step?.start ?? [])
           if (!found.has(type))
             found.set(type, makeAnomaly(history, type, prefix + summary, positions))
+        },
+        explain: (type, listSteps) => {
+          const anomaly = found.get(type)
+          if (anomaly && !anomaly.reasoning) found.set(type, { ...anomaly, reasoning: listSteps() })
         },
       })
       undecided ??= reason && prefix + reason

@@ -19,8 +19,9 @@ import { readEpisodes } from '../../shared/fault-events.ts'
 import { graceOption } from '../../shared/lifetime.ts'
 import { defineRuleChecker, type RuleContext } from '../../shared/rules.ts'
 import type { JobQueueCall, JobReport } from './calls.ts'
+import { describeEffects } from './effects.ts'
 import { listOwedJobs, readJobs } from './jobs.ts'
-import { checkSafety, type Group, isProtected } from './safety.ts'
+import { checkSafety, type Group, isContended, isProtected } from './safety.ts'
 import { isReport, shapes } from './shapes.ts'
 
 /** The default grace period. It is long, because a claim must expire before another worker can take the job. */
@@ -43,6 +44,8 @@ interface Surroundings {
   readonly lastSuccessMs: number
   readonly trustsClocks: boolean
   readonly stats: { jobs: number; runs: number; protectedRuns: number; knownCompletions: number }
+  /** For each mode: whether a group could have broken its rule. */
+  readonly contendedByMode: Map<string, boolean>
 }
 
 /** @returns the reason for an unknown verdict */
@@ -50,7 +53,7 @@ const judgeGroup = (
   context: RuleContext<JobQueueCall>,
   around: Surroundings,
 ): string | undefined => {
-  const { graceMs, lastSuccessMs, trustsClocks, stats } = around
+  const { graceMs, lastSuccessMs, trustsClocks, stats, contendedByMode } = around
   const updates = context.updates.filter(({ outcome }) => outcome === 'ok')
   const read = context.reads.at(-1)
   // An add that timed out may have created a job.
@@ -62,9 +65,11 @@ const judgeGroup = (
   const flag: Group['flag'] = (type, summary, ...involved) => {
     const proof = context.updates.filter(({ value }) => involved.some(({ id }) => id === value.job))
     context.report(type, `in the mode ${report.mode}, ${summary}`, ...proof, read)
+    context.explain(type, () => describeEffects(report, involved))
   }
   const group: Group = { report, jobs, trustsClocks, flag }
   checkSafety(group)
+  contendedByMode.set(report.mode, contendedByMode.get(report.mode) || isContended(group))
   const runs = jobs.flatMap((job) => job.runs)
   stats.jobs += jobs.filter(({ accepted }) => accepted).length
   stats.runs += runs.length
@@ -102,12 +107,17 @@ export const createJobQueueChecker =
   (history, limits) => {
     const trustsClocks = !readEpisodes(history).some(({ fault }) => fault.startsWith('clock'))
     const stats = { jobs: 0, runs: 0, protectedRuns: 0, knownCompletions: 0 }
-    const around = { graceMs, lastSuccessMs: findLastSuccessMs(history), trustsClocks, stats }
+    const contendedByMode = new Map<string, boolean>()
+    const lastSuccessMs = findLastSuccessMs(history)
+    const around = { graceMs, lastSuccessMs, trustsClocks, stats, contendedByMode }
     const check = defineRuleChecker<JobQueueCall>('job-queue', shapes, (group) =>
       judgeGroup(group, around),
     )
     const verdict = check(history, limits)
+    const idleModes = [...contendedByMode.keys()].filter((mode) => !contendedByMode.get(mode))
+    const idle = `too few jobs were unfinished at once to test the rule of ${idleModes.join(', ')}`
     const notes = [
+      ...(idleModes.length > 0 ? [idle] : []),
       ...(trustsClocks
         ? []
         : ['overlaps and order were not judged, because clock faults can expire claims']),
@@ -118,14 +128,12 @@ export const createJobQueueChecker =
         : []),
     ]
     const common = { stats: { ...verdict.stats, ...stats }, ...(notes.length > 0 && { notes }) }
-    if (verdict.valid !== true || (trustsClocks ? stats.protectedRuns : stats.runs) > 0)
-      return { ...verdict, ...common }
-    return {
-      valid: 'unknown',
-      code: 'vacuous',
-      reason: 'no job started within a lease of its add',
-      ...common,
-    }
+    if (verdict.valid !== true) return { ...verdict, ...common }
+    const vacuous = (reason: string) =>
+      ({ valid: 'unknown', code: 'vacuous', reason, ...common }) as const
+    if ((trustsClocks ? stats.protectedRuns : stats.runs) === 0)
+      return vacuous('no job started within a lease of its add')
+    return idleModes.length === contendedByMode.size ? vacuous(idle) : { ...verdict, ...common }
   }
 
 export default {

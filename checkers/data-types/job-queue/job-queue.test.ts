@@ -277,6 +277,41 @@ describe('edge cases', () => {
     expect(check([...reads, ...adds, ...last]).valid).toBe(true)
   })
 
+  test('a proof lists the effects of its jobs, and of no others', () => {
+    const text = `${done}, add 2, wait 30, cancelled 2, start 2, end 2, completed 2`
+    expect(check(toEvents(write(text, { states }), 1))).toMatchObject({
+      anomalies: [
+        {
+          type: 'changed-outcome',
+          reasoning: [
+            'effect 4, +0 ms: w1.1 asks the library to add job 2',
+            'effect 5, +0 ms: w1.1 learns that job 2 was accepted',
+            'effect 6, +30 ms: w1.1 learns that job 2 is cancelled',
+            'effect 7, +30 ms: w1.1 starts attempt 1 of job 2',
+            'effect 8, +30 ms: w1.1 returns from the run of job 2 that began with effect 7',
+            'effect 9, +30 ms: w1.1 learns that job 2 is completed',
+            'the read, +30 ms: job 2 is gone',
+          ],
+        },
+      ],
+    })
+  })
+
+  test('a rule that no group could have broken is not valid', () => {
+    const inTurn = `${done}, add 2, start 2, end 2`
+    const atOnce = 'add 1, add 2, start 1, end 1, start 2, end 2'
+    expect(judge(write(inTurn, { states, rules: { ordered: true } }))).toBe('unknown')
+    expect(judge(write(atOnce, { states, rules: { concurrency: 1 } }))).toBe('true')
+    const idle = write(atOnce, { states, mode: 'pairs', rules: { concurrency: 2 } })
+    expect(judge(idle)).toBe('unknown')
+    expect(
+      check([...toEvents(idle, 0), ...toEvents(write(inTurn, { states }), 1, 1)]),
+    ).toMatchObject({
+      valid: true,
+      notes: expect.arrayContaining([expect.stringContaining('to test the rule of pairs')]),
+    })
+  })
+
   test('overlaps and order are not judged after a clock fault', () => {
     const report = write('add 1, add 2, start 2, start 1, end 1, end 2', {
       states,

@@ -138,6 +138,17 @@ const checkRejection = ({ report, jobs, flag }: Group, job: Job): void => {
     )
 }
 
+/** Whether the group could have broken its rule: a job was added while as many others were unfinished as the rule allows. */
+export const isContended = ({ report: { rules }, jobs }: Group): boolean => {
+  const limit = rules.concurrency ?? (rules.ordered || rules.unique ? 1 : 0)
+  const kept = jobs.filter(({ cancel }) => cancel === undefined)
+  const countUnfinished = (at: JobEffect | undefined): number =>
+    kept.filter(
+      ({ add, accepted, success }) => accepted && isBefore(add, at) && !isBefore(success, at),
+    ).length
+  return limit === 0 || kept.some(({ add }) => countUnfinished(add) >= limit)
+}
+
 export const checkSafety = (group: Group): void => {
   checkOverlaps(group)
   for (const job of group.jobs) {
