@@ -26,7 +26,8 @@ export const systemOptions = {
   },
   service: {
     ...text,
-    summary: "with --compose: services that take faults, as names or globs ('node*')",
+    summary:
+      "with --compose: services that take faults, as names or globs ('node*'); default: the only one",
     repeats: 'words',
   },
   'client-service': {
@@ -179,7 +180,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     }
   return {
     compose: args.compose,
-    services: demand(splitLists(args.service), '--service GLOB'),
+    services: splitLists(args.service),
     client: demand(args.client, '--client NAME'),
     ...common,
     ...withoutEmpty({

@@ -289,6 +289,15 @@ describe('an invalid compose file is rejected with a precise message', () => {
     )
   })
 
+  test('without a glob, the only service is tested, and several are listed', () => {
+    const one = compose('services: {redis: {image: a}}')
+    expect(selectServices(one, { services: [] }).tested).toEqual(['redis'])
+    const two = compose('services: {redis: {image: a}, web: {image: b}}')
+    expect(refusal(() => selectServices(two, { services: [] }))).toMatch(
+      /^file: found the services redis, web; expected --service/,
+    )
+  })
+
   test('a dependency cycle is reported with its path', () => {
     const file = compose(
       'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}',

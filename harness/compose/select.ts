@@ -24,12 +24,19 @@ interface WantedServices {
   readonly helpers?: readonly string[]
 }
 
-/** Resolves the user's globs to services, and adds their dependencies. @throws UsageError if a glob matches nothing */
+/**
+ * Resolves the user's globs to services, and adds their dependencies. Without globs, it tests the only service.
+ * @throws UsageError if a glob matches nothing, or if there is no glob and several services
+ */
 export const selectServices = (
   file: ComposeProject,
   { services, clientServices = [], helpers = [] }: WantedServices,
 ): ServiceSelection => {
-  const tested = matchServices(file, services)
+  if (services.length === 0 && file.names.length !== 1)
+    throw new UsageError(
+      `${file.file}: found the services ${file.names.join(', ')}; expected --service with those that take faults`,
+    )
+  const tested = services.length === 0 ? file.names : matchServices(file, services)
   const beside = matchServices(file, helpers)
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
   const needed = new Set([...tested, ...serving, ...beside])

@@ -38,7 +38,7 @@ export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
   readonly compose: readonly string[]
   /** Env files to read instead of the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
-  /** Globs of the services that faults target. */
+  /** Globs of the services that faults target. May be empty if the files have only one service. */
   readonly services: readonly string[]
   /** Globs of the services that clients connect to. Defaults to `services`. */
   readonly clientServices?: readonly string[]
