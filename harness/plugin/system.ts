@@ -88,6 +88,11 @@ export interface System<O extends Options = Options> {
   /** The deadline for `ready`, in ms from the start of the nodes or the end of the last fault. Default: 60000. */
   readonly readyMs?: number
   /**
+   * The system does not recover from some faults by itself, and `ready` repairs it as an operator would. A run then also waits
+   * for `ready` between faults, so that the next fault meets a working system.
+   */
+  readonly needsOperator?: true
+  /**
    * The nodes that currently report themselves as leader. Enables faults that target roles, and counts of leader
    * changes.
    */

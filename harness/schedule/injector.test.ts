@@ -62,6 +62,23 @@ describe('timed episodes', () => {
     ])
   })
 
+  test('wait for the repair of a system that needs an operator, which begins when all faults are healed', async () => {
+    const repairedAt: number[] = []
+    const { testRun, warnings } = await runSchedule(
+      [episode('kill', { at: 1 }), episode('slow', { at: 2 }), episode('cut', { at: 5 })],
+      {
+        repair: async (clock) => {
+          repairedAt.push(clock.now() / 1e9)
+          await sleep(clock, seconds(10))
+          throw new Error('y2 is offline')
+        },
+      },
+    )
+    expect(repairedAt).toEqual([4])
+    expect(testRun).toContain('14 inject cut#2')
+    expect(warnings).toEqual(['y2 is offline'])
+  })
+
   test('that cannot start in time cause a warning', async () => {
     const { warnings } = await runSchedule(
       [episode('slow', { at: 1 }), episode('kill', { at: 4 })],

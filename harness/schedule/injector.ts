@@ -9,7 +9,7 @@ import { setMaxListeners } from 'node:events'
 import { pluralize } from '../../checkers/shared/format.ts'
 import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
-import { EnvironmentError, FaultWithoutEffect } from '../errors.ts'
+import { EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
 import { EVENT_PEER, mentions } from './aim.ts'
 import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
 import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts'
@@ -21,6 +21,8 @@ export interface InjectorOptions extends EpisodeRunnerOptions {
   readonly lenientFaults: boolean
   /** Whether the run is nondeterministic, so that an extra query to the cluster cannot break its replay. */
   readonly isInexact?: boolean
+  /** For a system with `needsOperator`: the time that it gets between two faults to become ready, ms. */
+  readonly repairMs?: number | undefined
 }
 
 /** A promise that can be resolved from outside. */
@@ -154,6 +156,7 @@ export class Injector {
       const endTurn = await this.waitForTurn(this.episode(first).fault)
       try {
         await this.injectGroup(chain, signal)
+        await this.repair(signal)
       } finally {
         endTurn()
       }
@@ -193,6 +196,20 @@ export class Injector {
     } finally {
       if (failure !== undefined) this.reportFailure(failure)
     }
+  }
+
+  /** Lets the system's readiness check repair it, if no fault is active and another one follows. */
+  private async repair(signal: AbortSignal): Promise<void> {
+    const { performer } = this
+    const { repairMs, schedule, cluster, recorder } = this.options
+    const open = [...schedule.episodes.keys()].filter((number) => !performer.isOver(number))
+    if (repairMs === undefined || open.length === 0) return
+    if (open.some((number) => performer.hasBegun(number))) return
+    await cluster.awaitReady?.(repairMs, signal).catch((error: unknown) => {
+      // The end of the run judges whether the system recovers.
+      if (!signal.aborted)
+        recorder.recordObservation({ kind: 'warning', message: messageOf(error) })
+    })
   }
 
   private idleClients({ number, startedAt, injection }: ActiveEpisode): void {

@@ -20,6 +20,8 @@ export const episode = (fault: string, changes: Partial<PlannedEpisode> = {}): P
 export interface RunScheduleOptions {
   readonly faults?: Readonly<Record<string, FakeFaultBehaviour>>
   readonly lenientFaults?: boolean
+  /** The readiness check of a system that needs an operator. */
+  readonly repair?: (clock: Scheduler) => Promise<void>
   /** The length of the main phase, in seconds. */
   readonly limitS?: number
   /** Runs concurrently with the schedule. */
@@ -46,7 +48,8 @@ export const runSchedule = async (
   const injector = new Injector({
     schedule,
     faults,
-    cluster: testCluster(),
+    cluster: { ...testCluster(), awaitReady: async () => options.repair?.(clock) },
+    repairMs: options.repair && 60_000,
     clock,
     recorder,
     triggers,

@@ -122,6 +122,7 @@ export const withParts = (own: System, given: Readonly<Record<string, Part>>): S
     ...kept,
     ...(systems.every((system) => system.hasAllInDataFolder) && { hasAllInDataFolder: true }),
     ...(spareDisks.length > 0 && { spareDisks: Math.min(...spareDisks) }),
+    ...(systems.some(({ needsOperator }) => needsOperator) && { needsOperator: true }),
     ...(readyMs.length > 0 && { readyMs: Math.max(...readyMs) }),
     drivers: systems.flatMap(({ drivers = [] }) => drivers),
     members: (nodes) => [...own.members(nodes), ...parts.flatMap(({ members }) => members)],

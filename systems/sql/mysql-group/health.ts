@@ -59,8 +59,11 @@ const administer = (
     ),
   )
 
+/** If the flag stayed on, the node's next join would start a second group. An aborted check may have left it on. */
+const NO_BOOTSTRAP = 'SET GLOBAL group_replication_bootstrap_group = OFF'
+
 /** A server outside the group ignores `consistency`. Offline mode disconnects its clients, so that they read nothing stale. */
-const LEAVE = ['SET GLOBAL offline_mode = ON', 'STOP GROUP_REPLICATION']
+const LEAVE = ['SET GLOBAL offline_mode = ON', 'STOP GROUP_REPLICATION', NO_BOOTSTRAP]
 
 /** The server stores these credentials, and uses them whenever it joins. */
 const CREDENTIALS =
@@ -90,8 +93,7 @@ const startNewGroup = async (nodes: readonly ClusterNode[], signal: AbortSignal)
       while (parseStatus(await run(node, MEMBERS)).state === 'RECOVERING')
         await setTimeout(POLL_MS, undefined, { signal })
     } finally {
-      // If the flag stayed on, the node's next join would start a second group.
-      await run(node, 'SET GLOBAL group_replication_bootstrap_group = OFF')
+      await run(node, NO_BOOTSTRAP)
     }
     return
   }

@@ -49,6 +49,7 @@ export default defineSystem({
   ready,
   // The readiness timeout is long because nodes join one at a time, and a new group first waits for the old one to time out.
   readyMs: 240_000,
+  needsOperator: true,
   primaries,
   wallTime,
   setUp: createSetUp({
