@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { loadPlugIn } from '../catalog.ts'
 import { pathInPackage } from '../version.ts'
 import { LOCKSTEP_SYSTEMS } from './support.ts'
 
@@ -28,8 +29,11 @@ interface Event {
 const startTest = async (system: string, cluster: string, seed: number) => {
   const store = mkdtempSync(join(folder, 'store-'))
   const size = system === 'etcd' ? ['--nodes', '3'] : []
-  const words = `test ${system} -w set --rate 20 --time-limit 8 --seed ${seed} --cluster ${cluster}`
-  const argv = [...words.split(' '), ...size, '--plan', planFile, '--store', store]
+  // A library in workers has only one workload.
+  const { clients } = (await loadPlugIn('systems', system))!
+  const workload = clients.set === undefined ? [] : ['-w', 'set']
+  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --cluster ${cluster}`
+  const argv = [...words.split(' '), ...size, ...workload, '--plan', planFile, '--store', store]
   const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
     all: true,
     reject: false,

@@ -20,7 +20,12 @@ test("what a client prints goes to the clients' log, and does not disturb the ca
     console.log('connected')`
   const lockstep = { supervisor, clock } as Lockstep
   const methods = { exec: async () => '', argv: async () => [] }
-  const { rpc, log } = new GuestClients(lockstep, program, { nodes: [], helpers: [] }, methods)
+  const { rpc, log } = new GuestClients(
+    lockstep,
+    { code: program, drivers: [] },
+    { nodes: [], helpers: [] },
+    methods,
+  )
   expect(await clock.run(rpc.call('primaries', undefined))).toEqual(['n'.repeat(100_000)])
   await expect(clock.run(rpc.call('primaries', undefined))).rejects.toThrow('ended with 0')
   expect(log.readLast(9)).toEqual(['connecting, connected'])

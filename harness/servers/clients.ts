@@ -1,6 +1,6 @@
 /** Starts the job that runs a system's clients (`guest.ts`), and stands in for them outside. */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { serialize } from 'node:v8'
 import { defined } from '../../results/defined.ts'
 import type { Lockstep } from '../cluster/lockstep/environment.ts'
@@ -25,6 +25,16 @@ const NODE_FLAGS = [
   '--no-wasm-tier-up',
 ]
 
+/** Where `installNpmPackages` looks when the clients call it. */
+const DRIVERS = `${FIXED_VARIABLES.HOME}/.cache/schism/npm`
+
+export interface ClientProgram {
+  /** The bundle of the system's clients. */
+  readonly code: string
+  /** The folders in which the system's drivers are installed. */
+  readonly drivers: readonly string[]
+}
+
 export class GuestClients {
   readonly rpc: Rpc<GuestMethods>
   readonly log: NodeLog
@@ -34,16 +44,16 @@ export class GuestClients {
   private readonly sessions = new WeakMap<Session, number>()
   private readonly news = new Map<number, ClientNews>()
 
-  /** @param program the bundle of the system's clients */
   constructor(
     { supervisor, clock, giveUp }: Lockstep,
-    program: string,
+    program: ClientProgram,
     layout: Layout,
     methods: Omit<HostMethods, 'news'>,
   ) {
     const node = layout.nodes.length + layout.helpers.length
     mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
-    writeFileSync(supervisor.toHostPath(PROGRAM), program)
+    writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
+    for (const folder of program.drivers) supervisor.bind(folder, `${DRIVERS}/${basename(folder)}`)
     for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
     supervisor.send('machine', [node], encodeStrings(['clients', '']))
     this.log = new NodeLog(clock)

@@ -15,7 +15,7 @@ import type { ReportedClock } from '../plugin/capabilities/clocks.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
 import type { Processes } from '../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../plugin/capabilities/traffic.ts'
-import { GuestClients } from './clients.ts'
+import { type ClientProgram, GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
 import { Links } from './links.ts'
 import { START } from './log.ts'
@@ -26,8 +26,7 @@ import { startInOrder } from './start-order.ts'
 export interface ClusterPlan {
   /** The system's nodes, followed by its helpers. */
   readonly machines: readonly MachinePlan[]
-  /** The bundle of the system's clients. */
-  readonly program: string
+  readonly program: ClientProgram
   readonly seed: number
 }
 

@@ -13,6 +13,7 @@ import { lockstepEnvironment, whyNoLockstepServers } from '../cluster/lockstep/e
 import type { Scheduler } from '../cluster/sim/scheduler.ts'
 import { readVersions } from '../cluster/versions.ts'
 import { EnvironmentError } from '../errors.ts'
+import { installNpmPackages } from '../npm.ts'
 import { bundleSystem, type SystemSource } from '../vm/guest-program.ts'
 import { prepareImagesOnce } from '../vm/snapshot.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
@@ -41,8 +42,11 @@ export const lockstepServerEnvironment = async (
     const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
     // Workloads and faults run outside, so the bundle needs none.
     const needed = { ...catalog, workloads: new Map(), faults: new Map() }
-    const program = await bundleSystem(main, source, needed, request)
-    plan = { program, seed, machines: await planMachines(request) }
+    const code = await bundleSystem(main, source, needed, request)
+    const drivers = new Set<string>()
+    for (const { packages } of request.system.drivers ?? [])
+      drivers.add(await installNpmPackages(packages, request))
+    plan = { program: { code, drivers: [...drivers] }, seed, machines: await planMachines(request) }
   }
   return {
     ...environment,

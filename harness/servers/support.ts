@@ -14,11 +14,23 @@ import { listRequiredAbilities } from '../schedule/generate.ts'
  * agree with those in containers, which `agreement.lockstep.docker.test.ts` tests.
  */
 export const LOCKSTEP_SYSTEMS: readonly string[] = [
+  'bullmq',
+  'bullmq-postgres',
+  'bullmq-sentinel',
+  'dbos',
   'etcd',
+  'garage',
+  'graphile-worker',
   'nats',
+  'node-redlock',
+  'openworkflow',
+  'pg-boss',
   'postgres',
+  'proper-lockfile',
   'redis-cluster',
+  'redis-semaphore',
   'redis-sentinel',
+  'seaweedfs',
   'valkey',
   'zookeeper',
 ]

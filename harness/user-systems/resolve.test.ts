@@ -12,7 +12,7 @@ import { loadCatalog } from '../catalog.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import { planRun } from '../run/plan.ts'
 import type { ComposeSystem } from './compose-system.ts'
-import { chooseCluster, resolveSystem } from './resolve.ts'
+import { chooseCluster, listClusters, resolveSystem } from './resolve.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-own-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -313,9 +313,14 @@ test('a plain name is looked up in the catalog', async () => {
 })
 
 describe('a system whose clients install a driver', () => {
-  test.each(['vm', 'lockstep'] as const)('is refused by --cluster %s', async (cluster) => {
+  test('may run on virtual time', async () => {
+    for (const given of ['garage', { ...nodes, client: 'mongodb' }])
+      expect(listClusters(await resolved(given))).toContain('lockstep')
+  })
+
+  test('is refused by --cluster vm', async () => {
     for (const given of ['mongodb', { ...nodes, client: 'mongodb' }])
-      await expect(chooseCluster(await resolved(given), cluster, () => false)).rejects.toThrow(
+      await expect(chooseCluster(await resolved(given), 'vm', () => false)).rejects.toThrow(
         /^--cluster \w+: cannot run \S+, because its clients install the driver mongodb from npm; use --cluster docker$/,
       )
   })

@@ -149,18 +149,19 @@ export const findSystemArgument = ({ spec }: ResolvedSystem): string =>
 /** The backends that accept this kind of system. */
 export const listClusters = ({ cluster, spec, system }: ResolvedSystem): readonly ClusterName[] => {
   if (cluster !== undefined) return cluster.names
-  // The deterministic backends run the clients from a bundle, which lacks the drivers that a run installs.
-  if (system.drivers?.length) return ['docker', 'sim']
-  return ['docker', 'sim', 'vm', ...(runsInLockstep(spec) ? (['lockstep'] as const) : [])]
+  // The virtual machine runs the clients from a bundle, which lacks the drivers that a run installs.
+  const vm = system.drivers?.length ? [] : (['vm'] as const)
+  return ['docker', 'sim', ...vm, ...(runsInLockstep(spec) ? (['lockstep'] as const) : [])]
 }
 
 /** Says why a backend that `listClusters` omits cannot run the system. */
-const explainMissingCluster = (found: ResolvedSystem): string => {
+const explainMissingCluster = (found: ResolvedSystem, asked: ClusterName): string => {
   const { cluster, spec, system } = found
   if (cluster !== undefined) return `cannot be combined with ${findSystemArgument(found)}`
   const [driver] = system.drivers?.flatMap(({ packages }) => Object.keys(packages.versions)) ?? []
-  return driver === undefined
-    ? `cannot run ${spec.system}; use --cluster docker or vm`
+  if (driver === undefined) return `cannot run ${spec.system}; use --cluster docker or vm`
+  return asked === 'lockstep'
+    ? `cannot run ${spec.system}; use --cluster docker`
     : `cannot run ${spec.system}, because its clients install the driver ${driver} from npm; use --cluster docker`
 }
 
@@ -190,7 +191,7 @@ export const chooseCluster = async (
   if (asked === undefined && cluster !== undefined) return chooseFirstWorking(cluster.names)
   if (asked === undefined) return canSimulate && (await prefersSimulation()) ? 'sim' : 'docker'
   const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
-  if (!listClusters(found).includes(asked)) throw refuse(explainMissingCluster(found))
+  if (!listClusters(found).includes(asked)) throw refuse(explainMissingCluster(found, asked))
   if (asked === 'sim' && !canSimulate)
     throw refuse(
       `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,
