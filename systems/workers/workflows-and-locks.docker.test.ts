@@ -38,6 +38,20 @@ test.each([
   ),
 )
 
+test.each([
+  ['dbos', 'dbos-dequeued-workflow-never-runs', 20_000],
+  ['openworkflow', 'openworkflow-parent-never-wakes', 40_000],
+  ['openworkflow', 'postgres-js-query-never-settles', 20_000],
+])(
+  '%s leaves a workflow unfinished on virtual time under the plan %s',
+  options,
+  (system, name, graceMs) =>
+    expectSuccess(
+      `${system} --cluster lockstep --nodes 1 --concurrency 1 --time-limit 11 -o grace-ms=${graceMs} --seed 1 ` +
+        `--plan docs/discoveries/${name}.json --expect violation:unfinished`,
+    ),
+)
+
 test('proper-lockfile has two holders after a late release', options, () =>
   expectSuccess(
     'proper-lockfile --concurrency 3 --time-limit 8 --plan docs/discoveries/proper-lockfile-late-release.json ' +
