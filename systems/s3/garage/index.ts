@@ -35,6 +35,8 @@ const options = {
     summary: 'metadata_fsync and data_fsync',
     choices: ['off', 'on'],
     default: 'off',
+    // Otherwise a hunt ends at its first power failure, with a loss that Garage documents.
+    drawn: ['on'],
   },
 } as const satisfies Options
 
