@@ -59,6 +59,8 @@ export default defineSystem({
   options,
   members: servers('g'),
   spec,
+  // An empty node counts in read quorums at once, so a read can miss a write that only two nodes had.
+  spareDisks: 0,
   async ready(cluster, signal) {
     await formCluster(cluster)
     await checkCluster(cluster, access, signal)

@@ -28,6 +28,8 @@ const durableRedis = defineSystem({
   sizes: { default: 1, allowed: [1, 3, 5] },
   options: {},
   members: servers('r'),
+  // The servers do not replicate, so nothing restores the data of one.
+  spareDisks: 0,
   spec: () => ({
     argv: [
       'redis-server',
