@@ -99,7 +99,10 @@ const judgeGroup = (
     ({ f, value }) => f === 'add' && !jobs.some(({ id, accepted }) => id === value.job && accepted),
   )
   if (unseen !== undefined) return `the last read lacks ${context.name(unseen)}`
-  return open.length === 0 ? undefined : `no read shows how job ${open[0]!.id} ended`
+  const [job] = open
+  if (job === undefined) return undefined
+  const advice = report.states[job.id] === 'pending' ? '; lower the rate, or raise grace-ms' : ''
+  return `no read shows how job ${job.id} ended${advice}`
 }
 
 export const createJobQueueChecker =
