@@ -46,6 +46,14 @@ test('pg-boss-replicated keeps its promise through a failover', withImages, asyn
   expect(new Set(all.match(/leader: p\d/g)).size, all).toBeGreaterThan(1)
 })
 
+test('pg-boss runs a cancelled job on virtual time', withImages, async () => {
+  const { all, exitCode } = await runTest(
+    'pg-boss --cluster lockstep --nodes 1 --concurrency 4 --time-limit 2 --seed 2 -o mode=local-group-concurrency ' +
+      '--plan docs/discoveries/pg-boss-cancelled-job-runs.json --expect violation:changed-outcome',
+  )
+  expect(exitCode, all).toBe(0)
+})
+
 test('bullmq-sentinel breaks a promise if its primary is cut off', withImages, async () => {
   const { all, exitCode } = await runTest(
     'bullmq-sentinel --nodes 2 --time-limit 20 --rate 20 --concurrency 4 --seed 1 --runs 6 ' +
