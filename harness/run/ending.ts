@@ -59,6 +59,10 @@ const REPEAT_MS = 1000
 /** How long a system that never answered is probed, ms. */
 const SHORT_PROBE_MS = 1000
 
+/** If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict. */
+export const chooseRecoveryTimeoutMs = (run: RunRecord, readyMs: number): number =>
+  run.recoveryTimeoutMs ?? (run.progress ? 3 * run.progress.withinMs : readyMs)
+
 export class RunEnding {
   /** When the system was ready after the last heal; ns. */
   private readyAt = 0
