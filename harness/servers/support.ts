@@ -16,7 +16,6 @@ import { listRequiredAbilities } from '../schedule/generate.ts'
 export const LOCKSTEP_SYSTEMS: readonly string[] = [
   'bullmq',
   'bullmq-postgres',
-  'bullmq-sentinel',
   'dbos',
   'etcd',
   'garage',
